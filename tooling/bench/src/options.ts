@@ -75,7 +75,7 @@ export function readOptions(
 type Given = Partial<BenchOptions> & Pick<BenchOptions, 'rounds'>;
 
 function build(rows: readonly string[], apart: readonly string[]): Command {
-  const most = apart.length === 0 ? 'all' : `all but ${apart.join(' and ')}`;
+  const most = apart.length === 0 ? 'all' : `all but ${apart.join(', ')}`;
   return new Command('bench')
     .description(
       'Measures Smalti beside etcd, redis and the least that a program can do, in turns, on this machine. Needs Linux. ' +

@@ -57,8 +57,8 @@ function contenders(builds: readonly Build[], line: string, start: Start, scene:
 }
 
 export function logRow(builds: readonly Build[]): Row {
-  const [entries, bytes] = [100_000, 128];
-  const line = '100,000 entries';
+  const [entries, bytes] = [300_000, 128];
+  const line = '300,000 entries';
   const start: Start = { smalti: { sync: 'replay', checkpoints: FOR_CATCHING_UP }, etcd: NEVER };
   return {
     name: 'log',
@@ -111,25 +111,32 @@ export function joinSmallRow(builds: readonly Build[]): Row {
   return joinRow(builds, { name: 'join-small', values: 'small', line, keys: 1_000_000, bytes: 100 });
 }
 
-export function restartRow(builds: readonly Build[]): Row {
-  const [keys, bytes] = [1_000_000, 48];
-  const line = '1,000,000 keys of 48 B';
+function restartOf(builds: readonly Build[], keys: number): Omit<Row, 'name' | 'title'> {
+  const bytes = 48;
+  const line = `${keys.toLocaleString('en-US')} keys of ${bytes} B`;
+  const start: Start = { smalti: { checkpoints: AT_ONCE }, etcd: null };
   return {
-    name: 'restart',
-    title: 'A killed node is ready again, from the start of its process',
     unit: 'ms',
     each: 'key',
     lines: [line],
-    contenders: contenders(
-      builds,
-      line,
-      { smalti: { checkpoints: AT_ONCE }, etcd: null },
-      async (members, { share }) => {
-        await fill(members.endpoint, keys * share, bytes, { together: true });
-        await members.rest();
-        await members.crash();
-        return timed(members, () => members.restart(), keys * share);
-      },
-    ),
+    contenders: contenders(builds, line, start, async (members, { share }) => {
+      await fill(members.endpoint, keys * share, bytes, { together: true });
+      await members.rest();
+      await members.crash();
+      return timed(members, () => members.restart(), keys * share);
+    }),
   };
+}
+
+export function restartRow(builds: readonly Build[]): Row {
+  const title = 'A killed node is ready again, from the start of its process';
+  return { name: 'restart', title, ...restartOf(builds, 1_000_000) };
+}
+
+/** Without etcd: three of its members would need more than 20 GiB. */
+export function restartManyRow(builds: readonly Build[]): Row {
+  const title = 'A killed node with ten million keys is ready again';
+  const row = restartOf(builds, 10_000_000);
+  const withoutEtcd = row.contenders.filter(({ name }) => name !== ETCD.name);
+  return { name: 'restart-10m', title, apart: true, ...row, contenders: withoutEtcd };
 }

@@ -1,8 +1,8 @@
-import { joinLargeRow, joinSmallRow, logRow, restartRow } from './catch-up.ts';
+import { joinLargeRow, joinSmallRow, logRow, restartManyRow, restartRow } from './catch-up.ts';
 import { collectionsRow } from './collections.ts';
 import { embeddedRow, groupsRow, sizesRow } from './embedded.ts';
 import { keysRow, manyKeysRow } from './keys.ts';
-import { loadRow } from './load.ts';
+import { loadManyRow, loadRow } from './load.ts';
 import { nodesRow } from './nodes.ts';
 import type { Build, Row } from './row.ts';
 import { steadyRow } from './steady.ts';
@@ -26,6 +26,8 @@ export function allRows(builds: readonly Build[]): Row[] {
     joinLargeRow,
     joinSmallRow,
     restartRow,
+    restartManyRow,
     loadRow,
+    loadManyRow,
   ].map((row) => row(builds));
 }

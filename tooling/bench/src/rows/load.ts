@@ -4,43 +4,52 @@ import { SmaltiMembers } from '../systems/smalti.ts';
 import { REDIS } from './peers.ts';
 import type { Build, Contender, Row } from './row.ts';
 
-const KEYS = 1_000_000;
 const BYTES = 48;
-const LINE = '1,000,000 keys of 48 B';
 /** As a program loads that was given a file: few connections, long pipelines. */
 const SHAPE = { connections: 4, depth: 1_000 };
+const lineOf = (keys: number): string => `${keys.toLocaleString('en-US')} keys of ${BYTES} B`;
 
-function load(start: () => Promise<Server>): Contender['measure'] {
+function load(start: () => Promise<Server>, keys: number): Contender['measure'] {
   return async ({ share }) => {
     const server = await start();
     try {
       const { ms, cpuMs, ownCpuMs, operations } = await runLoad({
-        ...{ endpoint: server.endpoint, operation: 'set', bytes: BYTES, keys: KEYS * share, ...SHAPE },
+        ...{ endpoint: server.endpoint, operation: 'set', bytes: BYTES, keys: keys * share, ...SHAPE },
         ...{ together: false, time: null, pids: server.pids },
       });
       const each = (all: number): number => (all * 1_000) / operations;
-      return new Map([[LINE, { value: ms, latency: null, cpuUs: each(cpuMs), loadUs: each(ownCpuMs) }]]);
+      return new Map([
+        [lineOf(keys), { value: ms, latency: null, cpuUs: each(cpuMs), loadUs: each(ownCpuMs) }],
+      ]);
     } finally {
       await server.close();
     }
   };
 }
 
-export function loadRow(builds: readonly Build[]): Row {
+function rowOf(builds: readonly Build[], keys: number): Omit<Row, 'name' | 'title'> {
   return {
-    name: 'load',
-    title: `Keys are loaded: ${SHAPE.connections} connections, 1,000 in a pipeline`,
     unit: 'ms',
     each: 'key',
-    lines: [LINE],
+    lines: [lineOf(keys)],
     contenders: [
       ...builds.map(({ name, about, root }) => ({
         name,
         about,
         needs: [],
-        measure: load(() => SmaltiMembers.start({ root })),
+        measure: load(() => SmaltiMembers.start({ root }), keys),
       })),
-      { ...REDIS, measure: load(startRedis) },
+      { ...REDIS, measure: load(startRedis, keys) },
     ],
   };
+}
+
+export function loadRow(builds: readonly Build[]): Row {
+  const title = `Keys are loaded: ${SHAPE.connections} connections, 1,000 in a pipeline`;
+  return { name: 'load', title, ...rowOf(builds, 1_000_000) };
+}
+
+export function loadManyRow(builds: readonly Build[]): Row {
+  const title = 'Ten million keys are loaded in the same way';
+  return { name: 'load-10m', title, apart: true, ...rowOf(builds, 10_000_000) };
 }
