@@ -138,7 +138,7 @@ It is gone.
     );
     const share = reportOf(reach, seldom).shares.get('fixture');
     expect(share).toEqual({ all: 8, entered: 3, reasoned: 5, unreachable: 2 });
-    expect(share && enteredOf(share)).toBe(50);
+    expect(share && enteredOf(share)).toBe(37.5);
   });
 
   it('has fallen if it is less by more than chance', () => {

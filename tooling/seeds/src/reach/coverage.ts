@@ -94,5 +94,5 @@ function rowOf(folder: string, share: Share, kept: number | undefined): string {
 }
 
 function row(name: string, columns: readonly string[]): string {
-  return name.padEnd(34) + columns.map((each) => each.padStart(14)).join('');
+  return name.padEnd(40) + columns.map((each) => each.padStart(14)).join('');
 }

@@ -19,9 +19,9 @@ export function percentOf({ all, entered, reasoned }: Share): number {
   return percent(entered + reasoned, all);
 }
 
-/** In percent, with one digit: what was entered of what runs can enter. */
-export function enteredOf({ all, entered, unreachable }: Share): number {
-  return percent(entered, all - unreachable);
+/** In percent, with one digit: what was entered, whatever is said of the rest. */
+export function enteredOf({ all, entered }: Share): number {
+  return percent(entered, all);
 }
 
 function percent(some: number, all: number): number {
