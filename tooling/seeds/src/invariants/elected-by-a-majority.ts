@@ -4,14 +4,18 @@ import type { Mirror } from '../observe/mirror.ts';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * True if a node votes by the newest configuration before that entry; or did by the one before, and does not know that the
- * newest is committed: it may be needed then, and has no vote of its own (Thesis §4.2.2).
+ * True if a node votes by the configuration that it knows to be committed, or by a later one before that entry: it may be needed
+ * then, and has no vote of its own unless the newest gives it one (Thesis §4.2.2).
  */
-function mayLead({ key, configurations }: Mirror, end: number, known: number): boolean {
+export function mayLead(
+  { key, configurations }: Pick<Mirror, 'key' | 'configurations'>,
+  end: number,
+  known: number,
+): boolean {
   const all = configurations.filter(({ index }) => index < end);
-  const newest = all.at(-1)?.index ?? 0;
+  const committed = all.findLastIndex(({ index }) => index <= known);
   return all
-    .slice(newest > known ? -2 : -1)
+    .slice(Math.max(0, committed))
     .some(({ configuration }) => key !== null && votes(configuration, key));
 }
 
