@@ -1,2 +1,3 @@
+export { paceCollector } from './collector-pace.ts';
 export { type Heap, processHeap } from './heap.ts';
 export { NodeMemory } from './node-memory.ts';

@@ -1,6 +1,7 @@
 import { isatty } from 'node:tty';
 import type { Logger } from '@smalti/core';
 import { ExitCode, errorLine, exitCodeOf } from '../cli/index.ts';
+import { paceCollector, processHeap } from '../memory/index.ts';
 import { KvNode } from '../node/index.ts';
 import { lastLineHere } from '../progress/index.ts';
 import type { GroupKeys, NodeSettings } from '../settings/index.ts';
@@ -20,6 +21,7 @@ type Lines = Pick<LogOutput, 'write'>;
 
 /** Runs a node until it is told to stop, or fails. Gives what the process ends with. */
 export async function runNodeProcess(settings: NodeSettings, keys: GroupKeys): Promise<number> {
+  paceCollector(processHeap, process.execArgv);
   const output = standardOutput(2, (count, because) => {
     // Whatever else is logged: it is what was to be logged that is missing.
     logger.error('lines of this log are lost', { count, because });

@@ -1,0 +1,39 @@
+import { describe, expect, it } from 'vitest';
+import { paceCollector } from '../../src/memory/collector-pace.ts';
+
+const MIB = 1024 * 1024;
+
+/** What V8 is told at the start, and after collections that leave so many MiB. */
+function told(limitMiB: number, [first = 0, ...left]: readonly number[], options: readonly string[] = []) {
+  const percents: number[] = [];
+  let look = () => {};
+  const heap = {
+    lasting: first * MIB,
+    limit: limitMiB * MIB,
+    collected: (listener: () => void) => {
+      look = listener;
+      return () => {};
+    },
+  };
+  paceCollector(heap, options, (percent) => percents.push(percent));
+  for (const mib of left) {
+    heap.lasting = mib * MIB;
+    look();
+  }
+  return percents;
+}
+
+describe('the pace of the collector', () => {
+  it('gives a heap room while it is small, and leaves a large one to V8', () => {
+    expect(told(16_384, [20, 30, 128, 129, 900, 40])).toEqual([300, 0, 300]);
+  });
+
+  it('takes no room where there is little', () => {
+    expect(told(256, [20, 30])).toEqual([]);
+    expect(told(1024, [20, 33])).toEqual([300, 0]);
+  });
+
+  it.each(['--heap-growing-percent=20', '--heap_growing_percent=20'])('leaves %s as it is', (option) => {
+    expect(told(4096, [20, 30], ['--v8-pool-size=1', option])).toEqual([]);
+  });
+});
