@@ -7,6 +7,7 @@ import { nodeHasher } from '@smalti/platform-node';
 import { FileSource } from '../backup/file-source.ts';
 import { type BackupSummary, summaryOf } from '../backup/summary.ts';
 import type { Tell } from '../progress/index.ts';
+import { byName } from '../service/index.ts';
 import { UsageError } from '../settings/index.ts';
 import { isWritten } from '../start/is-written.ts';
 import { FileName } from '../start/layout.ts';
@@ -61,7 +62,7 @@ async function lookAtNode(folder: string, section: Section): Promise<NodeReport>
 
 async function foldersOfNodes(path: string, names: readonly Dirent[]): Promise<readonly string[]> {
   const folders: string[] = [];
-  for (const each of names.toSorted((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))) {
+  for (const each of names.toSorted((a, b) => byName(a.name, b.name))) {
     if (!each.isDirectory()) continue;
     const folder = join(path, each.name);
     const within = await readdir(folder).catch(() => []);

@@ -1,7 +1,7 @@
 import { type Logger, memberKey, type PeerId, type SmaltiError } from '@smalti/core';
 import type { ChangeOptions, GroupStatus, MemberChange } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
-import { type KvGroup, type KvService, membersAsLed } from '../service/index.ts';
+import { byName, type KvGroup, type KvService, membersAsLed } from '../service/index.ts';
 import { checkToken } from './admin-token.ts';
 import { backup, takeCheckpoint } from './backup-route.ts';
 import { HttpError } from './http-error.ts';
@@ -148,7 +148,7 @@ async function done(context: Context<HttpEnv>, group: KvGroup): Promise<Response
 async function membersView(of: KvGroup): Promise<Record<string, unknown>> {
   const known = await membersAsLed(of);
   const { id, role, leader, term, group, cluster, committed } = of.status();
-  const members = known.toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
+  const members = known.toSorted((a, b) => byName(a.id, b.id));
   return { id, role, leader, term, group, cluster, committed: committed.index, members };
 }
 

@@ -1,6 +1,7 @@
 import type { GroupEvent } from '@smalti/raft';
 import type { AuditEntry } from '../audit/index.ts';
 import {
+  byName,
   FOLLOWED,
   followedMembers,
   type KvGroup,
@@ -134,7 +135,7 @@ function clusterView(service: KvService, status: Status, reports: Reports): Clus
     time: Date.now(),
     leader,
     term,
-    members: known.sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true })),
+    members: known.sort((a, b) => byName(a.id, b.id)),
     strangers: bonds.filter((bond) => !isMember(bond)).map((bond) => bond.id),
     rehearsal: service.rehearsal?.view ?? null,
   };

@@ -1,5 +1,6 @@
 import type { GroupEvent } from '@smalti/raft';
 import type { AuditEntry } from '../audit/index.ts';
+import { byName } from '../service/index.ts';
 import type { EventReport } from './view.ts';
 
 type Words = Omit<EventReport, 'time'>;
@@ -77,7 +78,7 @@ function members({ voters, learners, outgoing }: EventOf<'configuration'>): Word
   const names = (list: readonly { readonly id: string }[]): string => {
     return list
       .map(({ id }) => id)
-      .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+      .sort(byName)
       .join(', ');
   };
   const learning =

@@ -11,6 +11,7 @@ export type { KvRehearsal } from './kv-rehearsal.ts';
 export type { KvGroup, KvHandle, KvService } from './kv-service.ts';
 export type { KvTracer } from './kv-tracer.ts';
 export type { KvTraffic, ServerCounts } from './kv-traffic.ts';
+export { byName } from './name-order.ts';
 export { type Certificate, NodeTls } from './node-tls.ts';
 export { areSameSecret, digestOfSecret } from './secrets.ts';
 export { syncFolder } from './sync-folder.ts';
