@@ -35,6 +35,7 @@ export function sendCatchUp(core: Core, to: MemberKey, progress: Progress, ancho
   probeFrom(progress, (reached + entries.length + 1) as Index);
   progress.mode = 'catch-up';
   progress.catchUp = { ticket, position: reached, since: since.index, anchored };
+  progress.awaitsBeat = progress.next <= core.commit;
   noteInflight(progress, entries);
   send(core, to, {
     type: 'catch-up',

@@ -25,6 +25,11 @@ export interface Progress {
   } | null;
   /** In `probe`: the question under way, and the last entry that it carries (or asks for, if it carries none). */
   asked: { readonly end: Index } | null;
+  /**
+   * In `catch-up`: the last append did not hold all that is committed, and the next one waits until a heartbeat is answered.
+   * The follower only keeps them for later, and all at once they would hold up commands for as long as they are encoded.
+   */
+  awaitsBeat: boolean;
   /** Appends that were not answered: their last index and their bytes. */
   inflight: { last: Index; bytes: number }[];
   inflightBytes: number;
@@ -63,6 +68,7 @@ export function newProgress(next: Index, now: number): Progress {
     mode: 'probe',
     catchUp: null,
     asked: null,
+    awaitsBeat: false,
     inflight: [],
     inflightBytes: 0,
     paced: false,
@@ -85,6 +91,7 @@ export function probeFrom(progress: Progress, next: Index): void {
   progress.mode = 'probe';
   progress.catchUp = null;
   progress.asked = null;
+  progress.awaitsBeat = false;
   progress.beat = null;
   progress.inflight = [];
   progress.inflightBytes = 0;

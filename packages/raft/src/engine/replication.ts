@@ -129,9 +129,11 @@ export function sendAppends(core: Core, to: MemberKey, progress: Progress, atOnc
   while (
     progress.next <= core.log.last.index &&
     progress.inflightBytes < core.options.maxInflightBytes &&
-    progress.reading === null
+    progress.reading === null &&
+    !(progress.mode === 'catch-up' && progress.awaitsBeat)
   ) {
     if (!sendOne(core, to, progress)) return;
+    progress.awaitsBeat = progress.mode === 'catch-up' && progress.next <= core.commit;
   }
 }
 
@@ -335,6 +337,7 @@ export function handleHeartbeatReply(core: Core, from: MemberKey, message: Heart
     return;
   }
   progress.beat = null;
+  progress.awaitsBeat = false;
   if (settleCatchUp(progress, message.session)) {
     // It did not get the request, or its session is over and left something out: begin again.
     if (message.session !== progress.catchUp?.ticket) probeFrom(progress, (progress.match + 1) as Index);

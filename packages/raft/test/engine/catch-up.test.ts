@@ -75,6 +75,24 @@ describe('the catch-up gate, at a leader', () => {
     expect(next).toMatchObject({ type: 'append', prev: at(8, 3), entries: [{ index: 9 }] });
   });
 
+  it('sends what is committed after the position an append a heartbeat, and the rest once the session is over', () => {
+    const bench = new Bench({ log: [1, 1, 2, 2, 2], commit: 1, tune: { maxAppendBytes: 1 } });
+    bench.lead();
+    bench.step({ type: 'propose', drafts: ['v', 'w', 'x', 'y'].map((each) => command(each)) });
+    bench.sync();
+    bench.hear('c', ack(3, 11));
+    expect(to(bench.hear('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index }), 'b')).toMatchObject([
+      { type: 'catch-up', position: at(6, 2), entries: [{ index: 7 }] },
+    ]);
+    expect(to(bench.step({ type: 'propose', drafts: [command('z')] }), 'b')).toEqual([]);
+    const [sent] = to(bench.after(20), 'b');
+    const answer = { ...beat(3, sent?.type === 'heartbeat' ? sent.round : 0, 1), session: 1 } as Message;
+    expect(to(bench.hear('b', answer), 'b')).toMatchObject([{ entries: [{ index: 8 }] }]);
+    expect(to(bench.hear('b', ack(3, 8)), 'b')).toMatchObject(
+      [9, 10, 11, 12].map((index) => ({ entries: [{ index }] })),
+    );
+  });
+
   it('asks again if the request was lost, or its session ended short', () => {
     const bench = leads(7);
     const [first] = to(bench.hear('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index }), 'b');
