@@ -215,6 +215,8 @@ describe('memory', () => {
 
   it('H20: what the leader sends during a session is kept up to a bound, and the rest is sent again', async () => {
     const maxInflightBytes = 6000;
+    // What an entry counts for besides its bytes.
+    const objectBytes = 256;
     const diary = new Diary();
     diary.pace = 1;
     const cluster = await new CatchUpCluster({
@@ -226,11 +228,13 @@ describe('memory', () => {
     const [slow] = await cluster.followers();
     cluster.kill(slow.id);
     const leader = await cluster.untilLeader();
-    await cluster.grow(leader, 600);
+    for (let i = 0; i < 3; i++) await cluster.grow(leader, 600);
     // The leader would send more than this node keeps.
     await cluster.boot(slow.id, { limits: { maxInflightBytes } });
     await sim.runUntil(() => cluster.sync(slow.id).session !== null, 5000);
     for (let i = 0; i < 5; i++) await cluster.grow(leader, 30);
+    // An append comes with each heartbeat.
+    await sim.runFor(500);
     expect(cluster.sync(slow.id).session, 'it goes on').not.toBeNull();
     type Told = { readonly position: Cursor; readonly count: number; readonly bytes: number };
     let kept = 0;
@@ -239,11 +243,11 @@ describe('memory', () => {
     for (const { details } of diary.of(slow.id, 'session.buffer')) {
       const { position, count, bytes } = details as Told;
       // What does not go on where the last one ended begins anew.
-      kept = position.index === next ? kept + bytes : bytes;
+      kept = (position.index === next ? kept : 0) + bytes + count * objectBytes;
       next = position.index + count;
       most = Math.max(most, kept);
     }
-    expect(most).toBeGreaterThan(0);
+    expect(most).toBeGreaterThan(maxInflightBytes / 2);
     expect(most).toBeLessThanOrEqual(maxInflightBytes);
     await cluster.converge(60_000);
     cluster.expectEqual();
