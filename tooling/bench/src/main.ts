@@ -86,8 +86,11 @@ async function run(options: BenchOptions): Promise<void> {
   if (options.write) print(`\nwritten: ${FILES.page} and ${FILES.chart}`);
 }
 
-// Whoever reads this may go away, as `head` does.
-process.stdout.on('error', () => process.exit(141));
+// A closed pipe ends the run quietly: a reader such as `head` has what it wanted.
+process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  if (error.code !== 'EPIPE') throw error;
+  process.exit(141);
+});
 process.once('SIGINT', () => process.exit(130));
 process.once('SIGTERM', () => process.exit(143));
 try {

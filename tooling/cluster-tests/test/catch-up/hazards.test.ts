@@ -215,7 +215,7 @@ describe('memory', () => {
 
   it('H20: what the leader sends during a session is kept up to a bound, and the rest is sent again', async () => {
     const maxInflightBytes = 6000;
-    // What an entry counts for besides its bytes.
+    // The overhead of an entry, which the bound counts besides its bytes.
     const objectBytes = 256;
     const diary = new Diary();
     diary.pace = 1;
