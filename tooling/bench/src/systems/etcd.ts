@@ -114,6 +114,12 @@ export class EtcdMembers implements Members {
       await this.#call(this.#leader, '/v3/cluster/member/add', { peerURLs: [`http://127.0.0.1:${peer}`] });
       return true;
     });
+    // A newcomer asks any of them who the members are, and ends if it is not among these.
+    const added = await this.reached();
+    await until('all members of etcd know the new one', async () => {
+      const applied = await Promise.all(this.#members.map((_, i) => this.#appliedBy(i)));
+      return applied.every((index) => index >= added);
+    });
     this.#newcomer = { name: `e${this.#members.length + 1}`, client, peer };
   }
 
