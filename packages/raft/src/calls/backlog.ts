@@ -1,7 +1,7 @@
 import type { Clock, Entry, Index } from '@smalti/core';
 import { DEFAULT_TIMEOUT_MS, type GroupLimits } from '../api/defaults.ts';
 import { Overloaded, retryAfter } from '../api/errors.ts';
-import { bytesOf } from '../engine/log.ts';
+import { bytesOf } from '../engine/entry-window.ts';
 import { DrainRate } from './drain-rate.ts';
 
 /** What is proposed is to be committed within this time, in milliseconds: later its callers may have given up. */

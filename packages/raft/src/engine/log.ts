@@ -17,6 +17,7 @@ import {
   type Term,
   type TermStart,
 } from '@smalti/core';
+import { EntryWindow } from './entry-window.ts';
 
 export interface ConfigurationAt {
   readonly index: Index;
@@ -30,26 +31,16 @@ export function configurationOf(entry: Entry): Configuration | null {
   return null;
 }
 
-/** What an entry costs in memory besides its frame: the object, and the view of the frame. */
-const OVERHEAD_BYTES = 256;
-
-/** What an entry costs in memory, in bytes. */
-export function bytesOf(entry: Entry): number {
-  return entry.frame.length + OVERHEAD_BYTES;
-}
-
 /**
  * What the engine knows of the log: the term of every entry (a short table, since terms seldom change), every
  * configuration, and a window of recent entries in memory. Everything else is read from the store when needed.
  */
 export class EngineLog {
   readonly #index: LogIndex<ConfigurationAt>;
-  #window: Entry[] = [];
-  #windowBytes = 0;
-  readonly #windowLimit: number;
+  readonly #window: EntryWindow;
 
   constructor(shape: LogExtent<ConfigurationAt>, windowLimit: number) {
-    this.#windowLimit = windowLimit;
+    this.#window = new EntryWindow(windowLimit);
     this.#index = new LogIndex<ConfigurationAt>((entry) => {
       const configuration = configurationOf(entry);
       return configuration === null ? null : { index: entry.index, configuration };
@@ -142,24 +133,24 @@ export class EngineLog {
   append(entries: readonly Entry[]): void {
     this.#index.check({ entries });
     this.#index.append(entries);
-    for (const entry of entries) {
-      this.#window.push(entry);
-      this.#windowBytes += bytesOf(entry);
-    }
-    this.#trim();
+    this.#window.append(entries);
+  }
+
+  /** Up to there all is committed, and may be kept in a way that is cheaper to keep and dearer to read. */
+  pack(commit: Index): void {
+    this.#window.pack(commit);
   }
 
   /** Removes the entries from the index on. */
   truncateFrom(index: Index): void {
     this.#index.check({ truncateFrom: index });
-    const keep = Math.max(0, index - this.windowFirst);
-    this.#forget(keep, this.#window.length);
+    this.#window.truncate(Math.max(0, index - this.windowFirst));
     this.#index.truncate(index);
   }
 
   /** Forgets the entries up to there. */
   pruneTo(base: Index): void {
-    this.#forget(0, base + 1 - this.windowFirst);
+    this.#window.prune(base + 1 - this.windowFirst);
     this.#index.prune(base);
   }
 
@@ -170,50 +161,25 @@ export class EngineLog {
    * @returns whether it was here.
    */
   resetTo(base: Cursor, inForce: ConfigurationAt): boolean {
+    const { windowFirst } = this;
     const holds = this.#index.rebase(base, inForce);
-    this.#forget(0, holds ? base.index + 1 - this.windowFirst : this.#window.length);
+    this.#window.prune(holds ? base.index + 1 - windowFirst : this.#window.length);
     return holds;
   }
 
   /** The first index that is in memory; one past the end if none is. */
   get windowFirst(): Index {
-    return this.#window[0]?.index ?? ((this.last.index + 1) as Index);
+    return (this.last.index + 1 - this.#window.length) as Index;
   }
 
   get(index: Index): Entry | undefined {
-    return this.#window[index - this.windowFirst];
+    return this.#window.at(index - this.windowFirst);
   }
 
   /** Entries from `first` on, up to `last` and as many bytes, at least one; null if `first` is not in memory. */
   slice(first: Index, last: Index, maxBytes: number): Entry[] | null {
-    const begin = first - this.windowFirst;
-    if (begin < 0) return null;
-    const entries: Entry[] = [];
-    let bytes = 0;
-    for (let i = begin; i < this.#window.length; i++) {
-      const entry = this.#window[i];
-      if (entry === undefined || entry.index > last) break;
-      bytes += entry.frame.length;
-      if (bytes > maxBytes && entries.length > 0) break;
-      entries.push(entry);
-    }
-    return entries;
-  }
-
-  #forget(position: number, count: number): void {
-    for (const entry of this.#window.splice(position, count)) this.#windowBytes -= bytesOf(entry);
-  }
-
-  /** Keeps the window within its bound, cutting in strides so that the cost for each entry stays constant. */
-  #trim(): void {
-    if (this.#windowBytes <= this.#windowLimit) return;
-    let drop = 0;
-    let bytes = this.#windowBytes;
-    while (bytes > this.#windowLimit / 2 && drop < this.#window.length - 1) {
-      bytes -= bytesOf(this.#window[drop] as Entry);
-      drop += 1;
-    }
-    this.#window = this.#window.slice(drop);
-    this.#windowBytes = bytes;
+    const { windowFirst } = this;
+    if (first < windowFirst) return null;
+    return this.#window.slice(first - windowFirst, last + 1 - windowFirst, maxBytes);
   }
 }

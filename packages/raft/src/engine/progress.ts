@@ -1,5 +1,5 @@
 import type { Entry, Index } from '@smalti/core';
-import { bytesOf } from './log.ts';
+import { bytesOf } from './entry-window.ts';
 
 /** What a leader knows of one follower (Raft figure 2: nextIndex, matchIndex), and how it sends to it. */
 export interface Progress {

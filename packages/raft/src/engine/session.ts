@@ -1,7 +1,7 @@
 import type { Cursor, Entry, Index, MemberKey } from '@smalti/core';
 import { type Core, send } from './core.ts';
 import type { Session } from './core-parts.ts';
-import { bytesOf } from './log.ts';
+import { bytesOf } from './entry-window.ts';
 import type { Append, CatchUp } from './messages.ts';
 import { addAnchor, endLack, raiseCeiling } from './session-state.ts';
 import { TermTable } from './term-table.ts';

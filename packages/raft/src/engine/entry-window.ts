@@ -1,0 +1,129 @@
+import { type Entry, type Index, invariant, readFrames } from '@smalti/core';
+import { FrameQueue } from './frame-queue.ts';
+
+/** What an entry costs in memory besides its frame: the object, and the view of the frame. */
+const OVERHEAD_BYTES = 256;
+/** The newest entries stay as they came, committed or not: such a share of the window, and at most so many bytes. */
+const FRESH_SHARE = 1 / 128;
+const MOST_FRESH_BYTES = 256 * 1024;
+const LEAST_SLAB_BYTES = 64;
+
+/** What an entry costs in memory, in bytes. */
+export function bytesOf(entry: Entry): number {
+  return entry.frame.length + OVERHEAD_BYTES;
+}
+
+/**
+ * The last entries of the log, up to a bound of bytes. Those that are committed and no longer new are seldom asked for, and are
+ * packed into memory that is used again. Kept as they came they would grow old, and only a collection of the whole heap, which
+ * holds up commands, would free them.
+ *
+ * Positions count from the first entry that is here.
+ */
+export class EntryWindow {
+  readonly #limit: number;
+  readonly #freshLimit: number;
+  readonly #packed: FrameQueue;
+  /** They follow those that are packed. */
+  readonly #fresh: Entry[] = [];
+  #bytes = 0;
+  #freshBytes = 0;
+
+  constructor(limit: number) {
+    this.#limit = limit;
+    this.#freshLimit = Math.min(Math.floor(limit * FRESH_SHARE), MOST_FRESH_BYTES);
+    this.#packed = new FrameQueue(Math.max(this.#freshLimit, LEAST_SLAB_BYTES));
+  }
+
+  get length(): number {
+    return this.#packed.length + this.#fresh.length;
+  }
+
+  /** Adds entries that follow the last one. */
+  append(entries: readonly Entry[]): void {
+    for (const entry of entries) {
+      this.#fresh.push(entry);
+      this.#freshBytes += bytesOf(entry);
+      this.#bytes += bytesOf(entry);
+    }
+    if (this.#bytes > this.#limit) this.#trim();
+  }
+
+  /** Entries up to there will never be cut off. */
+  pack(commit: Index): void {
+    let count = 0;
+    for (const entry of this.#fresh) {
+      if (entry.index > commit || this.#freshBytes - bytesOf(entry) <= this.#freshLimit) break;
+      this.#packed.push(entry.frame);
+      this.#freshBytes -= bytesOf(entry);
+      count += 1;
+    }
+    if (count > 0) this.#fresh.splice(0, count);
+  }
+
+  at(position: number): Entry | undefined {
+    if (position < 0) return undefined;
+    const packed = this.#packed.length;
+    return position < packed ? this.#unpacked(position, position + 1)[0] : this.#fresh[position - packed];
+  }
+
+  /** Entries from one position to another, which is not among them, with frames of at most so many bytes; but at least one. */
+  slice(from: number, to: number, maxBytes: number): Entry[] {
+    const most = Math.min(to, this.length);
+    let end = from;
+    for (let bytes = 0; end < most; end++) {
+      bytes += this.#frameBytesAt(end);
+      if (bytes > maxBytes && end > from) break;
+    }
+    const packed = this.#packed.length;
+    if (from >= packed) return this.#fresh.slice(from - packed, end - packed);
+    if (end <= packed) return this.#unpacked(from, end);
+    return this.#unpacked(from, packed).concat(this.#fresh.slice(0, end - packed));
+  }
+
+  /** Only so many of the first entries stay. */
+  truncate(count: number): void {
+    invariant(count >= this.#packed.length, 'what is committed is not cut off');
+    this.#forgetFresh(count - this.#packed.length, this.#fresh.length);
+  }
+
+  /** So many of the first entries go, or all, and their memory with them. */
+  prune(count: number): void {
+    if (count <= 0) return;
+    this.#drop(count);
+    this.#packed.shrink();
+  }
+
+  /** Cuts in strides, so that the cost for each entry stays constant. The last one stays. */
+  #trim(): void {
+    let count = 0;
+    for (let bytes = this.#bytes; bytes > this.#limit / 2 && count < this.length - 1; count++) {
+      bytes -= this.#frameBytesAt(count) + OVERHEAD_BYTES;
+    }
+    this.#drop(count);
+  }
+
+  #drop(count: number): void {
+    const packed = Math.min(count, this.#packed.length);
+    for (let i = 0; i < packed; i++) this.#bytes -= this.#packed.bytesAt(i) + OVERHEAD_BYTES;
+    this.#packed.drop(packed);
+    this.#forgetFresh(0, count - packed);
+  }
+
+  #forgetFresh(from: number, count: number): void {
+    for (const entry of this.#fresh.splice(from, count)) {
+      this.#freshBytes -= bytesOf(entry);
+      this.#bytes -= bytesOf(entry);
+    }
+  }
+
+  #frameBytesAt(position: number): number {
+    const packed = this.#packed.length;
+    if (position < packed) return this.#packed.bytesAt(position);
+    return (this.#fresh[position - packed] as Entry).frame.length;
+  }
+
+  #unpacked(from: number, to: number): Entry[] {
+    return readFrames(this.#packed.copy(from, to));
+  }
+}
