@@ -25,6 +25,11 @@ export class KvCapture {
     this.system = system;
   }
 
+  /** It is not used any more. Until all captures are released, the machine copies strings to overwrite them. */
+  release(): void {
+    this.items.release();
+  }
+
   /** Keys and strings, in the unsigned byte order of the keys. */
   *entries(): IterableIterator<[string, string]> {
     for (const [key, item] of this.items.entries()) {

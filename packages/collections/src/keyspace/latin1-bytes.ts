@@ -24,6 +24,11 @@ export function lastingBytes(length: number): HostBuffer {
   return Buffer.allocUnsafeSlow(length);
 }
 
+/** Memory with anything in it, for what has a short life: it may be a part of a larger piece. */
+export function passingBytes(length: number): HostBuffer {
+  return Buffer.allocUnsafe(length);
+}
+
 /** Up to this length a text is written here: other code takes longer to call. */
 const SHORT_TEXT = 20;
 

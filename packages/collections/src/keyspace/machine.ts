@@ -193,9 +193,18 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return this.#state.scan(from, count);
   }
 
+  /**
+   * Lets it keep strings in so many bytes of the heap while a snapshot or a capture is held; none, unless this is called. With
+   * less it copies more memory then, which makes V8 collect its whole heap more often. What it holds is the same.
+   */
+  allowHeap(bytes: number): void {
+    this.#state.spareHeap = bytes;
+  }
+
   /** The state as it is now, held still, in O(1): what is applied later does not change it. */
   capture(): KvCapture {
     const { main, system, time } = this.#content();
+    system.items.release();
     return new KvCapture(main.items, time, main.collections, system.collections);
   }
 

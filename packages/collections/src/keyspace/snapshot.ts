@@ -89,6 +89,8 @@ export class KvSnapshot implements Snapshot {
     this.#strings = null;
     this.#collections = null;
     this.#collectionLoader = null;
+    this.#content.main.items.release();
+    this.#content.system.items.release();
     this.#content = emptyContent();
   }
 

@@ -33,6 +33,8 @@ const SCANS_KEPT_MS = 600_000;
  * when it is removed is decided by the log alone, so all replicas hold the same.
  */
 export class KvState {
+  /** Bytes of the heap for strings that are overwritten while a copy of the state is held. */
+  spareHeap = 0;
   #items = new PackedMap();
   #collections = new Shelf();
   /** Told of what is done, once somebody on this node wants to know. */
@@ -205,6 +207,7 @@ export class KvState {
   }
 
   clear(): void {
+    this.#items.release();
     this.#items = new PackedMap();
     this.#collections = new Shelf();
     this.#deadlines = deadlineSet();
@@ -245,7 +248,7 @@ export class KvState {
     return { keys: keys.filter((key) => this.has(key)), next };
   }
 
-  /** What is held now, in O(1): later changes do not reach it. */
+  /** What is held now, in O(1): later changes do not reach it. Writes are faster again once its strings are released. */
   content(): StateContent {
     const [items, deadlines, collections] = [this.#items, this.#deadlines, this.#collections];
     return { items: items.clone(), deadlines: deadlines.clone(), collections: collections.clone() };
@@ -267,11 +270,13 @@ export class KvState {
   /** @param counts false to have all as it was when that began. */
   end(counts: boolean): void {
     if (!counts && this.#before !== null) this.#hold(this.#before);
+    this.#before?.items.release();
     this.#before = null;
     this.#changes?.release(counts);
   }
 
   #hold({ items, deadlines, collections }: StateContent): void {
+    this.#items.release();
     this.#items = items.clone();
     this.#deadlines = deadlines.clone();
     this.#collections = collections.clone();
@@ -300,7 +305,7 @@ export class KvState {
   }
 
   #put(key: string, item: KvItem): void {
-    const before = this.#items.set(key, item);
+    const before = this.#items.set(key, item, this.spareHeap);
     if (before === undefined) {
       if (this.#takeCollection(key) === undefined) this.#scans?.add(key);
     } else if (before !== null) {

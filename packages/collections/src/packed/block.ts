@@ -2,7 +2,7 @@ import type { SnapshotItem } from '@smalti/core';
 import { EXPIRES, LASTS, textItem } from '../items/value.ts';
 import { compact, type KvInteger } from '../keyspace/integer.ts';
 import { expiryOf, type KvItem, LONG_TEXT, textOf } from '../keyspace/item.ts';
-import { type HostBuffer, lastingBytes, writeText } from '../keyspace/latin1-bytes.ts';
+import { type HostBuffer, lastingBytes, passingBytes, writeText } from '../keyspace/latin1-bytes.ts';
 import type { Era } from '../tree/index.ts';
 
 /** Entries of a block, at most. */
@@ -22,16 +22,21 @@ const KEY_TEXT = String.fromCharCode(KEY);
 /** Of a value, before its text. */
 const LASTS_HEAD = 1;
 const EXPIRES_HEAD = 9;
-/** So many strings are put beside bytes that others have, too, before those are copied: in each block another number, up to this. */
-const MOST_NEWER = 8;
+/** What a string beside the bytes takes of the heap, besides its characters. */
+const NEWER_BYTES = 80;
+/** Blocks copy their bytes after different numbers of strings: so many differences, of so many bytes each. */
+const TURNS = 8;
+const TURN_BYTES = 128;
 
 /** A string that has come to a key, and those that came before it. */
 interface Newer {
   readonly at: number;
   readonly item: KvItem;
   readonly before: Newer | null;
-  /** How many there are. */
-  readonly count: number;
+  /** What all of them take. */
+  readonly bytes: number;
+  /** A bit for the place of each, which two places share: most looks end here. */
+  readonly places: number;
 }
 
 /**
@@ -55,7 +60,7 @@ export class Block {
   #isShared = false;
   /** Strings that have come to keys since then. */
   #newer: Newer | null = null;
-  /** With so many of them it gets bytes of its own. */
+  /** Once they take so many bytes it gets bytes of its own. */
   #patience = 0;
 
   /** @param room bytes that are expected. @param other has the same entries. */
@@ -67,20 +72,32 @@ export class Block {
 
   /**
    * The same entries, to be written in that era. All blocks are copied within a moment after a snapshot was taken: so this takes
-   * O(1), and bytes are copied only when some more strings have come.
+   * O(1), and bytes are copied only when the strings that have come take as much as a copy would.
    *
    * @param turn another number for each block: how many more strings that are depends on it, or it would be for all blocks within
    * one moment again, and commands would wait.
+   * @param allowance bytes of the heap that they may take, about, if that is less.
    */
-  copy(era: Era, turn: number): Block {
+  copy(era: Era, turn: number, allowance: number): Block {
     const copy = new Block(era, 0, this);
     copy.#size = this.#size;
     copy.#shared = this.#shared;
     copy.#long = this.#long;
     copy.#isShared = true;
     copy.#newer = this.#newer;
-    copy.#patience = this.#newer === null ? 1 + (turn % MOST_NEWER) : this.#patience;
+    copy.#patience =
+      this.#newer === null
+        ? Math.min(allowance, this.#from(this.#size), FULL_BYTES) + (1 + (turn % TURNS)) * TURN_BYTES
+        : this.#patience;
     return copy;
+  }
+
+  /** Nobody reads the other blocks any more that have its bytes: from now on they are written in place. */
+  own(): void {
+    const newer = this.#newer;
+    this.#isShared = false;
+    this.#newer = null;
+    if (newer !== null) this.#replaceAll(newer);
   }
 
   get size(): number {
@@ -155,19 +172,25 @@ export class Block {
     return this.#long?.[i]?.length ?? this.#from(i + 1) - this.#textFrom(i);
   }
 
-  /** As a snapshot has it: views, which hold for as long as the block is not written. */
-  snapshotItemAt(i: number): SnapshotItem {
-    const newer = this.#newerAt(i);
-    if (newer !== undefined) return textItem(KEY_TEXT, this.keyAt(i), newer);
-    const { buffer } = this.#bytes;
-    const [from, valueFrom, end] = [this.#from(i), this.#valueFrom(i), this.#from(i + 1)];
-    const key = new Uint8Array(buffer, from, valueFrom - from);
-    const long = this.#long?.[i];
-    if (long === undefined) return { key, value: new Uint8Array(buffer, valueFrom, end - valueFrom) };
-    const value = lastingBytes(end - valueFrom + long.length);
-    this.#bytes.copy(value, 0, valueFrom, end);
-    writeText(value, long, end - valueFrom);
-    return { key, value };
+  /** Adds entries from one to another, which is not among them, as a snapshot has them: copies, which hold whatever is written. */
+  addItems(first: number, last: number, found: SnapshotItem[]): void {
+    const [start, stop] = [this.#from(first), this.#from(last)];
+    const bytes = passingBytes(stop - start);
+    this.#bytes.copy(bytes, 0, start, stop);
+    const { buffer } = bytes;
+    const shift = bytes.byteOffset - start;
+    for (let i = first; i < last; i++) {
+      const newer = this.#newerAt(i);
+      if (newer !== undefined) {
+        found.push(textItem(KEY_TEXT, this.keyAt(i), newer));
+        continue;
+      }
+      const [from, valueFrom, end] = [this.#from(i), this.#valueFrom(i), this.#from(i + 1)];
+      const key = new Uint8Array(buffer, shift + from, valueFrom - from);
+      const value = new Uint8Array(buffer, shift + valueFrom, end - valueFrom);
+      const long = this.#long?.[i];
+      found.push({ key, value: long === undefined ? value : followedBy(value, long) });
+    }
   }
 
   /** Puts a key before the one at that place. */
@@ -213,7 +236,8 @@ export class Block {
     if (this.#isShared) {
       if (this.#putsOff(item)) {
         const before = this.#newer;
-        this.#newer = { at: i, item, before, count: (before?.count ?? 0) + 1 };
+        const bytes = (before?.bytes ?? 0) + NEWER_BYTES + textOf(item).length;
+        this.#newer = { at: i, item, before, bytes, places: (before?.places ?? 0) | (1 << i) };
         return;
       }
       this.#settle();
@@ -276,14 +300,16 @@ export class Block {
   }
 
   #newerAt(i: number): KvItem | undefined {
-    for (let newer = this.#newer; newer !== null; newer = newer.before) if (newer.at === i) return newer.item;
+    for (let newer = this.#newer; newer !== null && (newer.places & (1 << i)) !== 0; newer = newer.before) {
+      if (newer.at === i) return newer.item;
+    }
     return undefined;
   }
 
   /** True if a string may come beside the bytes. Long ones may not, nor replace others: what is gone would take memory. */
   #putsOff(item: KvItem): boolean {
     return (
-      (this.#newer?.count ?? 0) < this.#patience && this.#long === null && textOf(item).length < LONG_TEXT
+      (this.#newer?.bytes ?? 0) < this.#patience && this.#long === null && textOf(item).length < LONG_TEXT
     );
   }
 
@@ -301,9 +327,7 @@ export class Block {
     this.#bytes = bytes;
     this.#places = this.#places.slice();
     this.#long = this.#long?.slice() ?? null;
-    this.#isShared = false;
-    this.#newer = null;
-    if (newer !== null) this.#replaceAll(newer);
+    this.own();
   }
 
   /** The earliest first. */
@@ -441,6 +465,13 @@ function headOf(key: string, from: number): number {
 function valueBytes(item: KvItem): number {
   const { length } = textOf(item);
   return (expiryOf(item) === null ? LASTS_HEAD : EXPIRES_HEAD) + (length < LONG_TEXT ? length : 0);
+}
+
+function followedBy(head: Uint8Array, text: string): Uint8Array {
+  const bytes = lastingBytes(head.length + text.length);
+  copyShort(head, bytes, 0);
+  writeText(bytes, text, head.length);
+  return bytes;
 }
 
 /** As `set`, which takes longer to call than a few bytes take to copy. */

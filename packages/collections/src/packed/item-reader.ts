@@ -31,7 +31,7 @@ export class ItemReader {
     let left = most;
     while (left > 0 && this.#block !== undefined) {
       const end = Math.min(this.#block.size, this.#done + left);
-      for (let i = this.#done; i < end; i++) found.push(this.#block.snapshotItemAt(i));
+      this.#block.addItems(this.#done, end, found);
       left -= end - this.#done;
       this.#at += end - this.#done;
       this.#done = end;

@@ -1,4 +1,4 @@
-import type { SnapshotItem } from '@smalti/core';
+import { invariant, type SnapshotItem } from '@smalti/core';
 import { decodeText, LASTS } from '../items/value.ts';
 import type { KvInteger } from '../keyspace/integer.ts';
 import { expiryOf, type KvItem, LONG_TEXT, memoryOf, textOf } from '../keyspace/item.ts';
@@ -17,11 +17,14 @@ interface Stretch {
 /**
  * Strings at keys, both latin1 (one character a byte), in the unsigned byte order of the keys. They are packed into blocks, and
  * each is made anew when it is asked for: ten million take little more memory than their characters, and no time of the garbage
- * collector. Copies take O(1), and share all blocks that neither of them has written since.
+ * collector. Copies take O(1), and share all blocks that neither of them has written since. When all but one
+ * are released, that one writes them in place again.
  */
 export class PackedMap {
   /** By the key from which on keys belong there. The first is `''`, and always there. */
-  readonly #blocks: OrderedTree<string, Block>;
+  #tree: OrderedTree<string, Block> | null;
+  /** How many maps may have some of them: this one, and all that are copies of it or that it is a copy of, until they are released. */
+  #sharers = { count: 1 };
   #era = new Era();
   #size = 0;
   #memory = 0;
@@ -31,7 +34,7 @@ export class PackedMap {
   #changes = 0;
 
   constructor(blocks?: OrderedTree<string, Block>) {
-    this.#blocks = blocks ?? new OrderedTree<string, Block>(textOrder);
+    this.#tree = blocks ?? new OrderedTree<string, Block>(textOrder);
     if (blocks === undefined) this.#blocks.set('', new Block(this.#era));
   }
 
@@ -49,9 +52,20 @@ export class PackedMap {
     // Blocks that this map has made are shared from now on.
     this.#era = new Era();
     const copy = new PackedMap(this.#blocks.clone());
+    copy.#sharers = this.#sharers;
+    this.#sharers.count++;
     copy.#size = this.#size;
     copy.#memory = this.#memory;
     return copy;
+  }
+
+  /** It is not used any more, nor is anything that walks it. Without this, the others copy what they write: no more than that. */
+  release(): void {
+    if (this.#tree === null) return;
+    this.#tree = null;
+    this.#near = null;
+    this.#changes++;
+    this.#sharers.count--;
   }
 
   get(key: string): KvItem | undefined {
@@ -67,9 +81,13 @@ export class PackedMap {
     return at < 0 ? undefined : block.expiryAt(at);
   }
 
-  /** Gives what {@link expiry} gave before. */
-  set(key: string, item: KvItem): KvInteger | null | undefined {
-    const stretch = this.#toWrite(this.#stretchOf(key));
+  /**
+   * Gives what {@link expiry} gave before.
+   *
+   * @param spareHeap bytes of the heap in which strings may wait beside blocks that are shared, so that those are not copied.
+   */
+  set(key: string, item: KvItem, spareHeap = 0): KvInteger | null | undefined {
+    const stretch = this.#toWrite(this.#stretchOf(key), spareHeap);
     const { block } = stretch;
     const at = block.find(key);
     this.#memory += memoryOf(key.length, textOf(item).length, expiryOf(item) !== null);
@@ -136,6 +154,11 @@ export class PackedMap {
     return new ItemReader(this.#blocks.entries(), skipped);
   }
 
+  get #blocks(): OrderedTree<string, Block> {
+    invariant(this.#tree !== null, 'strings are not used after they were released');
+    return this.#tree;
+  }
+
   *#walk<T>(from: string, give: (key: string, block: Block, at: number) => T): Generator<T, undefined> {
     let { block, to } = this.#stretchOf(from);
     let at = placeFrom(block, from);
@@ -178,9 +201,14 @@ export class PackedMap {
     return this.#near;
   }
 
-  #toWrite(stretch: Stretch): Stretch {
+  #toWrite(stretch: Stretch, spareHeap = 0): Stretch {
     const { block } = stretch;
-    return block.era === this.#era ? stretch : this.#put(stretch, block.copy(this.#era, this.#changes));
+    if (this.#sharers.count === 1) block.own();
+    else if (block.era !== this.#era) {
+      const allowance = Math.floor(spareHeap / this.#blocks.size);
+      return this.#put(stretch, block.copy(this.#era, this.#changes, allowance));
+    }
+    return stretch;
   }
 
   /** Another block in the place of one. */

@@ -15,19 +15,35 @@ it('has no more room than it needs once much has gone, or become shorter', () =>
   for (let i = 0; i < 64; i++) expect([other.keyAt(i), other.itemAt(i)]).toEqual([key(i), String(i)]);
 });
 
-it('copies its bytes only when more than a few strings have come, and at once for a long one', () => {
+function full(): [Block, unknown[]] {
   const block = new Block(new Era());
   for (let i = 0; i < 64; i++) block.insert(i, key(i), 'v'.repeat(60));
-  const before = Array.from({ length: 64 }, (_, i) => block.itemAt(i));
-  const [one, other] = [block.copy(new Era(), 7), block.copy(new Era(), 7)];
-  for (let i = 0; i < 8; i++) one.replace(i, { value: 'later', at: i });
-  expect(one.room).toBe(block.room);
-  one.replace(8, 'last');
-  expect(one.room).toBeLessThan(block.room);
-  other.replace(3, 'w'.repeat(1_000));
-  expect(other.room).toBeLessThan(block.room);
-  expect(before.map((_, i) => block.itemAt(i))).toEqual(before);
-  const came = Array.from({ length: 8 }, (_, at) => ({ value: 'later', at }));
-  expect(before.map((_, i) => one.itemAt(i))).toEqual([...came, 'last', ...before.slice(9)]);
-  expect(before.map((_, i) => other.itemAt(i))).toEqual(before.with(3, 'w'.repeat(1_000)));
+  return [block, itemsOf(block)];
+}
+
+const itemsOf = (block: Block) => Array.from({ length: block.size }, (_, i) => block.itemAt(i));
+
+it.each([
+  ['what it is allowed', 0, 13],
+  ['as much as a copy', 1_000_000, 64],
+])('copies its bytes only when the strings that have come take %s', (_, allowance, count) => {
+  const [block, before] = full();
+  const copy = block.copy(new Era(), 7, allowance);
+  const came = Array.from({ length: count }, (_, at) => ({ value: 'later', at }));
+  for (const [i, item] of came.entries()) copy.replace(i, item);
+  expect(copy.room).toBe(block.room);
+  expect(itemsOf(copy)).toEqual([...came, ...before.slice(count)]);
+  for (const text of ['soon', 'last']) copy.replace(0, text);
+  expect(copy.room).toBeLessThan(block.room);
+  expect(itemsOf(copy)).toEqual(['last', ...came.slice(1), ...before.slice(count)]);
+  expect(itemsOf(block)).toEqual(before);
+});
+
+it('copies its bytes at once for a long string', () => {
+  const [block, before] = full();
+  const copy = block.copy(new Era(), 7, 1_000_000);
+  copy.replace(3, 'w'.repeat(1_000));
+  expect(copy.room).toBeLessThan(block.room);
+  expect(itemsOf(block)).toEqual(before);
+  expect(itemsOf(copy)).toEqual(before.with(3, 'w'.repeat(1_000)));
 });

@@ -1,7 +1,8 @@
 import type { SnapshotItem } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { expiryOf, type KvItem, LONG_TEXT } from '../../src/keyspace/item.ts';
+import { Block } from '../../src/packed/block.ts';
 import { PackedMap } from '../../src/packed/index.ts';
 
 /** A map beside a plain one, on which everything is done in the slowest way. */
@@ -18,8 +19,8 @@ class Pair {
     return [...this.plain].sort(([a], [b]) => (a < b ? -1 : 1));
   }
 
-  set(key: string, item: KvItem): void {
-    expect(this.packed.set(key, item)).toBe(this.expiry(key));
+  set(key: string, item: KvItem, spareHeap = 0): void {
+    expect(this.packed.set(key, item, spareHeap)).toBe(this.expiry(key));
     this.plain.set(key, item);
   }
 
@@ -64,6 +65,10 @@ function itemsFrom(map: PackedMap, first: number): SnapshotItem[] {
   const items: SnapshotItem[] = [];
   while (reader.at < map.size) reader.read(10, items);
   return items;
+}
+
+function shown(items: readonly SnapshotItem[]): string {
+  return items.map(({ key, value }) => `${key.join()} ${value.join()}`).join('\n');
 }
 
 /** Keys that share much or nothing, have zeros and high bytes, and begin each other. */
@@ -123,6 +128,90 @@ it('gives the same items, whether strings came before it was copied or afterward
     expect(other.packed.memory).toBe(anew.memory);
   }
   for (const pair of pairs) pair.check('');
+});
+
+it('holds what a plain map holds, whichever of its copies are released', () => {
+  const random = new SimRandom('released');
+  const pairs = [new Pair()];
+  for (let i = 0; i < 200; i++) pairs[0]?.set(keyOf(random, 400), itemOf(random));
+  /** Items that were read, and what they were then. */
+  const read: [SnapshotItem[], string][] = [];
+  for (let round = 0; round < 120; round++) {
+    const pair = pairs[random.below(pairs.length)] as Pair;
+    const keys = [...pair.plain.keys()];
+    for (let left = random.below(25); left > 0; left--) {
+      const key = keys[random.below(keys.length)] as string;
+      if (random.below(40) === 0) pair.delete(key);
+      else
+        pair.set(
+          random.below(40) === 0 ? keyOf(random, 400) : key,
+          'w'.repeat(random.below(40)) + round,
+          1e6,
+        );
+    }
+    if (pairs.length === 1 || random.below(3) === 0) {
+      pairs.push(pair.clone());
+      continue;
+    }
+    const [{ packed, sorted }] = pairs.splice(random.below(pairs.length), 1) as [Pair];
+    expect([...packed.entries()]).toEqual(sorted);
+    const items = itemsFrom(packed, 0);
+    read.push([items, shown(items)]);
+    // Twice is once.
+    packed.release();
+    packed.release();
+  }
+  for (const pair of pairs) pair.check('');
+  for (const [items, then] of read) expect(shown(items)).toBe(then);
+});
+
+it('gives the items of a copy as they were, when a block gets bytes of its own in the middle of being read', () => {
+  const keys = Array.from({ length: 84 }, (_, i) => `key ${String(i).padStart(3, '0')}`);
+  const pair = new Pair();
+  for (const key of keys) pair.set(key, 'first');
+  // Strings come beside the bytes of the second block, which the copy has, too.
+  pair.clone();
+  for (const key of keys.slice(64).filter((_, i) => i % 5 === 1)) pair.set(key, 'a longer one', 1e6);
+  const { packed } = pair.clone();
+  const expected = shown(itemsFrom(packed, 0));
+  const [reader, items] = [packed.reader(), [] as SnapshotItem[]];
+  reader.read(70, items);
+  // The first block becomes so small that it is joined with the second.
+  for (const key of keys.slice(0, 60)) pair.delete(key);
+  reader.read(14, items);
+  expect(shown(items)).toBe(expected);
+});
+
+it('takes any number of short strings beside a very long key while a copy is held', () => {
+  const [map, key] = [new PackedMap(), 'k'.repeat(2 ** 22)];
+  for (const each of ['a', key]) map.set(each, 'first');
+  const copy = map.clone();
+  for (let i = 0; i < 50_000; i++) map.set('a', '', 1e9);
+  map.delete(key);
+  expect([map.get('a'), copy.get('a')]).toEqual(['', 'first']);
+});
+
+it('copies no block for a copy that is released', () => {
+  const copies = vi.spyOn(Block.prototype, 'copy');
+  const map = new PackedMap();
+  map.set('a', 'first');
+  map.clone().release();
+  map.set('a', 'second');
+  expect(copies).not.toHaveBeenCalled();
+  map.clone();
+  map.set('a', 'third');
+  expect(copies).toHaveBeenCalledOnce();
+  copies.mockRestore();
+});
+
+it('answers nothing once it is released, and neither does what walks it', () => {
+  const map = new PackedMap();
+  for (const key of ['a', 'b']) map.set(key, 'v');
+  const walk = map.keys();
+  walk.next();
+  map.release();
+  const uses = [() => map.get('a'), () => map.set('a', 'w'), () => map.clone(), () => map.reader()];
+  for (const use of [...uses, () => walk.next()]) expect(use).toThrow('not used after they were released');
 });
 
 it('gives each key once and in order, whatever is written meanwhile', () => {

@@ -107,6 +107,7 @@ export class Digests {
     sought.work = this.#enqueue(async () => ({ index, sha256: await capture.digest() }))
       .then((digest) => this.#remember(digest))
       .finally(() => {
+        capture.release();
         sought.work = null;
         this.#leave(index, sought);
       });

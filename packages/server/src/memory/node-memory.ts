@@ -1,3 +1,4 @@
+import type { KvMachine } from '@smalti/collections';
 import type { Clock, Logger, Timer } from '@smalti/core';
 import type { MemoryUse } from '@smalti/raft';
 import type { KvGroup, KvMemory } from '../service/index.ts';
@@ -17,12 +18,15 @@ const MOST_ASK_MS = 60_000;
 /** How often it is said that writes are refused, in milliseconds. */
 const SAY_EVERY_MS = 60_000;
 const MIB = 1024 * 1024;
+/** Of the heap, what the state may use to be written faster during checkpoints: this part, and at most so many bytes. */
+const SPARE_SHARE = 1 / 16;
+const MOST_SPARE_BYTES = 40 * MIB;
 
 /** What {@link NodeMemory} looks at. */
 export interface NodeMemoryParts {
   readonly heap: Heap;
   /** Says how much memory it takes, in the heap and outside. */
-  readonly state: { readonly memory: number };
+  readonly state: Pick<KvMachine, 'memory' | 'allowHeap'>;
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
   readonly logger: Logger;
   /** What the operator lets the node use, in bytes; null for what there is. */
@@ -44,6 +48,7 @@ export class NodeMemory implements KvMemory {
   constructor(parts: NodeMemoryParts) {
     this.#parts = parts;
     this.#meter = new HeapMeter(parts.heap, parts.state);
+    parts.state.allowHeap(Math.min(this.#heapLimit * SPARE_SHARE, MOST_SPARE_BYTES));
     this.#stop = parts.heap.collected(() => {
       this.#meter.collected();
       this.#tell();

@@ -1,6 +1,6 @@
 import { type Logger, silentLogger } from '@smalti/core';
 import type { MemoryUse } from '@smalti/raft';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { NodeMemory } from '../../src/memory/index.ts';
 import type { KvGroup } from '../../src/service/index.ts';
 
@@ -13,7 +13,7 @@ const heap = {
   collected: (look: () => void) => collect(look),
   collect: () => void asked.push(now),
 };
-const state = { memory: 0 };
+const state = { memory: 0, allowHeap: vi.fn() };
 let now = 0;
 let timer: (() => void) | null;
 let looks: () => void;
@@ -67,6 +67,13 @@ beforeEach(() => {
 });
 
 describe('the memory of a node', () => {
+  it('spares a sixteenth of the heap for the state, and 40 MiB at most', () => {
+    expect(state.allowHeap).toHaveBeenLastCalledWith(LIMIT / 16);
+    heap.limit = 2 ** 32;
+    make(null);
+    expect(state.allowHeap).toHaveBeenLastCalledWith(40 * 2 ** 20);
+  });
+
   it('grows and shrinks with the state, whatever V8 has not collected yet', () => {
     state.memory = 600;
     heap.used = 5_000;

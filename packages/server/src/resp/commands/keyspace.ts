@@ -249,6 +249,7 @@ async function matching(call: Call, capture: KvCapture, pattern: string): Promis
     found.push(bulk(key));
     return bytes <= maxReplyBytes;
   });
+  capture.release();
   return bytes > maxReplyBytes ? tooLong(maxReplyBytes) : array(found);
 }
 
