@@ -14,6 +14,14 @@ export const collections: readonly Mutant[] = [
     replace: '',
   },
   {
+    id: 'captured-strings-written',
+    of: 'H16',
+    what: 'Strings are written in place though a checkpoint is being cut of them',
+    file: 'packages/collections/src/packed/packed-map.ts',
+    find: '    if (this.#sharers.count === 1) block.own();\n',
+    replace: '    if (this.#sharers.count <= 2) block.own();\n',
+  },
+  {
     id: 'expiry-left-out',
     of: SAFETY,
     what: 'A field that expires is in a checkpoint as one that stays',

@@ -28,6 +28,15 @@ export const logs: readonly Mutant[] = [
       'export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat): void {\n  hear(core, from, message.term, message.logEnd);\n  const cut = (Math.max(core.commit, message.commit) + 1) as Index;\n  if (cut <= core.log.last.index && core.session === null) stageTruncation(core, cut);\n',
   },
   {
+    id: 'slabs-written-too-soon',
+    of: 'Raft §5.3',
+    what: 'Memory that still has entries of the window is written again',
+    file: 'packages/raft/src/engine/frame-queue.ts',
+    find: '    this.#slabsFrom += emptied * this.#slabBytes;\n',
+    replace:
+      '    this.#slabsFrom += emptied * this.#slabBytes;\n    this.#spare.push(...this.#slabs.slice(0, 1));\n',
+  },
+  {
     id: 'no-join-check',
     of: 'Raft §5.3',
     what: 'Entries are appended whatever comes before them',

@@ -1,4 +1,4 @@
-import type { KvCommand, KvResult } from '@smalti/collections';
+import type { KvCommand, KvResult, KvStep } from '@smalti/collections';
 
 /** A member with what is kept of it, and when it expires. */
 interface Entry {
@@ -18,6 +18,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 /** Collections as plain JavaScript has them, for the changes that clients make, one after the other as the log has them. */
 export class CollectionsModel {
   readonly #keys = new Map<string, Held>();
+  readonly #strings = new Map<string, string>();
 
   /** Carries out a change with a look at what is there then. @returns what is wrong with the result, or null. */
   judge(command: KvCommand, result: KvResult, time: number): string | null {
@@ -25,6 +26,7 @@ export class CollectionsModel {
     const [change, look] = command.steps;
     const [changed, seen] = result.results;
     if (change === undefined || look === undefined || !('key' in look || 'keys' in look)) return 'no change';
+    if (look.op === 'mget') return this.#judgeStrings(change, look.keys, seen);
     const key = 'key' in look ? look.key : (look.keys[0] ?? '');
     this.#expire(key, time);
     const held = this.#keys.get(key) ?? { until: NEVER, members: new Map(), elements: [] };
@@ -33,6 +35,13 @@ export class CollectionsModel {
     this.#expire(key, time);
     const [expected, found] = [shown(this.#keys.get(key)), seen === undefined ? '' : textOf(seen)];
     return found === expected ? null : `${change.op} left ${found} at ${key}, and not ${expected}`;
+  }
+
+  #judgeStrings(change: KvStep, keys: readonly string[], seen: KvResult | undefined): string | null {
+    if (change.op === 'mset') for (const [key, text] of change.items) this.#strings.set(key, text);
+    if (change.op === 'del') for (const key of change.keys) this.#strings.delete(key);
+    const [expected, found] = [keys.map((key) => this.#strings.get(key)).join(), seen && textOf(seen)];
+    return found === expected ? null : `${change.op} left ${found} from ${keys[0]} on, and not ${expected}`;
   }
 
   /** What has expired is gone, and so is a collection that has nothing left. */

@@ -12,7 +12,7 @@ const EXPIRY_MS = [100, 1_000, 10_000] as const;
 /** Both zeros are equal, and have bytes of their own. */
 const SCORES = [-0, 0, 0.5, 1, 2, Number.NEGATIVE_INFINITY] as const;
 
-/** A type of collections: how all of one is seen, and how one is changed. */
+/** A type of collections, or strings: how all of one is seen, and how one is changed. */
 interface Kind {
   readonly look: (key: string) => KvStep;
   readonly changes: readonly ((key: string, random: SimRandom) => KvPlainCommand)[];
@@ -22,6 +22,15 @@ const ALL = { by: 'rank', from: 0, to: -1 } as const;
 const WHEN = { nx: false, xx: false, gt: false, lt: false };
 
 const KINDS: Readonly<Record<string, Kind>> = {
+  // Each member is a key of its own: so many fill several blocks.
+  strings: {
+    look: (key) => ({ op: 'mget', keys: Array.from({ length: MEMBERS }, (_, i) => `${key} member ${i}`) }),
+    changes: [
+      (key, random) => ({ op: 'mset', items: some(random).map((name) => [`${key} ${name}`, text(random)]) }),
+      (key, random) => ({ op: 'mset', items: [[`${key} member ${random.below(MEMBERS)}`, text(random)]] }),
+      (key, random) => ({ op: 'del', keys: some(random).map((name) => `${key} ${name}`) }),
+    ],
+  },
   hash: {
     look: (key) => ({ op: 'hall', key, what: 'both' }),
     changes: [
@@ -77,7 +86,7 @@ const RARE: Kind['changes'] = [
   (key, random) => ({ op: 'expire', key, in: random.pick(EXPIRY_MS), when: 'always' }),
 ];
 
-/** Hashes, lists, sets and sorted sets of the product's own machine. Each change shows all that is there then. */
+/** Strings, hashes, lists, sets and sorted sets of the product's own machine. Each change shows all that is there then. */
 export const collections: Workload = {
   name: 'collections',
   onlyIf: ({ seed }) => new SimRandom(`collections ${seed}`).chance(SHARE),

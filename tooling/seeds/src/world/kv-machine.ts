@@ -42,6 +42,9 @@ export function isSameResult(a: KvResult, b: KvResult): boolean {
 /** Names the machine, in the identity of the group. */
 export const KV_SIGNATURE = 'smalti.test/kv/1';
 
+/** So little that strings wait beside blocks, and that blocks are copied all the same. */
+const SPARE_HEAP_BYTES = 8 * 1024;
+
 const OPS = ['set', 'append', 'cas', 'delete', 'poison', 'refuse', 'keyspace'] as const;
 
 const commands: Codec<KvCommand> = {
@@ -151,7 +154,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
   readonly queries = queries;
   #values = noValues();
   #trail = NO_TRAIL;
-  /** Maps, lists, sets and sorted sets as the product has them. */
+  /** Strings, maps, lists, sets and sorted sets as the product has them. */
   readonly #keyspace = new Keyspace();
   readonly #applied: ApplyListener;
   readonly #restored: RestoreListener;
@@ -174,6 +177,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
     this.#restored = restored;
     this.#weakness = weakness;
     this.#habits = habits;
+    this.#keyspace.allowHeap(SPARE_HEAP_BYTES);
     if (habits.alarms) {
       this.nextDeadline = () => {
         const next = this.#keyspace.nextDeadline();
