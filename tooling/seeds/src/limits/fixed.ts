@@ -50,7 +50,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   ],
   'what something costs, or is taken to cost: nothing is bounded by it alone': [
     'core/session-limits:REPLY_OVERHEAD',
-    'raft/log',
+    'raft/entry-window:OVERHEAD_BYTES',
     'raft/defaults:MESSAGE_HEAD_BYTES',
     'raft/defaults:MESSAGE_HEAD_SHARE',
     'raft/defaults:FRAMES_SHARE',
@@ -101,7 +101,11 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'core/refusal-reporter',
     'raft/core',
   ],
-  'how something is done the quickest way, whatever it is': ['core/byte-writer:SHORT_BYTES'],
+  'how something is done the quickest way, whatever it is': [
+    'core/byte-writer:SHORT_BYTES',
+    'raft/entry-window:MOST_FRESH_BYTES',
+    'raft/entry-window:LEAST_SLAB_BYTES',
+  ],
   'what is kept of memory, and not of anything that happens': [
     'core/part-memory',
     'core/reused-writer',
