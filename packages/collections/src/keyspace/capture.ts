@@ -25,7 +25,7 @@ export class KvCapture {
     this.system = system;
   }
 
-  /** It is not used any more. Until all captures are released, the machine copies strings to overwrite them. */
+  /** Releases the capture, which may not be used afterwards. Until all are released, the machine copies strings to overwrite them. */
   release(): void {
     this.items.release();
   }

@@ -248,7 +248,7 @@ export class KvState {
     return { keys: keys.filter((key) => this.has(key)), next };
   }
 
-  /** What is held now, in O(1): later changes do not reach it. Writes are faster again once its strings are released. */
+  /** A copy of the content, in O(1): later changes do not reach it. Writes are faster again once its strings are released. */
   content(): StateContent {
     const [items, deadlines, collections] = [this.#items, this.#deadlines, this.#collections];
     return { items: items.clone(), deadlines: deadlines.clone(), collections: collections.clone() };

@@ -22,7 +22,7 @@ const KEY_TEXT = String.fromCharCode(KEY);
 /** Of a value, before its text. */
 const LASTS_HEAD = 1;
 const EXPIRES_HEAD = 9;
-/** What a string beside the bytes takes of the heap, besides its characters. */
+/** Heap bytes of a string that waits beside a block, besides its characters. */
 const NEWER_BYTES = 80;
 /** Blocks copy their bytes after different numbers of strings: so many differences, of so many bytes each. */
 const TURNS = 8;
@@ -33,7 +33,7 @@ interface Newer {
   readonly at: number;
   readonly item: KvItem;
   readonly before: Newer | null;
-  /** What all of them take. */
+  /** Heap bytes of this string and those before it. */
   readonly bytes: number;
   /** A bit for the place of each, which two places share: most looks end here. */
   readonly places: number;

@@ -59,7 +59,7 @@ export class PackedMap {
     return copy;
   }
 
-  /** It is not used any more, nor is anything that walks it. Without this, the others copy what they write: no more than that. */
+  /** Releases the map: it and its iterators throw afterwards. Until then, its copies write no shared block in place. */
   release(): void {
     if (this.#tree === null) return;
     this.#tree = null;

@@ -1,20 +1,20 @@
 import { type Entry, type Index, invariant, readFrames } from '@smalti/core';
 import { FrameQueue } from './frame-queue.ts';
 
-/** What an entry costs in memory besides its frame: the object, and the view of the frame. */
+/** Memory of an entry besides its frame: the object, and the view of the frame. */
 const OVERHEAD_BYTES = 256;
 /** The newest entries stay as they came, committed or not: such a share of the window, and at most so many bytes. */
 const FRESH_SHARE = 1 / 128;
 const MOST_FRESH_BYTES = 256 * 1024;
 const LEAST_SLAB_BYTES = 64;
 
-/** What an entry costs in memory, in bytes. */
+/** Memory of an entry, in bytes. */
 export function bytesOf(entry: Entry): number {
   return entry.frame.length + OVERHEAD_BYTES;
 }
 
 /**
- * The last entries of the log, up to a bound of bytes. Those that are committed and no longer new are seldom asked for, and are
+ * The last entries of the log, up to a bound of bytes. The older committed ones are seldom asked for, and are
  * packed into memory that is used again. Kept as they came they would grow old, and only a collection of the whole heap, which
  * holds up commands, would free them.
  *
