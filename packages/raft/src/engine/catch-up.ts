@@ -1,6 +1,7 @@
 import { type Anchor, type Cursor, type Index, invariant, type MemberKey } from '@smalti/core';
 import { type Core, send } from './core.ts';
 import { noteInflight, type Progress, probeFrom } from './progress.ts';
+import { appendBytesFor } from './ration.ts';
 import { MAX_TERM_ROWS } from './term-table.ts';
 
 /*
@@ -15,7 +16,7 @@ import { MAX_TERM_ROWS } from './term-table.ts';
  * @param anchored that it was found to lack what our log begins after: it is told of what follows the checkpoint.
  */
 export function sendCatchUp(core: Core, to: MemberKey, progress: Progress, anchored = false): void {
-  const { log, options } = core;
+  const { log } = core;
   const anchor = tellable(core);
   const holdsBase = progress.match >= log.base.index;
   const bridge = anchored && !holdsBase ? anchor : null;
@@ -29,7 +30,7 @@ export function sendCatchUp(core: Core, to: MemberKey, progress: Progress, ancho
   const least = Math.max(progress.catchUp?.position ?? 0, holdsBase ? 0 : (anchor?.at.index ?? 0));
   const reached = Math.min(most, Math.max(log.windowFirst - 1, least)) as Index;
   const position = cursorAt(core, reached);
-  const entries = log.slice((reached + 1) as Index, log.last.index, options.maxAppendBytes) ?? [];
+  const entries = log.slice((reached + 1) as Index, log.last.index, appendBytesFor(core, progress)) ?? [];
   core.tickets += 1;
   const ticket = core.tickets;
   probeFrom(progress, (reached + entries.length + 1) as Index);

@@ -158,6 +158,11 @@ export interface Core {
   /** Our first entry of this term: nothing older is committed by counting, nothing is read before it is committed. */
   termStart: Index;
   heartbeatAt: number;
+  /** As a leader: the commit index when heartbeats were due last, and by how much it had grown since the time before. */
+  commitAtBeat: Index;
+  committedInBeat: number;
+  /** As a leader: until then the group counts as one at work. */
+  atWorkUntil: number;
   /** As a leader: when observers are sent what was put off, or infinity if there is nothing. */
   observersAt: number;
   /** As a leader: when followers are told the commit index if no entries have told it, or infinity if they know it. */
@@ -260,6 +265,9 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     peers: new Map(),
     termStart: 0 as Index,
     heartbeatAt: Number.POSITIVE_INFINITY,
+    commitAtBeat: 0 as Index,
+    committedInBeat: 0,
+    atWorkUntil: Number.NEGATIVE_INFINITY,
     observersAt: Number.POSITIVE_INFINITY,
     commitAt: Number.POSITIVE_INFINITY,
     round: 0,

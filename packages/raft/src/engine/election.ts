@@ -178,6 +178,8 @@ function becomeLeader(core: Core): void {
   core.transfer = null;
   core.settled = 0 as Index;
   core.round = 0;
+  core.commitAtBeat = core.commit;
+  core.atWorkUntil = Number.NEGATIVE_INFINITY;
   forgetReads(core);
   for (const key of trackedPeers(core)) newPeer(core, key);
   // Raft §8: nothing can be committed, and nothing read, before an entry of the new term.

@@ -1,6 +1,12 @@
 import type { Entry, Index } from '@smalti/core';
 import { bytesOf } from './entry-window.ts';
 
+/** What is left to be sent before the next heartbeat. It lasts until both are used up. */
+export interface Ration {
+  entries: number;
+  bytes: number;
+}
+
 /** What a leader knows of one follower (Raft figure 2: nextIndex, matchIndex), and how it sends to it. */
 export interface Progress {
   /** The follower's disk is known to hold the leader's log up to here, in this term and this life of its process. */
@@ -30,6 +36,8 @@ export interface Progress {
    * The follower only keeps them for later, and all at once they would hold up commands for as long as they are encoded.
    */
   awaitsBeat: boolean;
+  /** A learner's, of committed entries, while the group is at work. Else null. */
+  ration: Ration | null;
   /** Appends that were not answered: their last index and their bytes. */
   inflight: { last: Index; bytes: number }[];
   inflightBytes: number;
@@ -69,6 +77,7 @@ export function newProgress(next: Index, now: number): Progress {
     catchUp: null,
     asked: null,
     awaitsBeat: false,
+    ration: null,
     inflight: [],
     inflightBytes: 0,
     paced: false,

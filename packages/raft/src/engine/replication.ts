@@ -23,6 +23,7 @@ import {
   streamFrom,
 } from './progress.ts';
 import { isObserver } from './quorum.ts';
+import { appendBytesFor, drawRation, hasHadRation, rationFor, renewRations } from './ration.ts';
 import { confirmReads, forgetReadsOf, forgetRemoteReads, startRound } from './reads.ts';
 import { beginRest, lookMs, mayRest, rests } from './rest.ts';
 import { pursueTransfer } from './transfer.ts';
@@ -47,6 +48,7 @@ export function newPeer(core: Core, key: MemberKey): Progress {
   progress.bonded = core.bonded.has(key);
   progress.pulses = core.pulsing.has(key);
   progress.paced = isObserver(core.log.configuration, key);
+  progress.ration = rationFor(core, key);
   core.peers.set(key, progress);
   return progress;
 }
@@ -118,7 +120,7 @@ function serve(core: Core, to: MemberKey, progress: Progress): void {
   tellCommit(core, to, progress, true);
 }
 
-/** Sends one follower what it lacks: one question in `probe`, else a stream within its bound. */
+/** Sends one follower what it lacks: one question in `probe`, else a stream within its bound and its ration. */
 export function sendAppends(core: Core, to: MemberKey, progress: Progress, atOnce = false): void {
   if (!progress.bonded || progress.reading !== null) return;
   if (progress.mode === 'probe') {
@@ -130,7 +132,8 @@ export function sendAppends(core: Core, to: MemberKey, progress: Progress, atOnc
     progress.next <= core.log.last.index &&
     progress.inflightBytes < core.options.maxInflightBytes &&
     progress.reading === null &&
-    !(progress.mode === 'catch-up' && progress.awaitsBeat)
+    !(progress.mode === 'catch-up' && progress.awaitsBeat) &&
+    !hasHadRation(core, progress)
   ) {
     if (!sendOne(core, to, progress)) return;
     progress.awaitsBeat = progress.mode === 'catch-up' && progress.next <= core.commit;
@@ -147,7 +150,7 @@ function sendOne(core: Core, to: MemberKey, progress: Progress): boolean {
     sendAppend(core, to, progress, shared.message);
     return true;
   }
-  const entries = log.slice(next, log.last.index, options.maxAppendBytes);
+  const entries = log.slice(next, log.last.index, appendBytesFor(core, progress));
   if (entries === null) {
     if (next <= core.commit) {
       // Others have it too. Only what is not committed yet has to come from here, be it from the disk.
@@ -187,6 +190,7 @@ function sendAppend(core: Core, to: MemberKey, progress: Progress, message: Appe
     progress.asked = { end: last?.index ?? message.prev.index };
   } else if (last !== undefined) {
     noteInflight(progress, message.entries);
+    drawRation(core, progress, message.entries);
     progress.next = (last.index + 1) as Index;
   }
   progress.toldCommit = message.commit;
@@ -260,6 +264,7 @@ function beatSoon(core: Core): void {
 /** The time of heartbeats has come: to all that do not rest. */
 export function beatOrRest(core: Core): void {
   core.heartbeatAt = core.now + core.options.heartbeatMs;
+  renewRations(core);
   if (startRound(core) || core.reads.asked !== null || asksClocks(core)) {
     broadcastHeartbeats(core);
     return;
