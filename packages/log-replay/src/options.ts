@@ -23,8 +23,9 @@ export interface LogReplayOptions {
   readonly fetchTimeoutMs?: number;
   /**
    * While the group commits, at most so many bytes of entries a second are fetched (or four times as much as it
-   * commits, if that is more), so that writes keep their latency. A session begins at a sixteenth of it and doubles
-   * that every tenth of a second. Default: 1 MiB. Up to 1 GiB; 0 for no limit. A group in which nothing happens
+   * commits, if that is more), so that writes keep their latency. A session begins at a sixteenth of it, 64 KiB at
+   * most, and doubles that every tenth of a second. While answers are delayed it takes less, down to an eighth (or twice
+   * as much as the group commits). Default: 1 MiB. Up to 1 GiB; 0 for no limit. A group in which nothing happens
    * serves as fast as it can.
    */
   readonly busyBytesPerSecond?: number;

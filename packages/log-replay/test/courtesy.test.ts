@@ -37,6 +37,16 @@ describe('while the group commits', () => {
     expect(sources.sort()).toEqual(['a', 'leader']);
   });
 
+  it('more slowly while answers are delayed', () => {
+    const bench = lacking(400, MIB);
+    bench.run(2_000);
+    const before = bench.joiner.verifiedBytes;
+    bench.conditions.latencyMs = 12;
+    bench.run(2_000);
+    expect(bench.joiner.verifiedBytes - before).toBeGreaterThan(MIB / 4);
+    expect(bench.joiner.verifiedBytes - before).toBeLessThan(MIB);
+  });
+
   it('a little at a time', () => {
     const bench = lacking(100, MIB);
     bench.run(2_000);

@@ -136,7 +136,8 @@ function plain(message: Exclude<SnapshotSyncMessage, Parts>): object {
       return { ask: message };
     case 'offer': {
       const checkpoints = message.checkpoints.map(({ at, root, bytes }) => ({
-        ...at,
+        index: at.index,
+        term: at.term,
         root: fromHex(root),
         bytes,
       }));
@@ -148,7 +149,7 @@ function plain(message: Exclude<SnapshotSyncMessage, Parts>): object {
     }
     case 'lease': {
       const { nonce, at, release } = message;
-      return { lease: { nonce, ...at, release, root: fromHex(message.root) } };
+      return { lease: { nonce, index: at.index, term: at.term, release, root: fromHex(message.root) } };
     }
     case 'entries':
       return { entries: entryCodec.encode(message.message) };

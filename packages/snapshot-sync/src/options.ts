@@ -22,9 +22,11 @@ export interface SnapshotSyncOptions {
    */
   readonly fetchTimeoutMs?: number;
   /**
-   * While the group commits, at most so many bytes a second are fetched (or four times as much as it commits, if that
-   * is more), so that writes keep their latency. Default: 16 MiB. Up to 1 GiB; 0 for no limit. A group in which nothing
-   * happens serves as fast as it can.
+   * While the group commits, at most so many bytes a second are fetched, so that writes keep their latency; of the
+   * entries after the checkpoint four times as much as it commits, if that is more. A session begins slowly, and takes
+   * less while answers are delayed, down to an eighth. Each younger checkpoint that is announced doubles the rate of
+   * parts, and delays lower it no more. Default: 16 MiB. Up to 1 GiB; 0 for no limit. A group in which nothing happens
+   * serves as fast as it can.
    */
   readonly busyBytesPerSecond?: number;
   /** The most bytes of parts that are served in a second, to all peers together. Default: 256 MiB. From 4 KiB to 1 GiB. */

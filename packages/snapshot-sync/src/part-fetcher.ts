@@ -29,6 +29,8 @@ export class PartFetcher {
   readonly #offers = new Map<PeerId, readonly Offered[]>();
   /** How many parts came from whom. */
   readonly sources = new Map<PeerId, number>();
+  /** The index of the youngest checkpoint that was announced. */
+  #announced: number;
   /** Rounds of questions since somebody could be asked for parts. */
   #rounds = 0;
   /** Since when somebody answers and nobody has what is missing, or null. */
@@ -39,6 +41,7 @@ export class PartFetcher {
     const capMs = settings.fetchTimeoutMs;
     this.#settings = settings;
     this.#nonce = nonce;
+    this.#announced = cx.anchor?.at.index ?? Number.POSITIVE_INFINITY;
     this.#peers = new KnownPeers({
       slowRestMs: Math.min(capMs, 2 * heartbeatMs),
       wrongRestMs: Math.min(capMs, 2 * electionMs),
@@ -52,7 +55,7 @@ export class PartFetcher {
       capMs,
       hedgeMs: 2 * heartbeatMs,
     });
-    this.#courtesy = new Courtesy(entrySettings(settings), cx.ceiling, cx.timing, cx.clock.now());
+    this.#courtesy = new Courtesy(entrySettings(settings), cx.ceiling, cx.timing, cx.clock.now(), 'parts');
   }
 
   /** Whom it waits for. */
@@ -88,6 +91,7 @@ export class PartFetcher {
       this.#giveBack(request, missingParts);
     }
     for (const id of this.#names.keys()) if (this.#requests.find(id) === undefined) this.#names.delete(id);
+    this.#noticeAnchor(cx);
     this.#courtesy.notice(cx.ceiling, now);
     this.#hedge(missingParts, cx);
     this.#plan(missingParts, cx);
@@ -153,10 +157,11 @@ export class PartFetcher {
   #keep(
     names: readonly PartName[],
     parts: readonly Uint8Array[],
-    { peer, bytes: most }: Request,
+    request: Request,
     missingParts: MissingParts,
     cx: SessionContext,
   ): string | null {
+    const { peer, bytes: most } = request;
     if (parts.length > names.length) return `${parts.length} parts, where ${names.length} were asked for`;
     const now = cx.clock.now();
     const all = parts.reduce((sum, { length }) => sum + length, 0);
@@ -180,6 +185,7 @@ export class PartFetcher {
     if (kept > 0) this.#unservedSince = null;
     this.sources.set(peer, (this.sources.get(peer) ?? 0) + kept);
     this.#courtesy.received(parts.length, all, now);
+    this.#courtesy.answered(request, all, now);
     return wrong;
   }
 
@@ -262,6 +268,13 @@ export class PartFetcher {
       if (cx.sendTo(peer, { type: 'ask', nonce: this.#nonce })) this.#peers.asked(peer, now);
     }
     if (urgent && peers.length > 0) this.#rounds += 1;
+  }
+
+  /** Each younger checkpoint brings the moment nearer at which the one that is fetched cannot be installed any more. */
+  #noticeAnchor({ anchor }: SessionContext): void {
+    if (anchor === null) return;
+    if (anchor.at.index > this.#announced) this.#courtesy.hurry();
+    this.#announced = anchor.at.index;
   }
 
   #notice(missingParts: MissingParts, now: number): void {

@@ -1,4 +1,5 @@
-import { expect, it } from 'vitest';
+import { toPeerId } from '@smalti/core';
+import { describe, expect, it } from 'vitest';
 import { Courtesy } from '../src/index.ts';
 import { SETTINGS } from './settings.ts';
 
@@ -10,4 +11,97 @@ it('of a group at work few entries are asked for at a time, and of a quiet one a
   expect(courtesy.batchEntries(50)).toBe(SETTINGS.batchEntries);
   courtesy.received(10, 10 * 1024, 0);
   expect(courtesy.batchEntries(0)).toBe(8);
+});
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+const TIMING = { heartbeatMs: 100, electionMs: 1_000 };
+const BATCH = 64 * KIB;
+
+/** One who fetches from one peer, a request at a time, while the group commits. */
+class Fetching {
+  readonly courtesy: Courtesy;
+  readonly commitsPerSecond: number;
+  now = 0;
+
+  constructor(fetches: 'entries' | 'parts', commitsPerSecond = 100) {
+    this.commitsPerSecond = commitsPerSecond;
+    this.courtesy = new Courtesy({ ...SETTINGS, busyBytesPerSecond: 16 * MIB }, 0, TIMING, 0, fetches);
+  }
+
+  /** An answer of entries of 4 KiB, and the pause after it. Gives how long both took. */
+  ask(tookMs: number, bytes = BATCH, peer = 'a'): number {
+    const { courtesy, now: sentAt } = this;
+    this.now += tookMs;
+    courtesy.notice(Math.floor((this.now * this.commitsPerSecond) / 1_000), this.now);
+    courtesy.received(bytes / (4 * KIB), bytes, this.now);
+    courtesy.answered({ peer: toPeerId(peer), sentAt }, bytes, this.now);
+    this.now += courtesy.waitMs(this.now);
+    return this.now - sentAt;
+  }
+
+  /** MiB a second of three seconds of answers that take so long. */
+  rate(tookMs: number, bytes = BATCH, peer = 'a'): number {
+    let [ms, all] = [0, 0];
+    for (; ms < 3_000; all += bytes) ms += this.ask(tookMs, bytes, peer);
+    return (all * 1_000) / ms / MIB;
+  }
+
+  /** Until the beginning is over, with answers that take so long. */
+  warm(tookMs = 1, bytes = BATCH): this {
+    this.rate(tookMs, bytes);
+    return this;
+  }
+}
+
+describe('answers that are delayed', () => {
+  it('lower the rate by their delay, down to an eighth, and it is back when they are quick again', () => {
+    const fetching = new Fetching('parts').warm();
+    expect(fetching.rate(1)).toBeCloseTo(16, 0);
+    expect(fetching.ask(5)).toBeCloseTo(16);
+    expect(fetching.rate(20)).toBeCloseTo(2, 1);
+    expect(fetching.rate(1)).toBeCloseTo(16, 0);
+  });
+
+  it('leave twice as many entries as the group commits', () => {
+    expect(new Fetching('entries', 512).warm().rate(10)).toBeCloseTo(4, 0);
+  });
+
+  it('are followed by no pause if they took as long as the lowest rate allows', () => {
+    expect(new Fetching('entries').warm(60).ask(80)).toBe(80);
+  });
+
+  it('are followed by no longer pause than from one heartbeat to the next', () => {
+    const fetching = new Fetching('parts').warm(1, MIB);
+    expect(fetching.ask(200, MIB)).toBe(200 + TIMING.heartbeatMs);
+  });
+
+  it('are not those that are longer, or of a peer that is farther away', () => {
+    expect(new Fetching('parts').warm(1, 8 * KIB).rate(3)).toBeCloseTo(16, 0);
+    expect(new Fetching('parts').warm(1).rate(3, BATCH, 'far')).toBeCloseTo(16, 0);
+  });
+});
+
+describe('the rate of parts', () => {
+  it('begins at 64 KiB a second, and is reached after two seconds', () => {
+    const { courtesy } = new Fetching('parts');
+    courtesy.notice(10, 0);
+    courtesy.received(1, 16 * KIB, 0);
+    expect(courtesy.waitMs(0)).toBeCloseTo(230);
+    courtesy.notice(20, 1_500);
+    courtesy.received(1, 4 * MIB, 2_000);
+    expect(courtesy.waitMs(2_000)).toBeCloseTo(230);
+  });
+
+  it('does not grow with the commits, as that of entries does', () => {
+    expect(new Fetching('parts', 2_048).warm().rate(1)).toBeCloseTo(16, 0);
+    expect(new Fetching('entries', 2_048).warm().rate(1)).toBeCloseTo(32, -1);
+  });
+
+  it('is doubled in a hurry, whatever the delay', () => {
+    const fetching = new Fetching('parts').warm();
+    fetching.courtesy.hurry();
+    expect(fetching.rate(1)).toBeCloseTo(32, 0);
+    expect(fetching.ask(10)).toBe(10);
+  });
 });

@@ -1,9 +1,18 @@
 import type { SyncTiming } from '@smalti/core';
 import { Pace } from '../pace.ts';
+import type { Request } from '../request-table.ts';
+import { Delays } from './delays.ts';
 import type { EntrySettings } from './entry-settings.ts';
 
-/** So many times as fast as the group writes is fetched at least, or the end would never be reached. */
+/** Entries are fetched so many times as fast as the group commits them, if that is more than the rate. */
 const AHEAD = 4;
+/** From a request to the next there is at least so many times the delay of its answer. */
+const PAUSE_FOR_DELAY = 4;
+/** Such pauses leave so much of the rate, and of entries so many times what is committed, or the end would never come. */
+const LEAST_SHARE = 1 / 8;
+const LEAST_AHEAD = 2;
+/** So often the rate is doubled for what gets outdated, at most. */
+const MOST_HURRIED = 10;
 const LEADER_EVERY = 8;
 /** So many commits make a group one at work. */
 const AT_WORK_ENTRIES = 8;
@@ -15,8 +24,13 @@ const LEAST_BATCH_BYTES = 8 * 1024;
 /** So much of a second's bytes is one answer, so that they come evenly. */
 const BATCH_MS = 16;
 /** It begins with a small part of the rate, and doubles it until the rate is reached. */
-const DOUBLINGS = 4;
+const FIRST_SHARE = 1 / 16;
+const MOST_FIRST_BYTES_PER_SECOND = 64 * 1024;
 const DOUBLED_EVERY_MS = 100;
+/** Whoever needs parts has just been started as a rule, and compiles all that it does. */
+const PARTS_DOUBLED_EVERY_MS = 250;
+/** The beginning adds no longer pause than this to one answer. */
+const FIRST_PAUSE_MS = 400;
 /** Of an entry, before any was seen. */
 const TYPICAL_BYTES = 256;
 
@@ -24,14 +38,21 @@ const TYPICAL_BYTES = 256;
  * Whoever serves entries also serves writes. While the group commits, entries are asked for at a bounded rate, a little
  * at a time; in a quiet group as fast as they come. It begins slowly: who comes back after a while has much else to do in
  * its first moments, with code that has not run for long, and a line that is slow must not be flooded before it is known.
+ * It slows down while answers are delayed: then cores, disks or lines are full, and writes wait for them as well.
  */
 export class Courtesy {
   readonly #settings: EntrySettings;
   readonly #timing: SyncTiming;
+  readonly #fetches: 'entries' | 'parts';
   readonly #countMs: number;
   /** For so long nothing is committed before the group counts as quiet. */
   #quietMs: number;
   readonly #pace = new Pace();
+  readonly #delays = new Delays();
+  /** Until then nothing is asked for, since answers were delayed. */
+  #pauseEnd = Number.NEGATIVE_INFINITY;
+  /** How often it was told to hurry. */
+  #hurried = 0;
   #ceiling: number;
   /** Entries that were committed since it began. */
   #seen = 0;
@@ -51,7 +72,15 @@ export class Courtesy {
   #bytes = 0;
   #entries = 0;
 
-  constructor(settings: EntrySettings, ceiling: number, timing: SyncTiming, now: number) {
+  /** @param fetches what is asked for. The rate of parts does not go by what the group commits: see `hurry`. */
+  constructor(
+    settings: EntrySettings,
+    ceiling: number,
+    timing: SyncTiming,
+    now: number,
+    fetches: 'entries' | 'parts' = 'entries',
+  ) {
+    this.#fetches = fetches;
     this.#settings = settings;
     this.#timing = timing;
     this.#countMs = 2 * timing.heartbeatMs;
@@ -104,8 +133,24 @@ export class Courtesy {
     if (!this.isBusy(now) || bytes === 0) return;
     const slow = bytes / this.#bytesPerSecond(now);
     // A single entry can be longer than a second's bytes at the beginning: it is no reason to wait for long.
-    const most = bytes / this.#fullBytesPerSecond + (DOUBLINGS * DOUBLED_EVERY_MS) / 1000;
+    const most = bytes / this.#fullBytesPerSecond + FIRST_PAUSE_MS / 1000;
     this.#pace.spend(bytes, bytes / Math.min(slow, most), now);
+  }
+
+  /** A request was answered with so many bytes. If the answer was delayed, the next request waits. */
+  answered({ peer, sentAt }: Pick<Request, 'peer' | 'sentAt'>, bytes: number, now: number): void {
+    if (bytes === 0) return;
+    const delayMs = this.#delays.note(peer, bytes, now - sentAt);
+    if (!this.isBusy(now) || this.#hurried > 0) return;
+    const pauseMs = Math.min(PAUSE_FOR_DELAY * delayMs, (bytes * 1000) / this.#leastBytesPerSecond);
+    // It counts from the request: what the answer took is part of it, or a long line would leave less than the least.
+    const end = Math.max(this.#pauseEnd, sentAt) + pauseMs;
+    this.#pauseEnd = Math.min(end, now + this.#timing.heartbeatMs);
+  }
+
+  /** What is fetched gets outdated. The rate is doubled, and delays lower it no more. */
+  hurry(): void {
+    this.#hurried = Math.min(this.#hurried + 1, MOST_HURRIED);
   }
 
   isBusy(now: number): boolean {
@@ -115,7 +160,7 @@ export class Courtesy {
 
   /** Milliseconds until more may be asked for. */
   waitMs(now: number): number {
-    return this.isBusy(now) ? this.#pace.waitMs(now) : 0;
+    return this.isBusy(now) ? Math.max(this.#pace.waitMs(now), this.#pauseEnd - now) : 0;
   }
 
   requestsPerPeer(now: number): number {
@@ -147,10 +192,22 @@ export class Courtesy {
 
   #bytesPerSecond(now: number): number {
     const passed = this.#beganAt === null ? 0 : now - this.#beganAt;
-    return this.#fullBytesPerSecond * Math.min(1, 2 ** (passed / DOUBLED_EVERY_MS - DOUBLINGS));
+    const full = this.#fullBytesPerSecond;
+    const everyMs = this.#fetches === 'parts' ? PARTS_DOUBLED_EVERY_MS : DOUBLED_EVERY_MS;
+    const first = Math.min(FIRST_SHARE * full, MOST_FIRST_BYTES_PER_SECOND);
+    return Math.min(full, first * 2 ** (passed / everyMs));
   }
 
   get #fullBytesPerSecond(): number {
-    return Math.max(this.#settings.busyBytesPerSecond, AHEAD * this.#perSecond * this.#each);
+    return Math.max(this.#settings.busyBytesPerSecond * 2 ** this.#hurried, AHEAD * this.#growth);
+  }
+
+  get #leastBytesPerSecond(): number {
+    return Math.max(LEAST_SHARE * this.#settings.busyBytesPerSecond, LEAST_AHEAD * this.#growth);
+  }
+
+  /** Bytes a second by which the entries that are to be fetched become more, about. */
+  get #growth(): number {
+    return this.#fetches === 'entries' ? this.#perSecond * this.#each : 0;
   }
 }

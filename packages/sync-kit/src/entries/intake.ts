@@ -76,6 +76,7 @@ function takeRun(
     return;
   }
   episode.courtesy.received(entries.length, message.frames.length, cx.clock.now());
+  episode.courtesy.answered(request, message.frames.length, cx.clock.now());
   const begins = runs.at(message.first) === undefined;
   const added = runs.offer({ first: message.first, items: entries, source: peer });
   if (added > 0) episode.untold = null;

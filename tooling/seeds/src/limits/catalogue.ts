@@ -31,6 +31,11 @@ export const LIMITS: Limits = {
   'core/link-session': [{ name: 'MAX_WAITING_FOR_PONG', values: [256, 4_096] }],
 
   'raft/observers': [{ name: 'SERVED_IN_A_HEARTBEAT', values: [1, 16] }],
+  'raft/ration': [
+    { name: 'AT_WORK_ENTRIES', values: [1, 2] },
+    { name: 'LEAST_RATION_BYTES', values: [1, 1_000] },
+    { name: 'HELPING_BYTES', values: [1, 500] },
+  ],
   'raft/reconfiguration': [{ name: 'MAX_LAG', values: [20, 200] }],
   'raft/freshness': [{ name: 'KEPT', values: [1, 4] }],
   'raft/group-time': [
@@ -139,6 +144,7 @@ export const LIMITS: Limits = {
     { name: 'BUSY_BATCH_BYTES', values: [2_000, 16_000] },
     { name: 'LEAST_BATCH_BYTES', values: [500, 2_000] },
     { name: 'DOUBLED_EVERY_MS', values: [10, 500] },
+    { name: 'PARTS_DOUBLED_EVERY_MS', values: [10, 500] },
   ],
   'sync-kit/entry-server': [
     { name: 'MAX_QUEUED', values: [1, 4] },

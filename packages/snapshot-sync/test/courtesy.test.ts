@@ -1,0 +1,57 @@
+import { makeLog } from '@smalti/sync-bench';
+import { describe, expect, it } from 'vitest';
+import { Bench } from './bench.ts';
+import { checkpointAt } from './checkpoint-at.ts';
+
+const KIB = 1024;
+const RATE = 128 * KIB;
+const SOURCE = makeLog(1_000);
+const CHECKPOINT = checkpointAt(SOURCE[499], 30_000);
+const YOUNGER = checkpointAt(SOURCE[549], 10);
+
+/** A joiner that has fetched for two seconds, while the leader announces another entry every 20 ms. */
+function fetching(): Bench {
+  const options = { busyBytesPerSecond: RATE };
+  const bench = new Bench({
+    source: SOURCE,
+    checkpoints: [CHECKPOINT],
+    options,
+    position: 600,
+    ceiling: 600,
+  });
+  for (const name of ['a', 'leader']) bench.add(name);
+  bench.joiner.start();
+  for (let i = 1; i <= 400; i++) {
+    bench.sim.schedule(20 * i, 'commit', () => {
+      bench.joiner.ceiling = 600 + i;
+      bench.joiner.wake();
+    });
+  }
+  bench.pass(2_000);
+  return bench;
+}
+
+/** What comes in the next two seconds, as a share of what the rate allows. */
+function shareOfRate(bench: Bench): number {
+  const before = bench.partBytes();
+  bench.pass(2_000);
+  return (bench.partBytes() - before) / (2 * RATE);
+}
+
+describe('while the group commits, parts are fetched', () => {
+  it('at the rate', () => {
+    expect(shareOfRate(fetching())).toBeCloseTo(1, 0.8);
+  });
+
+  it('more slowly while answers are delayed', () => {
+    const bench = fetching();
+    bench.conditions.latencyMs = 20;
+    expect(shareOfRate(bench)).toBeLessThan(0.6);
+  });
+
+  it('twice as fast when a younger checkpoint is announced', () => {
+    const bench = fetching();
+    bench.anchor = { at: YOUNGER.at, root: YOUNGER.root };
+    expect(shareOfRate(bench)).toBeCloseTo(2, 0.5);
+  });
+});
