@@ -43,12 +43,13 @@ async function measure(
     const began = performance.now();
     await what();
     const { count, p50, p99 } = load.take();
+    const tookMs = performance.now() - began;
     measured.set(line, {
-      value: (count * 1_000) / (performance.now() - began),
+      value: (count * 1_000) / tookMs,
       latency: { p50, p99 },
       cpuUs: ((processorTime(members.pids) - before) * 1_000) / count,
       loadUs: null,
-      more: { 'p99 / p50': p99 / p50 },
+      more: { 'p99 / p50': p99 / p50, ...(line === JOIN ? { 'join s': tookMs / 1_000 } : {}) },
     });
   };
   try {
@@ -66,6 +67,8 @@ async function measure(
         }
       });
     }
+    // What follows a checkpoint, as pruning does, is not what a new member costs.
+    await sleep(PATIENCE * settleMs);
     await members.expect();
     await during(JOIN, async () => {
       const target = await members.reached();
