@@ -32,6 +32,8 @@ export interface Segment {
 
 /** Space is given, and synced, in pieces, so that a sync of the log beside it never waits for a whole segment. */
 const PIECE_BYTES = 1024 * 1024;
+/** Between two pieces of a segment that nobody waits for. All nodes of a group make theirs at the same moment. */
+const PIECE_PAUSE_MS = 100;
 
 /** The segments of a store: makes them ahead of time, hands them out, and removes them. */
 export class SegmentFiles {
@@ -40,6 +42,10 @@ export class SegmentFiles {
   #nextNumber: number;
   #ready: Segment | null = null;
   #preparing = false;
+  /** Somebody waits for the segment that is being made. */
+  #isAwaited = false;
+  /** Ends the pause between two pieces, while there is one. */
+  #endPause: (() => void) | null = null;
   /** Segments that nothing needs any more. The first is being removed. */
   readonly #unneeded: Segment[] = [];
   #problem: DiskError | null = null;
@@ -89,13 +95,34 @@ export class SegmentFiles {
     if (this.#ready !== null || this.#preparing || this.#stopped) return;
     this.#preparing = true;
     this.#problem = null;
+    this.#isAwaited = false;
     const number = this.#nextNumber++;
-    run(createSegment(this.#env, number, this.#env.options.segmentBytes), (error, segment) => {
+    const pause = (made: number): Steps<void> => this.#pause(made);
+    run(createSegment(this.#env, number, this.#env.options.segmentBytes, pause), (error, segment) => {
       this.#preparing = false;
       if (error instanceof DiskError) this.#problem = error;
       else if (segment !== undefined) this.#ready = segment;
       this.#wake();
     });
+  }
+
+  /** Pauses only if more than twice as much is made as is written of the current segment: the next one is ready in time. */
+  *#pause(made: number): Steps<void> {
+    if (this.#isAwaited || made <= 2 * this.current.sectors * SECTOR_BYTES) return;
+    yield (resume) => {
+      const timer = this.#env.clock.setTimer(PIECE_PAUSE_MS, () => this.#endPause?.());
+      this.#endPause = () => {
+        this.#endPause = null;
+        timer.cancel();
+        resume(null, undefined);
+      };
+    };
+  }
+
+  /** The segment that is being made is waited for: it has no more pauses. */
+  #hurry(): void {
+    this.#isAwaited = true;
+    this.#endPause?.();
   }
 
   /** A segment of at least that many bytes, not begun. @throws DiskError if there is no room for it. */
@@ -109,7 +136,10 @@ export class SegmentFiles {
   *ensureAhead(bytes: number): Steps<Segment> {
     for (;;) {
       this.prepare();
-      while (this.#preparing) yield* this.#settled();
+      while (this.#preparing) {
+        this.#hurry();
+        yield* this.#settled();
+      }
       if (this.#stopped) throw new DiskError('closed', '', 'the store is closed');
       if (this.#problem !== null) throw this.#problem;
       const segment = this.#ready;
@@ -193,6 +223,7 @@ export class SegmentFiles {
   /** Makes no more segments, waits until nothing is under way, and closes all files. */
   *close(): Steps<void> {
     this.#stopped = true;
+    this.#hurry();
     while (this.busy) yield* this.#settled();
     for (const { file } of this.#segments) yield* close(file);
     const ready = this.#ready;
@@ -234,8 +265,18 @@ export class SegmentFiles {
   }
 }
 
-/** Makes a segment: allocated, filled with zeros, durable with its name. @throws DiskError, and leaves nothing then. */
-export function* createSegment(env: Environment, number: number, bytes: number): Steps<Segment> {
+/**
+ * Makes a segment: allocated, filled with zeros, durable with its name.
+ *
+ * @param pause what is done between two pieces, when so many bytes are made.
+ * @throws DiskError, and leaves nothing then.
+ */
+export function* createSegment(
+  env: Environment,
+  number: number,
+  bytes: number,
+  pause?: (made: number) => Steps<void>,
+): Steps<Segment> {
   const name = segmentName(number);
   const file = yield* open(env.disk, name, 'create');
   try {
@@ -243,6 +284,7 @@ export function* createSegment(env: Environment, number: number, bytes: number):
       length = Math.min(bytes, length + PIECE_BYTES);
       yield* allocate(file, length);
       yield* sync(file);
+      if (pause !== undefined && length < bytes) yield* pause(length);
     }
     yield* syncDirectory(env.disk);
   } catch (error) {

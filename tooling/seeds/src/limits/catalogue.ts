@@ -195,7 +195,10 @@ export const LIMITS: Limits = {
     { name: 'SPARE_SEGMENTS', values: [1, 2] },
     { name: 'MAX_SPREAD', values: [1.2, 1.6] },
   ],
-  'storage-wal/segment-files': [{ name: 'PIECE_BYTES', values: [8_192, 32_768] }],
+  'storage-wal/segment-files': [
+    { name: 'PIECE_BYTES', values: [8_192, 32_768] },
+    { name: 'PIECE_PAUSE_MS', values: [1, 2_000] },
+  ],
   'storage-wal/frame-reader': [{ name: 'MAX_GAP', values: [0, 512] }],
 
   // Last, so that runs draw all others as they did.

@@ -1,0 +1,47 @@
+import { describe, expect, it } from 'vitest';
+import { entries, World } from './world.ts';
+
+const MIB = 1024 * 1024;
+
+/** A store that was just opened, and how much of its next segment is allocated. */
+function opened() {
+  const world = new World(1, { segmentBytes: 8 * MIB });
+  const next = { mib: 0 };
+  world.node.disk.onOperation(({ kind, length, path }, stage) => {
+    if (kind === 'allocate' && stage === 'submitted' && path === 'wal-0000000002.log')
+      next.mib = length / MIB;
+  });
+  const store = world.open();
+  const began = world.sim.now;
+  const until = (ms: number): number => {
+    world.sim.runSync(began + ms);
+    return next.mib;
+  };
+  return { world, store, log: world.openLog(store), until, took: () => world.sim.now - began };
+}
+
+describe('the next segment', () => {
+  it('is made a MiB every tenth of a second', () => {
+    const { until } = opened();
+    expect([until(90), until(190), until(1_000)]).toEqual([1, 2, 8]);
+  });
+
+  it('is made faster when the current one fills up', () => {
+    const { world, log, until } = opened();
+    world.write(log, { entries: entries(1, 4, 1, MIB) });
+    expect(until(290)).toBe(8);
+  });
+
+  it('is made without a pause for a write that needs it', () => {
+    const { world, log, took } = opened();
+    world.write(log, { entries: entries(1, 1, 1, 8 * MIB) });
+    expect(took()).toBeLessThan(100);
+  });
+
+  it('does not keep the store from closing', () => {
+    const { world, store, until, took } = opened();
+    until(20);
+    world.wait((done) => store.close(done));
+    expect(took()).toBeLessThan(100);
+  });
+});
