@@ -17,7 +17,7 @@ const SHARE = 0.5;
 /** Pauses, and looks at latencies, are so many times as long as in other rows: the slowest of a hundred writes are few. */
 const PATIENCE = 6;
 /** So seldom that it takes little of what is measured. */
-const LOOK_MS = 100;
+const LOOK_MS = 250;
 
 const QUIET = 'quiet';
 const CHECKPOINT = 'while a checkpoint is taken';
@@ -63,7 +63,7 @@ async function measure(
         const end = performance.now() + PATIENCE * ms;
         while (performance.now() < end) {
           await members.checkpoint?.();
-          await members.rest();
+          await members.rest(LOOK_MS);
         }
       });
     }

@@ -24,8 +24,8 @@ export interface Members {
   checkpoint?(): Promise<void>;
   /** Has all members cut their logs: whoever comes then needs the state. */
   forgetLogs(): Promise<void>;
-  /** Waits until nothing goes on that nobody asked for. */
-  rest(): Promise<void>;
+  /** Waits until nothing goes on that nobody asked for. All members are asked every `lookMs`. */
+  rest(lookMs?: number): Promise<void>;
   /** Has the group expect a new member, if it wants to be told. */
   expect(): Promise<void>;
   /** Starts a member that has nothing. It is watched from now on. */

@@ -156,14 +156,14 @@ export class SmaltiMembers implements Members {
   }
 
   /** Whether checkpoints are cut. */
-  async rest(): Promise<void> {
+  async rest(lookMs = 50): Promise<void> {
     await until(
       'checkpoints are cut',
       async () => {
         const all = await Promise.all([...this.#nodes.keys()].map((i) => this.#status(i)));
         return all.every(({ checkpoints }) => checkpoints.cutting === null && checkpoints.waiting === null);
       },
-      50,
+      lookMs,
       PATIENCE_MS,
     );
   }
