@@ -301,7 +301,7 @@ export class PartFetcher {
     const { heartbeatMs, electionMs } = cx.timing;
     const soon = this.#requests.live.length > 0 || this.#peers.servers(0, now).length === 0;
     const usual = now + (soon ? heartbeatMs : electionMs);
-    const pause = this.#courtesy.waitMs(now);
+    const pause = this.#courtesy.leastWaitMs(now);
     const free = pause > 0 ? now + pause : usual;
     const times = [usual, free, this.#requests.nextAt(now) ?? usual, this.#peers.nextRestEnd(now) ?? usual];
     cx.wakeAfter(Math.max(1, Math.min(...times) - now));

@@ -1,4 +1,4 @@
-import { makeLog } from '@smalti/sync-bench';
+import { makeLog, TIMING } from '@smalti/sync-bench';
 import { describe, expect, it } from 'vitest';
 import { Bench } from './bench.ts';
 import { checkpointAt } from './checkpoint-at.ts';
@@ -54,4 +54,15 @@ describe('while the group commits, parts are fetched', () => {
     bench.anchor = { at: YOUNGER.at, root: YOUNGER.root };
     expect(shareOfRate(bench)).toBeCloseTo(2, 0.5);
   });
+});
+
+it('in a quiet group the slow beginning costs no more than a heartbeat', () => {
+  const took = (busyBytesPerSecond: number): number => {
+    const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT], options: { busyBytesPerSecond } });
+    for (const name of ['a', 'leader']) bench.add(name);
+    bench.joiner.start();
+    bench.runTo(0.5);
+    return bench.sim.now;
+  };
+  expect(took(KIB) - took(0)).toBeLessThanOrEqual(TIMING.heartbeatMs);
 });

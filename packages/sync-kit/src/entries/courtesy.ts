@@ -154,13 +154,17 @@ export class Courtesy {
   }
 
   isBusy(now: number): boolean {
-    const isAtWork = now < this.#knownAt || now - this.#busyAt < this.#quietMs;
-    return this.#settings.busyBytesPerSecond > 0 && isAtWork;
+    return this.#settings.busyBytesPerSecond > 0 && now < this.#quietAt;
   }
 
   /** Milliseconds until more may be asked for. */
   waitMs(now: number): number {
     return this.isBusy(now) ? Math.max(this.#pace.waitMs(now), this.#pauseEnd - now) : 0;
+  }
+
+  /** Milliseconds until more may be asked for if nothing more is committed: a quiet group ends a pause. */
+  leastWaitMs(now: number): number {
+    return Math.min(this.waitMs(now), Math.max(0, this.#quietAt - now));
   }
 
   requestsPerPeer(now: number): number {
@@ -178,6 +182,11 @@ export class Courtesy {
     return this.isBusy(now)
       ? Math.min(batchEntries, Math.ceil(this.#busyBatchBytes(now) / this.#each))
       : batchEntries;
+  }
+
+  /** From then on the group counts as quiet, unless it commits. */
+  get #quietAt(): number {
+    return Math.max(this.#knownAt, this.#busyAt + this.#quietMs);
   }
 
   /** Bytes of an entry, about. */
