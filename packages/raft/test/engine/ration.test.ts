@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../src/engine/io.ts';
-import { ack, Bench, type BenchOptions, beat, to } from './support/bench.ts';
+import { ack, at, Bench, type BenchOptions, beat, to } from './support/bench.ts';
 import { command, key, TIMING } from './support/members.ts';
 
 const KIB = 1024;
@@ -29,8 +29,9 @@ class Group {
     this.commit(committedInBeat);
     this.beat();
     this.bench.step({ type: 'bonded', peer: key('d'), boot: '2' });
-    const refused = { prev: this.last, hint: { index: 2, term: 2 } };
-    this.#deliver(this.bench.hear('d', { ...ack(2, 2), refused }));
+    const { index: match, term } = at(2, 2);
+    const refused = { prev: at(this.last, 2).index, hint: at(2, 2) };
+    this.#deliver(this.bench.hear('d', { type: 'append-reply', term, match, refused, session: 0 }));
   }
 
   commit(count: number, bytes = 16 * KIB): void {
