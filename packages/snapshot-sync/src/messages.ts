@@ -135,6 +135,7 @@ function plain(message: Exclude<SnapshotSyncMessage, Parts>): object {
     case 'ask':
       return { ask: message };
     case 'offer': {
+      // The cursor's fields are named: a spread with more fields makes V8 drop the compiled code that handles cursors.
       const checkpoints = message.checkpoints.map(({ at, root, bytes }) => ({
         index: at.index,
         term: at.term,

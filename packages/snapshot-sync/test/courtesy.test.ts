@@ -31,7 +31,7 @@ function fetching(): Bench {
   return bench;
 }
 
-/** What comes in the next two seconds, as a share of what the rate allows. */
+/** The bytes of parts that come in the next two seconds, as a share of what the rate allows. */
 function shareOfRate(bench: Bench): number {
   const before = bench.partBytes();
   bench.pass(2_000);

@@ -71,7 +71,7 @@ describe('answers that are delayed', () => {
     expect(new Fetching('entries').warm(60).ask(80)).toBe(80);
   });
 
-  it('are followed by no longer pause than from one heartbeat to the next', () => {
+  it('are followed by a pause of one heartbeat at most', () => {
     const fetching = new Fetching('parts').warm(1, MIB);
     expect(fetching.ask(200, MIB)).toBe(200 + TIMING.heartbeatMs);
   });

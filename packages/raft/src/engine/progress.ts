@@ -1,7 +1,7 @@
 import type { Entry, Index } from '@smalti/core';
 import { bytesOf } from './entry-window.ts';
 
-/** What is left to be sent before the next heartbeat. It lasts until both are used up. */
+/** The entries and bytes that a learner may still be sent before the next heartbeat. A ration lasts until both are used up. */
 export interface Ration {
   entries: number;
   bytes: number;

@@ -14,7 +14,7 @@ import { isObserver, isVoter } from './quorum.ts';
 const AT_WORK_ENTRIES = 8;
 /** A ration has so many times the entries that were committed since the heartbeat before. */
 const AHEAD = 3;
-/** It has so many bytes at least: short entries cost little. */
+/** The least bytes of a ration: short entries cost little. */
 const LEAST_RATION_BYTES = 256 * 1024;
 /** The most in one append that is part of a ration. */
 const HELPING_BYTES = 64 * 1024;

@@ -27,9 +27,9 @@ const BATCH_MS = 16;
 const FIRST_SHARE = 1 / 16;
 const MOST_FIRST_BYTES_PER_SECOND = 64 * 1024;
 const DOUBLED_EVERY_MS = 100;
-/** Whoever needs parts has just been started as a rule, and compiles all that it does. */
+/** The time of a doubling for parts: a node that needs them has just been started as a rule, and still compiles its code. */
 const PARTS_DOUBLED_EVERY_MS = 250;
-/** The beginning adds no longer pause than this to one answer. */
+/** The longest pause that the slow beginning adds to one answer. */
 const FIRST_PAUSE_MS = 400;
 /** Of an entry, before any was seen. */
 const TYPICAL_BYTES = 256;
@@ -38,7 +38,7 @@ const TYPICAL_BYTES = 256;
  * Whoever serves entries also serves writes. While the group commits, entries are asked for at a bounded rate, a little
  * at a time; in a quiet group as fast as they come. It begins slowly: who comes back after a while has much else to do in
  * its first moments, with code that has not run for long, and a line that is slow must not be flooded before it is known.
- * It slows down while answers are delayed: then cores, disks or lines are full, and writes wait for them as well.
+ * The rate is lower while answers are delayed: then cores, disks or lines are full, and writes wait for them as well.
  */
 export class Courtesy {
   readonly #settings: EntrySettings;
@@ -143,12 +143,12 @@ export class Courtesy {
     const delayMs = this.#delays.note(peer, bytes, now - sentAt);
     if (!this.isBusy(now) || this.#hurried > 0) return;
     const pauseMs = Math.min(PAUSE_FOR_DELAY * delayMs, (bytes * 1000) / this.#leastBytesPerSecond);
-    // It counts from the request: what the answer took is part of it, or a long line would leave less than the least.
+    // The pause counts from the request, or a long line would leave less than the least rate.
     const end = Math.max(this.#pauseEnd, sentAt) + pauseMs;
     this.#pauseEnd = Math.min(end, now + this.#timing.heartbeatMs);
   }
 
-  /** What is fetched gets outdated. The rate is doubled, and delays lower it no more. */
+  /** Doubles the rate, and ends the pauses after delayed answers: for a checkpoint that is about to be outdated. */
   hurry(): void {
     this.#hurried = Math.min(this.#hurried + 1, MOST_HURRIED);
   }

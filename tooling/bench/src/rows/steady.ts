@@ -67,7 +67,7 @@ async function measure(
         }
       });
     }
-    // What follows a checkpoint, as pruning does, is not what a new member costs.
+    // A rest keeps the pruning after the last checkpoint out of the join.
     await sleep(PATIENCE * settleMs);
     await members.expect();
     await during(JOIN, async () => {
