@@ -121,6 +121,9 @@ export class ByteReader {
 /** Reads 8 bytes, little-endian. @throws DecodeError if the value is beyond 2^53 - 1. */
 export function readSafeInteger(view: DataView, at: number): number {
   const high = view.getUint32(at + 4, true);
+  const low = view.getUint32(at, true);
+  // A product is a float to V8, and makes one of every field that it comes to: code that was compiled for these is dropped.
+  if (high === 0) return low;
   if (high > 0x1f_ffff) throw new DecodeError('a number is beyond 2^53 - 1', at);
-  return high * 0x1_0000_0000 + view.getUint32(at, true);
+  return high * 0x1_0000_0000 + low;
 }

@@ -8,15 +8,20 @@ export function bringsConfiguration({ kind }: Entry): boolean {
   return kind === EntryKind.genesis || kind === EntryKind.configuration;
 }
 
+/** The cursors of a log are all of one shape: at the first of another, V8 drops the compiled code of all that read them. */
+function copyOf({ index, term }: Cursor): Cursor {
+  return { index, term };
+}
+
 /** Follows what becomes of a log without having its entries. Lists that it gave out never change. */
 export class LogIndex<Brought extends { readonly index: Index }> implements LogExtent<Brought> {
-  base: Cursor = ORIGIN;
+  base: Cursor = copyOf(ORIGIN);
   terms: readonly TermStart[] = [];
   configurations: readonly Brought[] = [];
   /** What to keep of an entry that brings a configuration; null for others. */
   readonly #broughtBy: (entry: Entry) => Brought | null;
   /** Of the last entry, if there is one. */
-  #end: Cursor = ORIGIN;
+  #end: Cursor = copyOf(ORIGIN);
 
   constructor(broughtBy: (entry: Entry) => Brought | null) {
     this.#broughtBy = broughtBy;
@@ -29,8 +34,8 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
 
   /** Becomes what is known of another log. */
   take({ base, last, terms, configurations }: LogExtent<Brought>): this {
-    this.base = base;
-    this.#end = last;
+    this.base = copyOf(base);
+    this.#end = copyOf(last);
     this.terms = terms;
     this.configurations = configurations;
     return this;
