@@ -3,8 +3,8 @@ import { bytesOf } from './entry-window.ts';
 
 /** The entries and bytes that a learner may still be sent before the next heartbeat. A ration lasts until both are used up. */
 export interface Ration {
-  entries: number;
-  bytes: number;
+  entriesLeft: number;
+  bytesLeft: number;
 }
 
 /** What a leader knows of one follower (Raft figure 2: nextIndex, matchIndex), and how it sends to it. */

@@ -39,7 +39,7 @@ export function liftRations(core: Core): void {
 export function rationFor({ atWorkUntil, committedInBeat, log, now }: Core, peer: MemberKey): Ration | null {
   if (now >= atWorkUntil) return null;
   if (isVoter(log.configuration, peer) || isObserver(log.configuration, peer)) return null;
-  return { entries: AHEAD * committedInBeat, bytes: LEAST_RATION_BYTES };
+  return { entriesLeft: AHEAD * committedInBeat, bytesLeft: LEAST_RATION_BYTES };
 }
 
 /** The ration of which the next entries are a part, or null: what is not committed yet is part of none. */
@@ -50,7 +50,7 @@ function rationOf(core: Core, { ration, next }: Progress): Ration | null {
 /** True if the next entries wait for the next ration. */
 export function hasHadRation(core: Core, progress: Progress): boolean {
   const ration = rationOf(core, progress);
-  return ration !== null && ration.entries <= 0 && ration.bytes <= 0;
+  return ration !== null && ration.entriesLeft <= 0 && ration.bytesLeft <= 0;
 }
 
 /** The most bytes of entries in the next append. */
@@ -63,6 +63,6 @@ export function appendBytesFor(core: Core, progress: Progress): number {
 export function drawRation(core: Core, progress: Progress, entries: readonly Entry[]): void {
   const ration = rationOf(core, progress);
   if (ration === null) return;
-  ration.entries -= entries.length;
-  for (const { frame } of entries) ration.bytes -= frame.length;
+  ration.entriesLeft -= entries.length;
+  for (const { frame } of entries) ration.bytesLeft -= frame.length;
 }

@@ -20,9 +20,10 @@ export function newLogIndex(): LogIndex<Entry> {
 
 /** A copy that does not keep the whole batch it came in alive: a slice of a Buffer would. */
 export function detached(entry: Entry): Entry {
-  return entry.frame.byteLength === entry.frame.buffer.byteLength
-    ? entry
-    : { ...entry, frame: Uint8Array.from(entry.frame) };
+  const { index, term, kind, stamp, frame } = entry;
+  if (frame.byteLength === frame.buffer.byteLength) return entry;
+  // A spread would write `frame` twice, at which V8 drops all compiled code that reads an entry.
+  return { index, term, kind, stamp, frame: Uint8Array.from(frame) };
 }
 
 /**
