@@ -82,6 +82,15 @@ describe('answers that are delayed', () => {
   });
 });
 
+it('answers that were asked for in a quiet moment share one pause of the slow beginning', () => {
+  const { courtesy } = new Fetching('entries');
+  courtesy.notice(10, 0);
+  for (let i = 0; i < 16; i++) courtesy.received(16, BATCH, 0);
+  // Beside the pause they take what a MiB takes at the full rate.
+  expect(courtesy.waitMs(0)).toBeGreaterThan(400);
+  expect(courtesy.waitMs(0)).toBeLessThan(400 + 1_000 / 16 + 1);
+});
+
 describe('the rate of parts', () => {
   it('begins at 64 KiB a second, and is reached after two seconds', () => {
     const { courtesy } = new Fetching('parts');

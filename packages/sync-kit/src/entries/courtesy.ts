@@ -29,7 +29,7 @@ const MOST_FIRST_BYTES_PER_SECOND = 64 * 1024;
 const DOUBLED_EVERY_MS = 100;
 /** The time of a doubling for parts: a node that needs them has just been started as a rule, and still compiles its code. */
 const PARTS_DOUBLED_EVERY_MS = 250;
-/** The longest pause that the slow beginning adds to one answer. */
+/** The longest pause that the slow beginning makes, however many answers come at once. */
 const FIRST_PAUSE_MS = 400;
 /** Of an entry, before any was seen. */
 const TYPICAL_BYTES = 256;
@@ -133,7 +133,8 @@ export class Courtesy {
     if (!this.isBusy(now) || bytes === 0) return;
     const slow = bytes / this.#bytesPerSecond(now);
     // A single entry can be longer than a second's bytes at the beginning: it is no reason to wait for long.
-    const most = bytes / this.#fullBytesPerSecond + FIRST_PAUSE_MS / 1000;
+    const pauseMs = Math.max(0, FIRST_PAUSE_MS - this.#pace.waitMs(now));
+    const most = bytes / this.#fullBytesPerSecond + pauseMs / 1000;
     this.#pace.spend(bytes, bytes / Math.min(slow, most), now);
   }
 
