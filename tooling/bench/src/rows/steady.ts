@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PacedLoad } from '../load/paced-load.ts';
+import { PacedWorker } from '../load/paced-worker.ts';
 import { fill, runLoad } from '../load/run-load.ts';
 import { processorTime } from '../processor-time.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
@@ -35,14 +35,18 @@ async function measure(
     ...{ bytes: BYTES, keys, time: { warmMs, ms }, pids: [] },
   });
   const perSecond = (SHARE * top.operations * 1_000) / top.ms;
-  const load = await PacedLoad.start(endpoint, { perSecond, bytes: BYTES, keys }, CONNECTIONS);
+  const load = new PacedWorker({
+    endpoint,
+    pace: { perSecond, bytes: BYTES, keys },
+    connections: CONNECTIONS,
+  });
   const measured = new Map<string, Measured>();
   const during = async (line: string, what: () => Promise<unknown>): Promise<void> => {
-    load.take();
+    await load.take();
     const before = processorTime(members.pids);
     const began = performance.now();
     await what();
-    const { count, p50, p99 } = load.take();
+    const { count, p50, p99 } = await load.take();
     const tookMs = performance.now() - began;
     measured.set(line, {
       value: (count * 1_000) / tookMs,
@@ -53,6 +57,7 @@ async function measure(
     });
   };
   try {
+    await load.take();
     // Code that has run is compiled, here as in other rows: also that of checkpoints.
     await members.checkpoint?.();
     await members.rest();
@@ -77,7 +82,7 @@ async function measure(
     });
     return measured;
   } finally {
-    load.stop();
+    await load.kill();
   }
 }
 

@@ -1,0 +1,32 @@
+import { join } from 'node:path';
+import { Worker } from '../systems/child.ts';
+import type { Endpoint } from './load-task.ts';
+import type { Pace, Seen } from './paced-load.ts';
+
+export interface PacedTask {
+  readonly endpoint: Endpoint;
+  readonly pace: Pace;
+  readonly connections: number;
+}
+
+export type Latencies = Pick<Seen, 'count' | 'p50' | 'p99'>;
+
+/**
+ * A steady load in a process of its own. In the benchmark's it would stand still while that starts a member or reads a
+ * status, and count the time against the system.
+ */
+export class PacedWorker extends Worker {
+  constructor(task: PacedTask) {
+    super(process.execPath, [join(import.meta.dirname, 'paced-process.ts'), JSON.stringify(task)]);
+  }
+
+  /**
+   * Gives the latencies since it was asked last.
+   *
+   * @throws Error if a write has failed.
+   */
+  take(): Promise<Latencies> {
+    this.tell({});
+    return this.next<Latencies>();
+  }
+}
