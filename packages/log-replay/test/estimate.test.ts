@@ -20,6 +20,13 @@ describe('an estimate', () => {
     expect(estimate({})).toEqual({ bytes: 1_000 * 256, impossible: null });
   });
 
+  it('of a new member goes by the entries that the leader sends meanwhile', () => {
+    const bench = new Bench({ source: SOURCE });
+    bench.add('a');
+    const cost = bench.joiner.estimate(100, { count: 4, bytes: 40_000 });
+    expect(cost).toEqual({ bytes: 1_000 * 10_000, impossible: null });
+  });
+
   it('takes entries for short if none can be read', () => {
     const bench = new Bench({ source: SOURCE, held: SOURCE.slice(0, 500) });
     bench.add('a');

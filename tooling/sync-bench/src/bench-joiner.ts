@@ -98,13 +98,14 @@ export class BenchJoiner<M extends Said> {
   }
 
   /** Asks a new session for so long what it would cost, and gives its last word. */
-  estimate(ms: number): SyncCost | null {
+  estimate(ms: number, sentMeanwhile?: { readonly count: number; readonly bytes: number }): SyncCost | null {
     const bench = this.#bench;
     const session = this.#newSession();
     this.#session = {
       poll: () => 'pending',
       receive: (message, sender, cx) => session.receive(message, sender, cx),
     };
+    if (sentMeanwhile) session.buffer?.(this.cx.position, sentMeanwhile.count, sentMeanwhile.bytes, this.cx);
     const until = bench.sim.now + ms;
     while (bench.sim.now < until) {
       session.estimate?.(this.cx);

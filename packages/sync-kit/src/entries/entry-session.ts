@@ -1,5 +1,6 @@
 import {
   type AnyStateMachine,
+  type Cursor,
   type Index,
   type PeerId,
   type SessionPoll,
@@ -37,8 +38,8 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   #someSilent = false;
   #reported = '';
   #weighed = false;
-  /** Bytes of an entry, about, or null while nothing is known. */
-  #entryBytes: number | null = null;
+  /** The entries whose size is known: the last ones that are here, and those that the leader sends meanwhile. */
+  readonly #sample = { count: 0, bytes: 0 };
 
   constructor(settings: EntrySettings, cx: SessionContext) {
     this.#episode = newEpisode(settings, cx);
@@ -53,6 +54,12 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     // Which request it answers is not known: all go elsewhere.
     blame(this.#episode, sender, 'a message that cannot be read', cx);
     this.#episode.requests.giveUp(sender);
+  }
+
+  /** A new member has no other entries to go by than these. */
+  buffer(_: Cursor, count: number, bytes: number): void {
+    this.#sample.count += count;
+    this.#sample.bytes += bytes;
   }
 
   poll(cx: SessionContext): SessionPoll {
@@ -73,7 +80,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     return end;
   }
 
-  /** By what is missing, and by the size of entries that are here. */
+  /** By what is missing, and by the size of entries that are here or have come. */
   estimate(cx: SessionContext): SyncCost | null {
     if (cx.mustInstall) return { bytes: 0, impossible: 'the log alone cannot fill the gap' };
     const { peers, runs } = this.#episode;
@@ -83,7 +90,11 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     this.#weigh(cx);
     const answering = peers.bonded.filter((peer) => peers.saidAt(peer) !== null);
     const missing = lengthOf({ first: runs.next, last: cx.position.index });
-    const cost = { bytes: Math.round(missing * (this.#entryBytes ?? TYPICAL_BYTES)), impossible: null };
+    const { count, bytes } = this.#sample;
+    const cost = {
+      bytes: Math.round(missing * (count === 0 ? TYPICAL_BYTES : bytes / count)),
+      impossible: null,
+    };
     if (answering.some((peer) => this.#has(peer))) return cost;
     if (answering.length === 0 || answering.length < peers.bonded.length) return null;
     const all = answering.every((peer) => peers.available(peer) === null);
@@ -119,8 +130,9 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     this.#weighed = true;
     const first = Math.max(available.first, available.last - SAMPLE + 1) as Index;
     log.read(first, available.last, SAMPLE * 4096, (error, entries) => {
-      if (error !== null || entries.length === 0) return;
-      this.#entryBytes = entries.reduce((sum, { frame }) => sum + frame.length, 0) / entries.length;
+      if (error !== null) return;
+      this.#sample.count += entries.length;
+      for (const { frame } of entries) this.#sample.bytes += frame.length;
     });
   }
 
