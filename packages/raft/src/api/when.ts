@@ -24,7 +24,10 @@ export interface When {
   leaderIs(id: PeerId, options?: CallOptions): Promise<void>;
   isLeader(options?: CallOptions): Promise<void>;
   isFollower(options?: CallOptions): Promise<void>;
-  /** This node leads, or hears a leader and holds what that leader's log held when it last spoke. */
+  /**
+   * This node leads or hears a leader, and has caught up: with all that was committed before that leader's term, and with what
+   * the leader had committed when it last spoke. It stays online until it knows no leader, even if it falls behind.
+   */
   online(options?: CallOptions): Promise<void>;
   offline(options?: CallOptions): Promise<void>;
   /** The log's, the commit's or the applied position reaches an index, or the end of a run. */

@@ -75,11 +75,15 @@ export class NodeState {
     return another;
   }
 
-  /** Once it has what its leader had committed when it spoke, a node stays online until it loses its leader. */
+  /**
+   * Once it has what its leader had committed when it spoke, a node stays online until it loses its leader. Before an entry
+   * of its term is committed, a leader's commit index may lie behind what was acknowledged (Raft §8).
+   */
   catchUp(view: EngineView): void {
     if (this.#online || this.#leader.key === null) return;
     const reached = view.role === 'leader' ? view.commit : view.announced;
-    if (reached > 0 && this.#positions.applied.index >= reached) this.setOnline(true);
+    const { index, term } = this.#positions.applied;
+    if (reached > 0 && index >= reached && term >= this.#leader.term) this.setOnline(true);
   }
 
   setOnline(online: boolean): void {

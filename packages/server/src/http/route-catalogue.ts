@@ -51,7 +51,7 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     path: '/readyz',
     needs: 'nothing',
     answer:
-      '200 while the node leads, or follows a leader and has what that has; else 503. Also 200 with `"status":"waiting"` while a new group waits for nodes that do not answer at all.',
+      '200 while the node leads or follows a leader, once it has applied what was committed before; else 503. Also 200 with `"status":"waiting"` while a new group waits for nodes that do not answer at all.',
   },
   {
     method: 'GET',

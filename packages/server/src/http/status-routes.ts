@@ -26,7 +26,7 @@ export function statusRoutes(service: KvService): Hono<HttpEnv> {
     const why = service.awaitedPeers;
     if (why) return context.json({ status: 'waiting', why });
     if (!service.online) {
-      throw new HttpError(503, 'NOT_READY', 'this node knows no leader, or lacks what its leader has');
+      throw new HttpError(503, 'NOT_READY', 'this node knows no leader, or has not caught up yet');
     }
     return context.json({ status: 'ready' });
   });
@@ -70,7 +70,7 @@ interface NodeFacts {
   readonly listen: string;
   /** Where this one speaks the Redis protocol; empty if it does not. */
   readonly resp: string;
-  /** True while the node leads, or follows a leader and has what that has: `/readyz` answers 200 then. */
+  /** True while the node leads or follows a leader, once it has applied what was committed before: `/readyz` answers 200 then. */
   readonly online: boolean;
   /** The ports that serve other machines without a password; null for none. */
   readonly exposed: string | null;

@@ -101,7 +101,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     gaugeOfGroup(
       'node.online',
       '',
-      '1 while the node leads, or follows a leader and has what that has.',
+      '1 while the node leads or follows a leader, once it has applied what was committed before.',
       ({ service }) => flag(service.online),
     ),
     ofStatus('node.leading', '', '1 while the node leads. One node of a healthy cluster does.', ({ role }) =>

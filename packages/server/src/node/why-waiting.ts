@@ -5,7 +5,13 @@ import { refusalIn } from './awaited-peers.ts';
 export function whyWaiting(status: GroupStatus | null): string {
   if (status === null) return 'it opens its log';
   const { leader, applied, committed, trouble, role } = status;
-  if (leader !== null) return `it has applied ${applied.index} of ${committed.index} entries`;
+  if (leader !== null) {
+    const progress = `it has applied ${applied.index} of ${committed.index} entries`;
+    if (trouble !== null) return `${progress}; ${trouble}`;
+    return applied.index < committed.index
+      ? progress
+      : `${progress}, and waits for more from its leader ${leader}`;
+  }
   // What a member lacks it knows better than whoever does not answer it.
   if (role !== 'blank' && trouble !== null) return trouble;
   const refusal = refusalIn(status);

@@ -35,7 +35,7 @@ export interface KvService {
   opened(): Promise<void>;
   /** Null while there is no group, and where none are kept. */
   readonly checkpoints: KvCheckpoints | null;
-  /** True while this node leads, or follows a leader and holds what that leader had when it last spoke. */
+  /** True while this node leads or follows a leader, once it has applied what was committed before. */
   readonly online: boolean;
   /** Why this node passes for ready though it is not online: others wait for that, and it for them. Else null. */
   readonly awaitedPeers: string | null;

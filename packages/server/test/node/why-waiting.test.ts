@@ -40,6 +40,16 @@ describe('why a node is not online', () => {
       status({ leader: 'n2', applied: { index: 5 }, committed: { index: 9 }, refusals: [refused] }),
       'it has applied 5 of 9 entries',
     ],
+    [
+      'its leader has committed nothing yet',
+      status({ leader: 'n2', applied: { index: 9 }, committed: { index: 9 } }),
+      'it has applied 9 of 9 entries, and waits for more from its leader n2',
+    ],
+    [
+      'it has a leader, and no room for what that sends',
+      status({ leader: 'n2', applied: { index: 9 }, committed: { index: 9 }, trouble: 'the disk is full' }),
+      'it has applied 9 of 9 entries; the disk is full',
+    ],
   ])('%s', (_, given, why) => {
     expect(whyWaiting(given)).toBe(why);
   });

@@ -12,6 +12,10 @@ import { TallyCluster, type TallyMember } from '../../src/tally-cluster.ts';
 const OFTEN = { everyEntries: 20, keepBytes: 0 };
 const SMALL = { limits: { windowBytes: 4_096 } };
 
+function sumOf({ counts }: TallyMember['machine']): number {
+  return [...counts.values()].reduce((all, one) => all + one, 0);
+}
+
 class World extends TallyCluster {
   said = 0;
   /** False: nobody has parts for whoever catches up. */
@@ -39,8 +43,7 @@ class World extends TallyCluster {
   /** What was acknowledged is there, once, on every node that runs. */
   check(): void {
     for (const { id, machine } of this.running) {
-      const sum = [...machine.counts.values()].reduce((all, one) => all + one, 0);
-      expect(`${id} ${sum}`).toBe(`${id} ${this.said}`);
+      expect(`${id} ${sumOf(machine)}`).toBe(`${id} ${this.said}`);
     }
   }
 
@@ -77,6 +80,19 @@ describe.each(['memory', 'wal'] as const)('a restart of a node that keeps checkp
     world.check();
     const roots = world.running.map(({ group }) => group.checkpoints.list().at(-1)?.root);
     expect(new Set(roots).size).toBe(1);
+  });
+
+  it('no node is online before it has what was acknowledged after the checkpoint', async () => {
+    const world = await grown(storage);
+    await world.say(7);
+    for (const id of world.ids) world.crash(id);
+    const seen = [];
+    for (const id of world.ids) {
+      const { group, machine } = await world.boot(id);
+      expect(world.firstOf(id)).toBeGreaterThan(50);
+      seen.push(group.when.online().then(() => `${id} ${sumOf(machine)}`));
+    }
+    expect(await world.sim.complete(Promise.all(seen))).toEqual(world.ids.map((id) => `${id} ${world.said}`));
   });
 
   it('commands of before count once, by the sessions of the checkpoint', async () => {
