@@ -4,6 +4,7 @@ import { agreedCheckpointsAreWhole } from '../src/invariants/agreed-checkpoints-
 import { followersMakeProgress } from '../src/invariants/followers-make-progress.ts';
 import { jointIsLeft } from '../src/invariants/joint-is-left.ts';
 import { nothingIsLeftOver } from '../src/invariants/nothing-is-left-over.ts';
+import { onlineIsComplete } from '../src/invariants/online-is-complete.ts';
 import { readyIsTrue } from '../src/invariants/ready-is-true.ts';
 import { statusIsTrue } from '../src/invariants/status-is-true.ts';
 import type { Sound, WatchMaker } from '../src/observe/watch.ts';
@@ -166,6 +167,16 @@ describe('who is ready says so', () => {
     else expect(after(readyIsTrue, happens)).toContain(said);
   });
 
+  it('unless its leader has committed nothing of its own term', () => {
+    const happens = (scene: Scene, marker: number): void => {
+      const applied = scene.at(marker);
+      const status = { leader: 'n1', term: 3, trouble: null, applied } as unknown as GroupStatus;
+      const sound = { ofNode: () => 0, between: () => 0, isHonest: true };
+      for (; scene.time < 3_000; scene.time += 100) scene.truth.stands('n2', status, sound, false);
+    };
+    expect(after(readyIsTrue, happens)).toBeNull();
+  });
+
   it('unless its leader is gone, and it waits with an election', () => {
     const happens = (scene: Scene): void => {
       scene.truth.ended('n1');
@@ -174,5 +185,20 @@ describe('who is ready says so', () => {
       for (; scene.time < 3_000; scene.time += 100) scene.truth.stands('n2', status, sound, false);
     };
     expect(after(readyIsTrue, happens)).toBeNull();
+  });
+});
+
+describe('who comes online has what was committed', () => {
+  it.each([
+    [3, 0, null],
+    [3, 1, 'n2 is online in term 3 with'],
+    [2, 1, null],
+  ] as const)('in term %s, and entries of term 2 that it lacks: %s', (term, lacks, said) => {
+    const happens = (scene: Scene): void => {
+      const applied = scene.at(scene.marker() - lacks);
+      scene.truth.online('n2', { term, applied } as unknown as GroupStatus);
+    };
+    if (said === null) expect(after(onlineIsComplete, happens)).toBeNull();
+    else expect(after(onlineIsComplete, happens)).toContain(said);
   });
 });

@@ -29,6 +29,7 @@ import { oneCluster } from './one-cluster.ts';
 import { oneLeaderATerm } from './one-leader-a-term.ts';
 import { oneMarkerOpen } from './one-marker-open.ts';
 import { oneVoteATerm } from './one-vote-a-term.ts';
+import { onlineIsComplete } from './online-is-complete.ts';
 import { promisesAreDurable } from './promises-are-durable.ts';
 import { prunedBehindCheckpoints } from './pruned-behind-checkpoints.ts';
 import { readyIsTrue } from './ready-is-true.ts';
@@ -85,5 +86,6 @@ export const INVARIANTS: readonly WatchMaker[] = [
   nothingIsLeftOver,
   statusIsTrue,
   readyIsTrue,
+  onlineIsComplete,
   leaderIsNotFarAhead,
 ];

@@ -3,7 +3,10 @@ import type { WatchMaker } from '../observe/watch.ts';
 /** Until what is told late has been noticed, in milliseconds. */
 const LIMIT_MS = 2_000;
 
-/** Who passes for ready has a leader, and who has one and all that one has committed passes for ready: clients are sent there. */
+/**
+ * Who passes for ready has a leader, and who has one and all that one has committed, up to an entry of its term, passes for
+ * ready: clients are sent there.
+ */
 export const readyIsTrue: WatchMaker = (truth) => {
   const name = 'who is ready says so';
   /** By node: what is wrong, and since when. */
@@ -13,7 +16,8 @@ export const readyIsTrue: WatchMaker = (truth) => {
     stands: (node, { leader, applied, trouble, term }, _sound, ready) => {
       // What its leader commits while a node catches up is to be caught up with as well. One that is gone says nothing of that.
       const committed = leader === null ? undefined : truth.claims.get(leader);
-      const isReady = committed !== undefined && applied.index >= committed;
+      const isReady =
+        committed !== undefined && applied.index >= committed && truth.committed[committed] === term;
       const isWrong = ready !== null && trouble === null && (ready ? leader === null : isReady);
       const what = `${ready ? 'ready' : 'not ready'}, and its leader is ${leader}, of term ${term}`;
       const before = wrong.get(node);

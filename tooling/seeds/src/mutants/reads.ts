@@ -11,6 +11,14 @@ export const reads: readonly Mutant[] = [
     replace: '',
   },
   {
+    id: 'online-before-own-commit',
+    of: 'Raft §8',
+    what: 'A node is online before its leader knows what is committed',
+    file: 'packages/raft/src/status/node-state.ts',
+    find: ' && term >= this.#leader.term',
+    replace: '',
+  },
+  {
     id: 'given-up-reads-wait-on',
     of: 'H20',
     what: 'A read that nobody has confirmed in time counts as one that waits, for ever',

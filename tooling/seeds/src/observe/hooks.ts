@@ -23,6 +23,7 @@ export function hooksOf(watches: readonly Watch[]): Hooks {
     restored: of('restored'),
     looked: of('looked'),
     stands: of('stands'),
+    online: of('online'),
     rests: of('rests'),
     refusedRoom: of('refusedRoom'),
     foundRoom: of('foundRoom'),

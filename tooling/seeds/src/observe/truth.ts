@@ -383,6 +383,10 @@ export class Truth {
     for (const hook of this.#hooks.stands) hook(node, status, sound, ready);
   }
 
+  online(node: string, status: GroupStatus): void {
+    for (const hook of this.#hooks.online) hook(node, status);
+  }
+
   rests(node: string, rest: Rest): void {
     for (const hook of this.#hooks.rests) hook(node, rest);
   }

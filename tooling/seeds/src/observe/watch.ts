@@ -84,6 +84,8 @@ export interface Watch {
   looked?(node: string, has: (part: PartName) => boolean): void;
   /** A node that runs says how it is doing: asked now and then. @param ready null for those that are not asked that. */
   stands?(node: string, status: GroupStatus, sound: Sound, ready: boolean | null): void;
+  /** A node that is asked whether it is ready has just come online. */
+  online?(node: string, status: GroupStatus): void;
   /** Everything is over, and the node runs. */
   rests?(node: string, rest: Rest): void;
   /** A write was refused for lack of room, and all after it. */

@@ -8,15 +8,17 @@ import type { KvCommand, KvResult } from './kv-machine.ts';
 export class Readiness {
   ready = false;
 
-  constructor(group: Group<KvCommand, string, KvResult>) {
-    void this.#follow(group);
+  /** @param cameOnline is called each time that the node does. */
+  constructor(group: Group<KvCommand, string, KvResult>, cameOnline: () => void) {
+    void this.#follow(group, cameOnline);
   }
 
-  async #follow({ when }: Group<KvCommand, string, KvResult>): Promise<void> {
+  async #follow({ when }: Group<KvCommand, string, KvResult>, cameOnline: () => void): Promise<void> {
     try {
       for (;;) {
         await when.online();
         this.ready = true;
+        cameOnline();
         await when.offline();
         this.ready = false;
       }

@@ -336,7 +336,8 @@ export class World {
         this.starting -= 1;
         if (member.mistake !== null) this.#expectEnd(member, current);
         Object.assign(member, { condition: 'up', group, machine, node, checkpoints: kept });
-        member.readiness = member.id === this.#askedWhetherReady ? new Readiness(group) : null;
+        const cameOnline = (): void => this.truth.online(id, group.status());
+        member.readiness = id === this.#askedWhetherReady ? new Readiness(group, cameOnline) : null;
         this.tell(`${id} is up`);
       },
       (error: SmaltiError) => {

@@ -1,0 +1,17 @@
+import type { WatchMaker } from '../observe/watch.ts';
+
+/** A node that comes online has applied all that was committed before its leader's term: programs read it at once. */
+export const onlineIsComplete: WatchMaker = (truth) => {
+  const name = 'who comes online has what was committed';
+  return {
+    name,
+    online: (node, { applied, term }) => {
+      const end = truth.committedIn.findLastIndex((each) => each < term);
+      if (applied.index >= end) return;
+      truth.violate(
+        name,
+        `${node} is online in term ${term} with ${applied.index} of ${end} entries applied`,
+      );
+    },
+  };
+};
