@@ -30,6 +30,7 @@ export class RecentEvents {
   readonly #lost = new Set<string>();
   #leader: { readonly id: string | null; readonly since: number } | null = null;
   #session: Session | null = null;
+  #isDiskFull = false;
 
   /** @param sources how many entries, or parts, sessions have had from whom so far. */
   constructor(self: string, sources: () => Sources, now: () => number = () => performance.now()) {
@@ -40,6 +41,7 @@ export class RecentEvents {
 
   heard(event: GroupEvent): void {
     if (event.type === 'leader') this.#leader = { id: event.leader, since: this.#now() };
+    if (event.type === 'disk') this.#isDiskFull = event.full;
     if (event.type === 'catch-up') this.#caughtUp(event);
     if (event.type === 'unbonded') this.#lost.add(event.peer);
     // That it finds the others when it starts is no news.
@@ -94,8 +96,10 @@ export class RecentEvents {
       ([peer, count]) => [peer, count - (before[peer] ?? 0)] as const,
     );
     const sources = Object.fromEntries(came.filter(([, count]) => count > 0));
-    const bytesDone = event.stage === 'done' ? (report.bytesTotal ?? report.bytesDone) : report.bytesDone;
-    const over = { outcome: event.stage, bytesDone, sources, peers: [], leftMs: null };
+    // A session that ends with room on the disk is not needed any more: the log has what it was to fetch.
+    const outcome = event.stage === 'ended' && !this.#isDiskFull ? 'done' : event.stage;
+    const bytesDone = outcome === 'done' ? (report.bytesTotal ?? report.bytesDone) : report.bytesDone;
+    const over = { outcome, bytesDone, sources, peers: [], leftMs: null };
     this.#session = { ...session, report: { ...report, ...over }, until: since };
   }
 }

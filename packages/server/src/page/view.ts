@@ -98,7 +98,7 @@ export interface CatchUpReport {
   readonly sources: Readonly<Record<string, number>>;
   readonly leftMs: number | null;
   readonly tookMs: number;
-  /** Null while it goes on. */
+  /** Null while it goes on; `done` also if the leader has sent the rest, `ended` if a full disk has stopped it. */
   readonly outcome: 'done' | 'failed' | 'ended' | null;
 }
 

@@ -108,6 +108,19 @@ describe('a session that catches up', () => {
     now += 10_000;
     expect(events.catchUp(null)).toBeNull();
   });
+
+  it.each([
+    ['as done if the leader has sent the rest', [], { outcome: 'done', bytesDone: 40 }],
+    ['as ended if the disk is full', [true], { outcome: 'ended', bytesDone: 10 }],
+    ['as done if the disk was full once', [true, false], { outcome: 'done', bytesDone: 40 }],
+  ])('and is not needed any more is shown %s', (_, fills, shown) => {
+    const strategy = 'replay';
+    happens({ type: 'catch-up', stage: 'opened', strategy, position: cursor(1, 5), ceiling: toIndex(9) });
+    happens({ type: 'catch-up', stage: 'progress', strategy, progress });
+    for (const full of fills) happens({ type: 'disk', full });
+    happens({ type: 'catch-up', stage: 'ended', strategy });
+    expect(events.catchUp(null)).toMatchObject(shown);
+  });
 });
 
 it('looks at some commands, and only while somebody wants to know', () => {
