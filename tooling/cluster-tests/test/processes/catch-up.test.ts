@@ -12,7 +12,7 @@ const LIMITS = { windowBytes: 1024 * 1024, maxInflightBytes: 512 * 1024 };
 
 /** In each run `counter-catch-up.test.ts` has fewer of them. */
 it.runIf(THOROUGH)(
-  'a node that lacks 100,000 entries fetches them from two peers while writes go on',
+  'a node that lacks 100,000 writes fetches them from two peers while writes go on',
   {
     timeout: 120_000,
   },
@@ -22,6 +22,7 @@ it.runIf(THOROUGH)(
     const behind = cluster.others(leader)[0];
     if (behind === undefined) throw new Error('there are three');
     await behind.kill();
+    const before = await leader.status();
     await fill(leader, MISSING, 'x'.repeat(100));
     const { committed } = await leader.status();
     const writes = new PacedWrites(leader, 1_000);
@@ -35,7 +36,8 @@ it.runIf(THOROUGH)(
       60_000,
     );
     expect(sync.failure).toBeNull();
-    expect(sync.totals.entries).toBeGreaterThan(MISSING - 10_000);
+    // Writes share entries.
+    expect(sync.totals.entries).toBeGreaterThan(0.9 * (committed - before.committed));
     // Both that have the entries have served them.
     const sources = cluster.others(behind).map(({ id }) => sync.totals.bySource[id] ?? 0);
     for (const served of sources) expect(served).toBeGreaterThan(0);
