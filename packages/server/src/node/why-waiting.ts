@@ -8,9 +8,7 @@ export function whyWaiting(status: GroupStatus | null): string {
   if (leader !== null) {
     const progress = `it has applied ${applied.index} of ${committed.index} entries`;
     if (trouble !== null) return `${progress}; ${trouble}`;
-    return applied.index < committed.index
-      ? progress
-      : `${progress}, and waits for more from its leader ${leader}`;
+    return applied.index < committed.index ? progress : `${progress}, and waits for more`;
   }
   // What a member lacks it knows better than whoever does not answer it.
   if (role !== 'blank' && trouble !== null) return trouble;

@@ -43,7 +43,7 @@ describe('why a node is not online', () => {
     [
       'its leader has committed nothing yet',
       status({ leader: 'n2', applied: { index: 9 }, committed: { index: 9 } }),
-      'it has applied 9 of 9 entries, and waits for more from its leader n2',
+      'it has applied 9 of 9 entries, and waits for more',
     ],
     [
       'it has a leader, and no room for what that sends',
