@@ -4,8 +4,8 @@ import type { WatchMaker } from '../observe/watch.ts';
 const LIMIT_MS = 2_000;
 
 /**
- * Who passes for ready has a leader, and who has one and all that one has committed, up to an entry of its term, passes for
- * ready: clients are sent there.
+ * Readiness, by which clients are sent to a node, is true both ways. A ready node has a leader. A node is ready once its
+ * leader has committed an entry of its own term, and the node has applied all that is committed.
  */
 export const readyIsTrue: WatchMaker = (truth) => {
   const name = 'who is ready says so';
