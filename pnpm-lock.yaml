@@ -261,13 +261,13 @@ importers:
 
   packages/collections:
     dependencies:
+      '@smalti/keyspace':
+        specifier: workspace:^
+        version: link:../keyspace
       dequal:
         specifier: 'catalog:'
         version: 2.0.3
     devDependencies:
-      '@smalti/compliance':
-        specifier: workspace:^
-        version: link:../compliance
       '@smalti/core':
         specifier: workspace:^
         version: link:../core
@@ -286,9 +286,6 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
-      sorted-btree:
-        specifier: 'catalog:'
-        version: 2.1.0
       typescript:
         specifier: 'catalog:'
         version: 7.0.2
@@ -386,6 +383,39 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      typescript:
+        specifier: 'catalog:'
+        version: 7.0.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(yaml@2.9.1))
+
+  packages/keyspace:
+    devDependencies:
+      '@smalti/compliance':
+        specifier: workspace:^
+        version: link:../compliance
+      '@smalti/core':
+        specifier: workspace:^
+        version: link:../core
+      '@smalti/simulator':
+        specifier: workspace:^
+        version: link:../simulator
+      '@smalti/tsconfig':
+        specifier: workspace:^
+        version: link:../../tooling/tsconfig
+      '@smalti/vitest-config':
+        specifier: workspace:^
+        version: link:../../tooling/vitest-config
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      sorted-btree:
+        specifier: 'catalog:'
+        version: 2.1.0
       typescript:
         specifier: 'catalog:'
         version: 7.0.2

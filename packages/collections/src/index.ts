@@ -23,11 +23,13 @@ export {
   kvQueries,
   kvResults,
   MAX_HASH,
+  MemberScan,
+  MemberScans,
   needsMemory,
   needsVersion,
   parseInteger,
   textOf,
-} from './keyspace/index.ts';
+} from '@smalti/keyspace';
 export {
   type ElectOptions,
   Held,
@@ -47,7 +49,6 @@ export {
   WorkQueue,
   type WorkQueueOptions,
 } from './queue/index.ts';
-export { MemberScan, MemberScans } from './scans/member-scans.ts';
 export type {
   InTransaction,
   Transacted,

@@ -37,7 +37,8 @@ export const zones: readonly Zone[] = [
 
   { folder: 'packages/simulator/src', portsOnly: true, mayImport: [core, anyLibrary] },
   { folder: 'packages/platform-node/src', portsOnly: false, mayImport: [core, anyLibrary, node] },
-  { folder: 'packages/collections/src', portsOnly: true, mayImport: [core, anyLibrary] },
+  { folder: 'packages/keyspace/src', portsOnly: true, mayImport: [core] },
+  { folder: 'packages/collections/src', portsOnly: true, mayImport: [core, '@smalti/keyspace', anyLibrary] },
   {
     folder: 'packages/compliance/src',
     portsOnly: false,

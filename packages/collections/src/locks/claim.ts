@@ -1,6 +1,5 @@
 import { type ErrorCode, SmaltiError } from '@smalti/core';
-import { latin1Of } from '../keyspace/latin1-bytes.ts';
-import type { KvResult } from '../keyspace/result.ts';
+import { type KvResult, latin1Of } from '@smalti/keyspace';
 import type { CallOptions, KeyspaceClient } from '../typed/keyspace-client.ts';
 import { checked } from '../typed/results.ts';
 import type { Terms } from './options.ts';

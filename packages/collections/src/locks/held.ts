@@ -1,8 +1,8 @@
 // It is `AsyncDisposable`, which a consumer without the types of Node.js has from nowhere else.
 /// <reference lib="esnext.disposable" preserve="true" />
+
 import { SmaltiError, type Timer } from '@smalti/core';
-import type { KvCondition } from '../keyspace/types.ts';
-import { leaseKey } from '../system/leases.ts';
+import { type KvCondition, leaseKey } from '@smalti/keyspace';
 import { type Claim, COUNTED, isFinal, type Permit } from './claim.ts';
 
 /** The part of its time that is left when a lock is renewed: a third of it has passed then, and not all of it is counted on. */

@@ -1,5 +1,5 @@
 import { checkOptions, SmaltiError } from '@smalti/core';
-import { leaseKey } from '../system/leases.ts';
+import { leaseKey } from '@smalti/keyspace';
 import {
   CALL_OPTIONS,
   type CallOptions,

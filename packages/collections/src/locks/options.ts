@@ -1,5 +1,5 @@
 import { checkOptions, type OptionNames, SmaltiError } from '@smalti/core';
-import { MAX_LOCK_NAME_BYTES } from '../system/leases.ts';
+import { MAX_LOCK_NAME_BYTES } from '@smalti/keyspace';
 import { type Name, toStored, toText } from '../typed/texts.ts';
 
 /** What a lock is like. */

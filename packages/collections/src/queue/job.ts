@@ -1,7 +1,5 @@
 import { type OptionNames, SmaltiError, type Timer } from '@smalti/core';
-import type { KvJob } from '../keyspace/result.ts';
-import type { KvPlainCommand } from '../keyspace/types.ts';
-import { jobsKey, shownId } from '../system/kept-job.ts';
+import { jobsKey, type KvJob, type KvPlainCommand, shownId } from '@smalti/keyspace';
 import { CALL_OPTIONS, type CallOptions, type Condition } from '../typed/keyspace-client.ts';
 import { integerOf } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';

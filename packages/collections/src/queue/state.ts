@@ -1,4 +1,4 @@
-import type { KvResult, KvScored } from '../keyspace/result.ts';
+import type { KvResult, KvScored } from '@smalti/keyspace';
 import { integerOf, scoredOf } from '../typed/results.ts';
 
 /** How a queue is, as the query `jobs` tells it. */

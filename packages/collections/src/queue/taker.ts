@@ -1,9 +1,8 @@
 import { SmaltiError } from '@smalti/core';
-import type { KvResult } from '../keyspace/result.ts';
+import { jobsKey, type KvResult } from '@smalti/keyspace';
 import { isFinal } from '../locks/claim.ts';
 import { Lines } from '../locks/lines.ts';
 import { type Listen, Patience } from '../locks/patience.ts';
-import { jobsKey } from '../system/kept-job.ts';
 import type { CallOptions } from '../typed/keyspace-client.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import type { Values } from '../typed/values.ts';

@@ -1,6 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { type KvResult, OK } from '../keyspace/result.ts';
-import type { KvQuery, KvStep } from '../keyspace/types.ts';
+import { type KvQuery, type KvResult, type KvStep, OK } from '@smalti/keyspace';
 import type { Job } from '../queue/job.ts';
 import type { Condition, KeyspaceClient, Placed } from '../typed/keyspace-client.ts';
 import { type InTransaction, isUnfit, isWrite } from './in-transaction.ts';

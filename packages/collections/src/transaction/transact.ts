@@ -1,5 +1,5 @@
 import { checkOptions, type OptionNames, SmaltiError } from '@smalti/core';
-import type { KvResult } from '../keyspace/result.ts';
+import type { KvResult } from '@smalti/keyspace';
 import {
   CALL_OPTIONS,
   type CallOptions,

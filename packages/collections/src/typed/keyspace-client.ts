@@ -1,7 +1,5 @@
 import type { Clock, Codec, Cursor, Logger, OptionNames, Random } from '@smalti/core';
-import type { Changes } from '../changes/changes.ts';
-import type { KvResult } from '../keyspace/result.ts';
-import type { KvCommand, KvCondition, KvQuery } from '../keyspace/types.ts';
+import type { Changes, KvCommand, KvCondition, KvQuery, KvResult } from '@smalti/keyspace';
 
 /** How long a call may take, and what ends it before. */
 export interface CallOptions {

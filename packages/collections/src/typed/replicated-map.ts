@@ -1,7 +1,6 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
+import { type Change, textOf } from '@smalti/keyspace';
 import { dequal } from 'dequal';
-import type { Change } from '../changes/changes.ts';
-import { textOf } from '../keyspace/item.ts';
 import {
   CALL_OPTIONS,
   type CallOptions,

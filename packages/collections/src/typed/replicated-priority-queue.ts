@@ -1,9 +1,15 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
+import {
+  type Change,
+  type KvPlainCommand,
+  type KvQuery,
+  type KvResult,
+  type KvScored,
+  type KvStep,
+  kept,
+  scored,
+} from '@smalti/keyspace';
 import { dequal } from 'dequal';
-import type { Change } from '../changes/changes.ts';
-import type { KvResult, KvScored } from '../keyspace/result.ts';
-import type { KvPlainCommand, KvQuery, KvStep } from '../keyspace/types.ts';
-import { kept, scored } from '../sorted-sets/member.ts';
 import {
   CALL_OPTIONS,
   type CallOptions,

@@ -1,4 +1,4 @@
-import type { Change } from '../changes/changes.ts';
+import type { Change } from '@smalti/keyspace';
 import type {
   CallOptions,
   Changed,

@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import type { KvResult, KvScored } from '../keyspace/result.ts';
+import type { KvResult, KvScored } from '@smalti/keyspace';
 
 /** @throws SmaltiError `REJECTED` if the result says why nothing was done. */
 export function checked(result: KvResult, where: string): KvResult {

@@ -1,6 +1,5 @@
 import { checkOptions, type OptionNames } from '@smalti/core';
-import type { KvResult } from '../keyspace/result.ts';
-import type { KvCommand, KvPlainCommand, KvQuery, KvStep } from '../keyspace/types.ts';
+import type { KvCommand, KvPlainCommand, KvQuery, KvResult, KvStep } from '@smalti/keyspace';
 import {
   CALL_OPTIONS,
   type CallOptions,

@@ -1,5 +1,5 @@
 import { type Codec, SmaltiError } from '@smalti/core';
-import { Latin1Writer, latin1Of } from '../keyspace/latin1-bytes.ts';
+import { Latin1Writer, latin1Of } from '@smalti/keyspace';
 
 /** A name or a key: text, which is kept as UTF-8, or bytes. */
 export type Name = string | Uint8Array;

@@ -1,5 +1,5 @@
 import { checkOptions, type OptionNames } from '@smalti/core';
-import type { Change } from '../changes/changes.ts';
+import type { Change } from '@smalti/keyspace';
 import type { CallOptions, KeyspaceClient } from './keyspace-client.ts';
 import type { StoredKey } from './stored-key.ts';
 

@@ -1,6 +1,6 @@
 import type { Mutant } from '@smalti/seeds/plant';
 
-const LEASES = 'packages/collections/src/system/leases.ts';
+const LEASES = 'packages/keyspace/src/system/leases.ts';
 
 /** Bugs of locks, each of which the rounds have to find. */
 export const LOCK_MUTANTS: readonly Mutant[] = [

@@ -29,7 +29,7 @@ it('collections come with a rolling upgrade, and are in the checkpoints that new
     await cluster.untilLeader();
   }
   await cluster.sim.runFor(20_000);
-  expect(cluster.member('n1').group.status().machineVersion).toEqual({ inForce: 3, newest: 3 });
+  expect(cluster.member('n1').group.status().machineVersion).toEqual({ inForce: 4, newest: 4 });
   await cluster.each([hset(items(3_000))]);
   await cluster.freeze();
   upgraded.add('n4');

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-const LOADER = 'packages/collections/src/items/collection-loader.ts';
+const LOADER = 'packages/keyspace/src/items/collection-loader.ts';
 const SAFETY = 'Raft §5.4.3';
 
 /** Bugs of collections: of what replicas hold alike, and of what of it is in a checkpoint. */
@@ -9,7 +9,7 @@ export const collections: readonly Mutant[] = [
     id: 'captured-trees-written',
     of: 'H16',
     what: 'The tree of a collection is written in place though a checkpoint is being cut of it',
-    file: 'packages/collections/src/entries/open-collection.ts',
+    file: 'packages/keyspace/src/entries/open-collection.ts',
     find: '    if (this.#entries instanceof Tree) this.#entries = this.#entries.of(this.#era);\n',
     replace: '',
   },
@@ -17,7 +17,7 @@ export const collections: readonly Mutant[] = [
     id: 'captured-strings-written',
     of: 'H16',
     what: 'Strings are written in place though a checkpoint is being cut of them',
-    file: 'packages/collections/src/packed/packed-map.ts',
+    file: 'packages/keyspace/src/packed/packed-map.ts',
     find: '    if (this.#sharers.count === 1) block.own();\n',
     replace: '    if (this.#sharers.count <= 2) block.own();\n',
   },
@@ -25,7 +25,7 @@ export const collections: readonly Mutant[] = [
     id: 'expiry-left-out',
     of: SAFETY,
     what: 'A field that expires is in a checkpoint as one that stays',
-    file: 'packages/collections/src/items/value.ts',
+    file: 'packages/keyspace/src/items/value.ts',
     find: '  const at = expiryOf(item);\n',
     replace: '  const at = expiryOf(textOf(item));\n',
   },
@@ -33,7 +33,7 @@ export const collections: readonly Mutant[] = [
     id: 'places-of-their-own',
     of: SAFETY,
     what: 'Where an element of a list is put between others differs between replicas',
-    file: 'packages/collections/src/lists/places.ts',
+    file: 'packages/keyspace/src/lists/places.ts',
     find: '      list.set(memberOf(before + (at + 1) * step), value);\n    });\n  } else if',
     replace:
       '      list.set(memberOf(before + (at + 1) * step - (step > 1 && Math.random() < 0.5 ? 1 : 0)), value);\n    });\n  } else if',
@@ -58,7 +58,7 @@ export const collections: readonly Mutant[] = [
     id: 'chance-of-their-own',
     of: SAFETY,
     what: 'Which members are taken by chance is drawn by each replica',
-    file: 'packages/collections/src/sets/draw.ts',
+    file: 'packages/keyspace/src/sets/draw.ts',
     find: '    let bits = (this.#seed + ',
     replace: '    let bits = (Math.random() * 2 ** 32 + ',
   },

@@ -1,0 +1,251 @@
+import type { Type } from '../entries/types.ts';
+import { type KvItem, textOf } from '../machine/item.ts';
+import { Fifo } from './fifo.ts';
+
+/** What happened at a key. */
+export interface Change {
+  /** Counts all changes from 1 on: a place to read on from. */
+  readonly place: number;
+  /** Of the entry of the log that did it. */
+  readonly index: number;
+  /** The entry of a collection that was changed: `''` for a list, whose entries have no names. Null for the key as a whole. */
+  readonly member: string | null;
+  /** Of the collection whose entry was changed, or `string` where one was put. Null for the key as a whole otherwise. */
+  readonly type: Type | 'string' | null;
+  /** What is there now: of a key as a whole a string, or null for anything else. Null for an entry that is gone. */
+  readonly item: KvItem | null;
+}
+
+/** Of changes that are kept, at most, so that readers can be behind. */
+export interface ChangeLimits {
+  readonly records: number;
+  readonly bytes: number;
+}
+
+const LIMITS: ChangeLimits = { records: 65_536, bytes: 16 * 1024 * 1024 };
+/** Of a change besides what it has of the state. */
+const RECORD_BYTES = 128;
+
+/** Somebody who wants to know when something changes at a key. */
+interface Follower {
+  readonly wake: () => void;
+  /** What it waits for in a line, of which only the first is woken; null for who watches whatever happens. */
+  readonly type: Type | null;
+}
+
+/** The changes of a key that are kept. */
+interface Trail {
+  readonly changes: Fifo<Change>;
+  /** The place of the last one that is kept no more. */
+  lost: number;
+  /** Stands for what the key holds until that changes; null if nobody has asked for it since. */
+  state: object | null;
+}
+
+/**
+ * The last changes of a database, for who is on this node: it is no part of the state. Who reads holds a place and nothing else;
+ * who has fallen too far behind is told so. Followers are woken once a turn of the event loop, however much was changed in it.
+ */
+export class Changes {
+  readonly #limits: ChangeLimits;
+  readonly #holds: (key: string, type: Type) => boolean;
+  readonly #trails = new Map<string, Trail>();
+  /** Keys of all changes, in their order, with the index of each. */
+  readonly #order = new Fifo<{ readonly key: string; readonly index: number }>();
+  readonly #followers = new Map<string, Set<Follower>>();
+  readonly #touched = new Set<string>();
+  #place = 0;
+  #bytes = 0;
+  /** The last change before which nothing can be told of any key: what was before this, or the state was replaced. */
+  #begun = 0;
+  /** Of the last entry whose changes are not all kept. */
+  #lostIndex: number;
+  /** The last entry before the state was replaced; null once the next has come, which tells what was in the new one. */
+  #replacedAt: number | null = null;
+  #waking = false;
+  /** What happened, and may not count. */
+  #held: Parameters<Changes['add']>[] | null = null;
+  readonly #now: () => number;
+
+  /** @param now the index of the entry that is applied, or was last. @param holds whether something of that type is at the key. */
+  constructor(now: () => number, holds: (key: string, type: Type) => boolean, limits = LIMITS) {
+    this.#now = now;
+    this.#lostIndex = now();
+    this.#holds = holds;
+    this.#limits = limits;
+  }
+
+  /** Of the last change. */
+  get place(): number {
+    return this.#place;
+  }
+
+  /** The place after which all comes that later entries of the log did; null if that is not known any more. */
+  placeAfter(index: number): number | null {
+    this.#lookForNext();
+    if (index < this.#lostIndex) return null;
+    return this.#place - this.#order.size + this.#order.countWhile((each) => each.index <= index);
+  }
+
+  /**
+   * What happened at the key after that place: the first thing, or the newest. Null if nothing has, `lost` if something of it is kept
+   * no more.
+   */
+  next(key: string, place: number, newest = false): Change | 'lost' | null {
+    const trail = this.#trails.get(key);
+    if (place < this.#begun || place < (trail?.lost ?? 0)) return 'lost';
+    if (trail === undefined) return null;
+    const { changes } = trail;
+    const change = changes.at(newest ? changes.size - 1 : changes.countWhile((each) => each.place <= place));
+    return change !== undefined && change.place > place ? change : null;
+  }
+
+  /** True if all is kept that has happened after that place, wherever: so who was not following until now has missed nothing. */
+  keepsAllAfter(place: number): boolean {
+    return place >= Math.max(this.#begun, this.#place - this.#order.size);
+  }
+
+  /** The same object as long as nothing happens at a key that somebody follows: for what one has made of all that it holds. */
+  stateOf(key: string): object {
+    const trail = this.#trailOf(key);
+    trail.state ??= {};
+    return trail.state;
+  }
+
+  /** Calls at the end of each turn in which something happened at the key, until the call that it gives is made. */
+  follow(key: string, wake: () => void): () => void {
+    return this.#join([key], { wake, type: null });
+  }
+
+  /**
+   * Stands in line for something of that type at one of the keys. Whoever is the first at a key is called when something is there:
+   * at the end of a turn in which it came, or in which another before it left. Whoever looks and finds nothing stays where it is.
+   *
+   * @returns leaves the line.
+   */
+  wait(keys: readonly string[], type: Type, wake: () => void): () => void {
+    return this.#join(keys, { wake, type });
+  }
+
+  /** Something was done at the key: see {@link Change}. */
+  add(key: string, member: string | null, item: KvItem | null, type: Change['type'] = null): void {
+    if (this.#held !== null) {
+      this.#held.push([key, member, item, type]);
+      return;
+    }
+    this.#lookForNext();
+    const [place, index] = [++this.#place, this.#now()];
+    const trail = this.#trailOf(key);
+    const change = { place, index, member, type, item };
+    trail.changes.add(change);
+    trail.state = null;
+    this.#order.add({ key, index });
+    this.#bytes += bytesOf(change);
+    while (this.#order.size > this.#limits.records || this.#bytes > this.#limits.bytes) this.#drop();
+    if (this.#followers.has(key)) this.#touch(key);
+  }
+
+  /** What is added from now on is told only if {@link release} says so. */
+  hold(): void {
+    this.#held = [];
+  }
+
+  release(counts: boolean): void {
+    const held = this.#held ?? [];
+    this.#held = null;
+    if (counts) for (const each of held) this.add(...each);
+  }
+
+  /** All is another than before: whoever follows has to look at it anew. */
+  replaced(): void {
+    if (this.#held !== null) this.#held = [];
+    while (this.#order.size > 0) this.#drop();
+    for (const trail of this.#trails.values()) trail.state = null;
+    this.#begun = ++this.#place;
+    this.#replacedAt = this.#now();
+    this.#lostIndex = Number.POSITIVE_INFINITY;
+    for (const key of this.#followers.keys()) this.#touch(key);
+  }
+
+  /** What replaced the state is of the entry before the next one that is applied. */
+  #lookForNext(): void {
+    const now = this.#now();
+    if (this.#replacedAt === null || this.#replacedAt === now) return;
+    this.#replacedAt = null;
+    this.#lostIndex = now - 1;
+  }
+
+  #trailOf(key: string): Trail {
+    const trail = this.#trails.get(key) ?? { changes: new Fifo<Change>(), lost: 0, state: null };
+    this.#trails.set(key, trail);
+    return trail;
+  }
+
+  #drop(): void {
+    const first = this.#order.shift();
+    const trail = first === undefined ? undefined : this.#trails.get(first.key);
+    const change = trail?.changes.shift();
+    if (first === undefined || trail === undefined || change === undefined) return;
+    this.#bytes -= bytesOf(change);
+    this.#lostIndex = first.index;
+    trail.lost = change.place;
+    this.#forget(first.key);
+  }
+
+  /** Whoever follows a key has to know what is lost of it; others begin behind all that is. */
+  #forget(key: string): void {
+    if (this.#trails.get(key)?.changes.size === 0 && !this.#followers.has(key)) this.#trails.delete(key);
+  }
+
+  #join(keys: readonly string[], follower: Follower): () => void {
+    for (const key of keys) {
+      const all = this.#followers.get(key) ?? new Set();
+      this.#followers.set(key, all.add(follower));
+    }
+    return () => {
+      for (const key of keys) this.#leave(key, follower);
+    };
+  }
+
+  #leave(key: string, follower: Follower): void {
+    const all = this.#followers.get(key);
+    if (all?.delete(follower) !== true) return;
+    // It may have left something for the next in line.
+    if (all.size > 0) {
+      if (follower.type !== null) this.#touch(key);
+      return;
+    }
+    this.#followers.delete(key);
+    this.#forget(key);
+  }
+
+  #touch(key: string): void {
+    this.#touched.add(key);
+    if (this.#waking) return;
+    this.#waking = true;
+    // Once all is done that this turn of the event loop does at once, such as applying many entries.
+    void Promise.resolve().then(() => this.#wake());
+  }
+
+  #wake(): void {
+    const keys = [...this.#touched];
+    this.#touched.clear();
+    this.#waking = false;
+    for (const key of keys) {
+      const served = new Set<Type>();
+      // Who leaves meanwhile is called no more.
+      for (const { type, wake } of this.#followers.get(key) ?? []) {
+        if (type !== null) {
+          if (served.has(type)) continue;
+          served.add(type);
+          if (!this.#holds(key, type)) continue;
+        }
+        wake();
+      }
+    }
+  }
+}
+
+function bytesOf({ member, item }: Change): number {
+  return RECORD_BYTES + (member?.length ?? 0) + (item === null ? 0 : textOf(item).length);
+}

@@ -1,0 +1,57 @@
+import type { KvItem } from '../machine/item.ts';
+import { OrderedTree, textOrder } from '../tree/index.ts';
+import type { Entries, Entry } from './types.ts';
+
+/**
+ * Entries that are written in place, by whoever is of the same era: what was captured belongs to an earlier one, and shares
+ * its nodes with the copy that is written from then on.
+ */
+export class Tree implements Entries {
+  readonly #items: OrderedTree<string, KvItem>;
+
+  constructor(era: object, items = new OrderedTree<string, KvItem>(textOrder, era)) {
+    this.#items = items;
+  }
+
+  /** A tree of entries that come in order. */
+  static from(all: Iterable<Entry>, era: object): Tree {
+    const items = new OrderedTree<string, KvItem>(textOrder, era);
+    for (const [member, item] of all) if (!items.append(member, item)) items.set(member, item);
+    return new Tree(era, items);
+  }
+
+  /** This one if it may be written in that era, else a copy that may: in O(1). */
+  of(era: object): Tree {
+    const items = this.#items.of(era);
+    return items === this.#items ? this : new Tree(era, items);
+  }
+
+  get size(): number {
+    return this.#items.size;
+  }
+
+  get(member: string): KvItem | undefined {
+    return this.#items.get(member);
+  }
+
+  set(member: string, item: KvItem): void {
+    this.#items.set(member, item);
+  }
+
+  delete(member: string): void {
+    this.#items.delete(member);
+  }
+
+  at(rank: number): Entry | undefined {
+    return this.#items.at(rank);
+  }
+
+  rank(member: string): number {
+    return this.#items.rankOf(member);
+  }
+
+  walk(rank = 0, backwards = false): IterableIterator<Entry> {
+    const first = this.at(rank);
+    return first === undefined ? [].values() : this.#items.entries(first[0], backwards);
+  }
+}

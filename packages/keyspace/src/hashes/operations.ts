@@ -1,0 +1,164 @@
+import { answerWith } from '../answer.ts';
+import { byChance } from '../by-chance.ts';
+import type { Content } from '../entries/types.ts';
+import { expiry, integer, list, natural, oneOf, text, tuple } from '../machine/fields.ts';
+import { addIntegers, parseInteger } from '../machine/integer.ts';
+import { expiryOf, type KvItem, textOf } from '../machine/item.ts';
+import { operation } from '../machine/operation.ts';
+import { error, NO_FLOAT, NOT_A_FLOAT, OVERFLOW, TOO_LATE, TOO_MUCH } from '../machine/result.ts';
+import { addDecimals, parseDecimal } from '../strings/decimal.ts';
+
+const HOLDS_NO_INTEGER = error('ERR hash value is not an integer');
+const INFINITE = error('ERR value is NaN or Infinity');
+const HOLDS_NO_FLOAT = error('ERR hash value is not a float');
+
+/** Sets fields, with `nx` or `xx` those alone that are not there, or are. The result counts those that are new, or were set. */
+const hset = operation({
+  op: 'hset',
+  number: 70,
+  since: 3,
+  grows: true,
+  fields: { key: text, when: oneOf(['always', 'nx', 'xx']), expiry, items: list(tuple(text, text)) },
+  run(database, { key, when, expiry, items }) {
+    return database.change(key, 'hash', (hash) => {
+      const timed = expiry !== 'keep' && expiry !== 'never';
+      const at = timed ? addIntegers(database.time, expiry) : null;
+      if (timed && at === null) return TOO_LATE;
+      let count = 0;
+      for (const [field, value] of items) {
+        const before = hash.get(field);
+        if (when !== 'always' && (when === 'nx') !== (before === undefined)) continue;
+        const until = expiry === 'keep' && before !== undefined ? expiryOf(before) : at;
+        const isNew = hash.set(field, until === null ? value : { value, at: until });
+        if (isNew || when !== 'always') count++;
+      }
+      return { kind: 'integer', value: count };
+    });
+  },
+});
+
+/** The value of each field, null for one that is not there. */
+const hget = operation({
+  op: 'hget',
+  number: 30,
+  since: 3,
+  fields: { key: text, fields: list(text) },
+  run(database, { key, fields }) {
+    return database.read(key, 'hash', (hash) => {
+      return answerWith(
+        database,
+        fields.map((field) => valueIn(hash?.get(field))),
+      );
+    });
+  },
+});
+
+/** Removes fields; the result counts those that were there. */
+const hdel = operation({
+  op: 'hdel',
+  number: 71,
+  since: 3,
+  fields: { key: text, fields: list(text) },
+  run(database, { key, fields }) {
+    return database.change(key, 'hash', (hash) => {
+      return { kind: 'integer', value: fields.filter((field) => hash.delete(field)).length };
+    });
+  },
+});
+
+/** Adds to the integer of a field, which counts as 0 if it is not there. Keeps its expiry. */
+const hincrby = operation({
+  op: 'hincrby',
+  number: 72,
+  since: 3,
+  grows: true,
+  fields: { key: text, field: text, delta: integer },
+  run(database, { key, field, delta }) {
+    return database.change(key, 'hash', (hash) => {
+      const item = hash.get(field);
+      const before = parseInteger(valueIn(item) ?? '0');
+      if (before === null) return HOLDS_NO_INTEGER;
+      const value = addIntegers(before, delta);
+      if (value === null) return OVERFLOW;
+      hash.set(field, another(String(value), item));
+      return { kind: 'integer', value };
+    });
+  },
+});
+
+/** The same with decimal numbers. */
+const hincrbyfloat = operation({
+  op: 'hincrbyfloat',
+  number: 73,
+  since: 3,
+  grows: true,
+  fields: { key: text, field: text, delta: text },
+  run(database, { key, field, delta }) {
+    const more = parseDecimal(delta);
+    if (more === null) return NOT_A_FLOAT;
+    if (more === 'infinite') return INFINITE;
+    return database.change(key, 'hash', (hash) => {
+      const item = hash.get(field);
+      const before = parseDecimal(valueIn(item) ?? '0');
+      if (before === null) return HOLDS_NO_FLOAT;
+      const value = addDecimals(before, more);
+      if (value === null) return NO_FLOAT;
+      hash.set(field, another(value, item));
+      return { kind: 'value', value };
+    });
+  },
+});
+
+/** All fields in byte order, or their values, or both in turn. */
+const hall = operation({
+  op: 'hall',
+  number: 31,
+  since: 3,
+  fields: { key: text, what: oneOf(['both', 'fields', 'values']) },
+  run(database, { key, what }) {
+    return database.read(key, 'hash', (hash) =>
+      answerWith(database, hash === null ? [] : textsOf(hash, what)),
+    );
+  },
+});
+
+/** Fields by chance, each with its value behind it: so many different ones; with a number below 0 each time any of them. */
+const hrandom = operation({
+  op: 'hrandom',
+  number: 32,
+  since: 3,
+  fields: { key: text, seed: natural, count: integer },
+  run(database, { key, seed, count }) {
+    return database.read(key, 'hash', (hash) => {
+      const chosen = hash === null ? [] : byChance(database, hash, seed, Number(count));
+      return chosen === null ? TOO_MUCH : answerWith(database, withValues(hash, chosen));
+    });
+  },
+});
+
+function* withValues(hash: Content | null, fields: Iterable<string>): Iterable<string | null> {
+  for (const field of fields) {
+    yield field;
+    yield valueIn(hash?.get(field));
+  }
+}
+
+function* textsOf(hash: Content, what: 'both' | 'fields' | 'values'): Iterable<string> {
+  for (const [field, item] of hash.walk()) {
+    if (what !== 'values') yield field;
+    if (what !== 'fields') yield textOf(item);
+  }
+}
+
+function valueIn(item: KvItem | undefined): string | null {
+  return item === undefined ? null : textOf(item);
+}
+
+/** Another value, and the same expiry. */
+function another(value: string, before: KvItem | undefined): KvItem {
+  const at = before === undefined ? null : expiryOf(before);
+  return at === null ? value : { value, at };
+}
+
+export const hashCommands = [hset, hdel, hincrby, hincrbyfloat] as const;
+export const hashQueries = [hget, hall, hrandom] as const;

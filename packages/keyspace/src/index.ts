@@ -1,0 +1,27 @@
+export type { Change, Changes } from './changes/changes.ts';
+export { Fifo } from './changes/fifo.ts';
+export type { KvExpireIf } from './keys/operations.ts';
+export { KvCapture } from './machine/capture.ts';
+export { kvCommands, kvQueries } from './machine/codecs.ts';
+export { type KvInteger, parseInteger } from './machine/integer.ts';
+export { expiryOf, type KvItem, textOf } from './machine/item.ts';
+export { Latin1Writer, latin1Of } from './machine/latin1-bytes.ts';
+export { type KvContext, KvMachine } from './machine/machine.ts';
+export { needsMemory, needsVersion } from './machine/requirements.ts';
+export { type KvJob, type KvResult, type KvScored, OK } from './machine/result.ts';
+export { kvResults } from './machine/result-codec.ts';
+export { MAX_HASH } from './machine/scan-order.ts';
+export { conditionBytes } from './machine/transaction-codec.ts';
+export type {
+  KvCommand,
+  KvCondition,
+  KvPlainCommand,
+  KvQuery,
+  KvStep,
+  KvTransaction,
+} from './machine/types.ts';
+export { MemberScan, MemberScans } from './scans/member-scans.ts';
+export { kept, scored } from './sorted-sets/member.ts';
+export type { KvSetIf } from './strings/set.ts';
+export { deadIn, idOf, jobsKey, shownId } from './system/kept-job.ts';
+export { leaseKey, MAX_LOCK_NAME_BYTES } from './system/leases.ts';

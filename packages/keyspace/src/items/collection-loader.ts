@@ -1,0 +1,91 @@
+import { DecodeError } from '@smalti/core';
+import { scoreOf } from '../entries/number-text.ts';
+import type { OpenCollection } from '../entries/open-collection.ts';
+import { TYPES, type Type } from '../entries/types.ts';
+import type { KvInteger } from '../machine/integer.ts';
+import type { KvItem } from '../machine/item.ts';
+import { Latin1Reader, latin1Of } from '../machine/latin1-bytes.ts';
+import type { StateContent } from '../machine/state.ts';
+import { entryPrefix, keyOfHead } from './collection-key.ts';
+import { decodeText, readExpiry } from './value.ts';
+
+/** The collection whose items come. */
+interface Current {
+  readonly type: Type;
+  readonly revision: number;
+  /** When the key expires. */
+  readonly at: KvInteger | null;
+  readonly key: string;
+  /** What the keys of its entries begin with. */
+  readonly prefix: string;
+  /** Null while those that came are in the content. */
+  open: OpenCollection | null;
+}
+
+/** Puts the collections of a database together from their items, which come in order. */
+export class CollectionLoader {
+  readonly #content: StateContent;
+  #current: Current | null = null;
+
+  constructor(content: StateContent) {
+    this.#content = content;
+  }
+
+  /** True if the last collection has no entries: more has to come. */
+  get lacksEntries(): boolean {
+    return this.#current?.open?.size === 0;
+  }
+
+  /** @param text the key as a latin1 string. @throws DecodeError if it is no item that can come here. */
+  add(text: string, key: Uint8Array, value: Uint8Array): void {
+    const current = this.#current;
+    if (current !== null && text.startsWith(current.prefix)) {
+      const { collections } = this.#content;
+      current.open ??= collections.open(current.type, collections.get(current.key) ?? null, 0);
+      // The member is a string of its own: a part of the other would keep all of that.
+      current.open.set(latin1Of(key, current.prefix.length), decodeEntry(current.type, value));
+      return;
+    }
+    this.settle();
+    if (this.lacksEntries) throw new DecodeError('a collection without entries', 0);
+    this.#current = this.#begin(text, value);
+  }
+
+  /** Puts what has come into the content. */
+  settle(): void {
+    const current = this.#current;
+    const collection = current?.open?.close(current.revision, current.at) ?? null;
+    if (current === null || collection === null) return;
+    current.open = null;
+    this.#content.collections.set(current.key, collection);
+    if (current.at !== null) this.#content.deadlines.set({ at: current.at, key: current.key }, undefined);
+  }
+
+  #begin(text: string, value: Uint8Array): Current {
+    const reader = new Latin1Reader(value);
+    const number = reader.u8();
+    const type = TYPES[number - 1];
+    if (type === undefined) throw new DecodeError(`no collection has the type ${number}`, 0);
+    const revision = Number(reader.i64());
+    if (!Number.isSafeInteger(revision) || revision < 0) throw new DecodeError('a revision that is none', 1);
+    const at = readExpiry(reader);
+    reader.end();
+    const open = this.#content.collections.open(type, null, 0);
+    return { type, revision, at, key: keyOfHead(text), prefix: entryPrefix(text), open };
+  }
+}
+
+/** @throws DecodeError */
+function decodeEntry(type: Type, value: Uint8Array): KvItem {
+  if (type === 'hash') return decodeText(value);
+  const text = latin1Of(value, 0);
+  if (type === 'set' && text !== '') throw new DecodeError('a member of a set with a value', 0);
+  if (type === 'zset' && !isScored(text)) throw new DecodeError('a member without its score', 0);
+  return text;
+}
+
+/** A score, and then nothing, or a byte that says so and a value. */
+function isScored(text: string): boolean {
+  if (text.length < 8 || Number.isNaN(scoreOf(text))) return false;
+  return text.length === 8 || text.charCodeAt(8) === 1;
+}

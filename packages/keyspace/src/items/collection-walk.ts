@@ -1,0 +1,97 @@
+import type { SnapshotItem } from '@smalti/core';
+import type { Collection } from '../entries/collection.ts';
+import { entriesOf } from '../entries/open-collection.ts';
+import type { Shelf } from '../entries/shelf.ts';
+import { type Entry, TYPES } from '../entries/types.ts';
+import { textOf } from '../machine/item.ts';
+import { Latin1Writer } from '../machine/latin1-bytes.ts';
+import { entryPrefix, headKey } from './collection-key.ts';
+import { bytesOf, textItem } from './value.ts';
+
+/** Which database a collection is of: the first byte of its items. */
+export const MAIN = '\x02';
+export const SYSTEM = '\x03';
+
+/** The collection that a walk is at. */
+interface Place {
+  readonly head: string;
+  readonly collection: Collection;
+  /** Its items that are behind. */
+  done: number;
+  /** Its entries that are ahead; null before the first of them, and after some were skipped. */
+  rest: Iterator<Entry> | null;
+}
+
+/** Gives the items of collections in their order, each once. */
+export class CollectionWalk {
+  readonly #collections: Iterator<readonly [head: string, collection: Collection]>;
+  #place: Place | null;
+  #at = 0;
+
+  constructor(main: Shelf, system: Shelf) {
+    this.#collections = collectionsOf(main, system);
+    this.#place = this.#nextPlace();
+  }
+
+  /** How many items are behind. */
+  get at(): number {
+    return this.#at;
+  }
+
+  /** Leaves out so many items. */
+  skip(count: number): void {
+    this.#at += count;
+    for (let left = count; this.#place !== null; ) {
+      const ahead = 1 + this.#place.collection.size - this.#place.done;
+      if (left < ahead) {
+        this.#place.done += left;
+        if (left > 0) this.#place.rest = null;
+        return;
+      }
+      left -= ahead;
+      this.#place = this.#nextPlace();
+    }
+  }
+
+  /** Null at the end. */
+  next(): SnapshotItem | null {
+    const place = this.#place;
+    if (place === null) return null;
+    this.#at++;
+    const item = place.done === 0 ? headItem(place) : this.#entryItem(place);
+    place.done++;
+    if (place.done > place.collection.size) this.#place = this.#nextPlace();
+    return item;
+  }
+
+  #entryItem(place: Place): SnapshotItem {
+    const { head, collection, done } = place;
+    place.rest ??= entriesOf(collection).walk(done - 1);
+    const next = place.rest.next();
+    if (next.done === true) throw new Error('a collection has fewer entries than it says');
+    const [member, item] = next.value;
+    const prefix = entryPrefix(head);
+    if (collection.type === 'hash') return textItem(prefix, member, item);
+    return { key: bytesOf(prefix, member), value: bytesOf(textOf(item), '') };
+  }
+
+  #nextPlace(): Place | null {
+    const next = this.#collections.next();
+    if (next.done === true) return null;
+    const [head, collection] = next.value;
+    return { head, collection, done: 0, rest: null };
+  }
+}
+
+function* collectionsOf(main: Shelf, system: Shelf): Generator<readonly [string, Collection], undefined> {
+  for (const [key, collection] of main.from()) yield [headKey(MAIN, key), collection];
+  for (const [key, collection] of system.from()) yield [headKey(SYSTEM, key), collection];
+}
+
+/** Its type, its revision, and when it expires. */
+function headItem({ head, collection: { type, revision, at } }: Place): SnapshotItem {
+  const writer = new Latin1Writer(at === null ? 10 : 18).u8(TYPES.indexOf(type) + 1).i64(BigInt(revision));
+  writer.u8(at === null ? 0 : 1);
+  if (at !== null) writer.i64(BigInt(at));
+  return { key: bytesOf(head, ''), value: writer.finish() };
+}

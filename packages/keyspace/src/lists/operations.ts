@@ -1,0 +1,284 @@
+import { answerWith } from '../answer.ts';
+import type { Content, Draft } from '../entries/types.ts';
+import { integer, list, natural, oneOf, optional, text } from '../machine/fields.ts';
+import type { KvInteger } from '../machine/integer.ts';
+import { textOf } from '../machine/item.ts';
+import { operation } from '../machine/operation.ts';
+import { type KvResult, NO, NO_INDEX, NO_KEY, NONE, OK, TOO_MUCH } from '../machine/result.ts';
+import { removeMembers } from '../remove-members.ts';
+import { rankOf, type Span, spanOf } from '../span.ts';
+import { insertAt, push as pushTo } from './places.ts';
+
+const side = oneOf(['left', 'right']);
+type Side = 'left' | 'right';
+
+/** Puts elements at an end, one after the other; with `xx` only if the list is there. The result is its length. */
+const push = operation({
+  op: 'push',
+  number: 80,
+  since: 3,
+  grows: true,
+  fields: { key: text, side, when: oneOf(['always', 'xx']), values: list(text) },
+  run(database, { key, side, when, values }) {
+    return database.change(key, 'list', (found) => {
+      if (when === 'always' || found.size > 0) pushTo(found, values, side === 'left' ? -1 : 1);
+      return { kind: 'integer', value: found.size };
+    });
+  },
+});
+
+/**
+ * Takes elements from an end of the first of these lists that is there, one if no number is said. The result is its key and what was
+ * taken, or null if none is there.
+ */
+const pop = operation({
+  op: 'pop',
+  number: 81,
+  since: 3,
+  fields: { keys: list(text), side, count: optional(natural) },
+  run(database, { keys, side, count }) {
+    for (const key of keys) {
+      const result = database.change(key, 'list', (found) => {
+        if (found.size === 0) return NONE;
+        const taken = ranksAt(found, side, count ?? 1);
+        const values = elements(found, taken, side === 'right');
+        const answer = answerWith(database, [key, ...values]);
+        if (answer.kind !== 'error') removeRanks(found, taken);
+        return answer;
+      });
+      if (result !== NONE) return result;
+    }
+    return NONE;
+  },
+});
+
+/** Puts another element at an index. */
+const lset = operation({
+  op: 'lset',
+  number: 82,
+  since: 3,
+  grows: true,
+  fields: { key: text, index: integer, value: text },
+  run(database, { key, index, value }) {
+    return database.change(key, 'list', (found) => {
+      if (found.size === 0) return NO_KEY;
+      const entry = found.at(rankOf(index, found.size));
+      if (entry === undefined) return NO_INDEX;
+      found.set(entry[0], value);
+      return OK;
+    });
+  },
+});
+
+/** Puts an element beside the first that is `pivot`. The result is the length; -1 without a pivot, 0 without a list. */
+const linsert = operation({
+  op: 'linsert',
+  number: 83,
+  since: 3,
+  grows: true,
+  fields: { key: text, where: oneOf(['before', 'after']), pivot: text, value: text },
+  run(database, { key, where, pivot, value }) {
+    return database.change(key, 'list', (found) => {
+      if (found.size === 0) return NO;
+      if (!database.mayLook(found.size)) return TOO_MUCH;
+      const [rank] = ranksOf(found, pivot, 1, 1);
+      if (rank === undefined) return { kind: 'integer', value: -1 };
+      insertAt(found, where === 'before' ? rank : rank + 1, [value]);
+      return { kind: 'integer', value: found.size };
+    });
+  },
+});
+
+/** Removes so many of the elements that are `value`: the first ones, with a number below 0 the last ones, with 0 all. */
+const lrem = operation({
+  op: 'lrem',
+  number: 84,
+  since: 3,
+  fields: { key: text, count: integer, value: text },
+  run(database, { key, count, value }) {
+    return database.change(key, 'list', (found) => {
+      if (!database.mayLook(found.size)) return TOO_MUCH;
+      const most = count === 0 ? found.size : Math.abs(Number(count));
+      const members: string[] = [];
+      for (const [member, item] of found.walk(count < 0 ? found.size - 1 : 0, count < 0)) {
+        if (members.length === most) break;
+        if (item === value) members.push(member);
+      }
+      removeMembers(found, members);
+      return { kind: 'integer', value: members.length };
+    });
+  },
+});
+
+/** Keeps the elements from one index to another, both included, and no others. */
+const ltrim = operation({
+  op: 'ltrim',
+  number: 85,
+  since: 3,
+  fields: { key: text, from: integer, to: integer },
+  run(database, { key, from, to }) {
+    return database.change(key, 'list', (found) => {
+      const kept = spanOf(from, to, found.size);
+      const { size } = found;
+      removeRanks(found, { from: kept.end, end: size });
+      removeRanks(found, { from: 0, end: kept.from });
+      return OK;
+    });
+  },
+});
+
+/** Takes an element from an end of a list, and puts it at one of another, or of the same. The result is it, or null. */
+const lmove = operation({
+  op: 'lmove',
+  number: 86,
+  since: 3,
+  grows: true,
+  fields: { key: text, to: text, from: side, side },
+  run(database, { key, to, from, side }) {
+    let taken: string | null = null;
+    const looked = database.read(key, 'list', (found) => {
+      taken = found === null ? null : (elements(found, ranksAt(found, from, 1), false)[0] ?? null);
+      return taken === null ? NONE : OK;
+    });
+    if (looked !== OK || taken === null) return looked;
+    const value: string = taken;
+    if (!database.mayAnswer(1, value.length)) return TOO_MUCH;
+    const put = (found: Draft): KvResult => {
+      pushTo(found, [value], side === 'left' ? -1 : 1);
+      return { kind: 'value', value };
+    };
+    const take = (found: Draft): KvResult => {
+      removeRanks(found, ranksAt(found, from, 1));
+      return OK;
+    };
+    if (key === to) {
+      return database.change(key, 'list', (found) => {
+        take(found);
+        return put(found);
+      });
+    }
+    const result = database.change(to, 'list', put);
+    if (result.kind !== 'error') database.change(key, 'list', take);
+    return result;
+  },
+});
+
+/** Removes so many elements from an index on, and puts others there. The result is what was removed. */
+const splice = operation({
+  op: 'splice',
+  number: 87,
+  since: 3,
+  grows: true,
+  fields: { key: text, index: integer, remove: natural, values: list(text) },
+  run(database, { key, index, remove, values }) {
+    return database.change(key, 'list', (found) => {
+      const from = rankOf(index, found.size);
+      if (from < 0 || from > found.size) return NO_INDEX;
+      const removed = { from, end: Math.min(found.size, from + remove) };
+      const answer = answerWith(database, elements(found, removed, false));
+      if (answer.kind === 'error') return answer;
+      removeRanks(found, removed);
+      insertAt(found, from, values);
+      return answer;
+    });
+  },
+});
+
+/** Two elements change places. */
+const lswap = operation({
+  op: 'lswap',
+  number: 88,
+  since: 3,
+  fields: { key: text, a: integer, b: integer },
+  run(database, { key, a, b }) {
+    return database.change(key, 'list', (found) => {
+      if (found.size === 0) return NO_KEY;
+      const [first, second] = [found.at(rankOf(a, found.size)), found.at(rankOf(b, found.size))];
+      if (first === undefined || second === undefined) return NO_INDEX;
+      found.set(first[0], second[1]);
+      found.set(second[0], first[1]);
+      return OK;
+    });
+  },
+});
+
+/** Elements from one index to another, both included. */
+const lrange = operation({
+  op: 'lrange',
+  number: 34,
+  since: 3,
+  fields: { key: text, from: integer, to: integer },
+  run(database, { key, from, to }) {
+    return database.read(key, 'list', (found) => {
+      if (found === null) return answerWith(database, []);
+      return answerWith(database, walk(found, spanOf(from, to, found.size), false));
+    });
+  },
+});
+
+/**
+ * Where elements are that are `value`, as decimal numbers: from the `rank`th on, which counts from the end if it is below 0, at most
+ * `count` (0 for all), among `most` elements (0 for all).
+ */
+const lfind = operation({
+  op: 'lfind',
+  number: 35,
+  since: 3,
+  fields: { key: text, value: text, rank: integer, count: natural, most: natural },
+  run(database, { key, value, rank, count, most }) {
+    return database.read(key, 'list', (found) => {
+      if (found === null) return answerWith(database, []);
+      if (!database.mayLook(found.size)) return TOO_MUCH;
+      return answerWith(database, ranksOf(found, value, rank, count, most).map(String));
+    });
+  },
+});
+
+/** The ranks of so many elements at an end. */
+function ranksAt({ size }: Content, side: Side, count: number): Span {
+  return side === 'left'
+    ? { from: 0, end: Math.min(size, count) }
+    : { from: Math.max(0, size - count), end: size };
+}
+
+function elements(found: Content, ranks: Span, backwards: boolean): readonly string[] {
+  return [...walk(found, ranks, backwards)];
+}
+
+function* walk(found: Content, { from, end }: Span, backwards: boolean): Iterable<string> {
+  let left = end - from;
+  if (left <= 0) return;
+  for (const [, item] of found.walk(backwards ? end - 1 : from, backwards)) {
+    yield textOf(item);
+    if (--left === 0) return;
+  }
+}
+
+function removeRanks(found: Draft, { from, end }: Span): void {
+  const members: string[] = [];
+  if (from < end) {
+    for (const [member] of found.walk(from)) {
+      members.push(member);
+      if (members.length === end - from) break;
+    }
+  }
+  removeMembers(found, members);
+}
+
+function ranksOf(found: Content, value: string, rank: KvInteger, count: number, most = 0): readonly number[] {
+  const ranks: number[] = [];
+  const backwards = rank < 0;
+  let passed = Math.abs(Number(rank)) - 1;
+  let [at, left] = [backwards ? found.size - 1 : 0, most === 0 ? found.size : most];
+  for (const [, item] of found.walk(at, backwards)) {
+    if (left-- === 0) break;
+    if (item === value && passed-- <= 0) ranks.push(at);
+    if (count > 0 && ranks.length === count) break;
+    at += backwards ? -1 : 1;
+  }
+  return ranks;
+}
+
+/** Commands and queries of lists. */
+export const listCommands = [push, pop, lset, linsert, lrem, ltrim, lmove, splice, lswap] as const;
+export const listQueries = [lrange, lfind] as const;

@@ -1,0 +1,52 @@
+import { type Codec, DecodeError } from '@smalti/core';
+import { Latin1Reader } from './latin1-bytes.ts';
+import { decodeOperation, encodeOperation, isQueryNumber, operationOf } from './operations.ts';
+import { decodeTransaction, encodeTransaction } from './transaction-codec.ts';
+import type { KvCommand, KvQuery, KvStep } from './types.ts';
+
+const TRANSACTION = 11;
+const WHOLE_TRANSACTION = 12;
+
+/** Encodes commands as they are stored in the log. */
+export const kvCommands: Codec<KvCommand> = {
+  encode(command) {
+    if (command.op !== 'transaction') return encodeOperation(command);
+    return encodeTransaction(command.whole ? WHOLE_TRANSACTION : TRANSACTION, command, encodeStep);
+  },
+
+  decode(bytes) {
+    const reader = new Latin1Reader(bytes);
+    const number = bytes[0] ?? 0;
+    if (isQueryNumber(number)) throw new DecodeError(`no command has the number ${number}`, 0);
+    if (number !== TRANSACTION && number !== WHOLE_TRANSACTION) return decodeOperation(reader) as KvCommand;
+    reader.u8();
+    const transaction = decodeTransaction(reader, readStep);
+    return number === TRANSACTION ? transaction : { ...transaction, whole: true };
+  },
+};
+
+/** Encodes queries. They are stored in the log as steps of transactions. */
+export const kvQueries: Codec<KvQuery> = {
+  encode: encodeOperation,
+  decode(bytes) {
+    const number = bytes[0] ?? 0;
+    if (!isQueryNumber(number)) throw new DecodeError(`no query has the number ${number}`, 0);
+    return decodeOperation(new Latin1Reader(bytes)) as KvQuery;
+  },
+};
+
+function encodeStep(step: { readonly op: string }): Uint8Array {
+  if (!isStep(step.op)) throw new RangeError(`a ${step.op} is no step`);
+  return encodeOperation(step);
+}
+
+/** Reads a step, which its length precedes. A transaction is not in the operation table, so transactions cannot nest. */
+function readStep(reader: Latin1Reader): KvStep {
+  const step = reader.within(reader.varint(), decodeOperation);
+  if (!isStep(step.op)) throw new DecodeError(`a ${step.op} is no step`, 0);
+  return step as KvStep;
+}
+
+function isStep(op: string): boolean {
+  return op !== 'transaction' && operationOf(op).step !== false;
+}

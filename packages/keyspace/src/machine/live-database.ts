@@ -1,0 +1,120 @@
+import type { Content, Draft, Type } from '../entries/types.ts';
+import { MAX_COLLECTION_KEY_BYTES } from '../limits.ts';
+import type { Database } from './database.ts';
+import type { KvInteger } from './integer.ts';
+import { expiryOf, type KvItem, textOf } from './item.ts';
+import { KEY_TOO_LONG, type KvResult, WRONG_TYPE } from './result.ts';
+import type { KeyPage, KvState } from './state.ts';
+import type { Turn } from './turn.ts';
+
+/** A state, as operations see it. */
+export class LiveDatabase implements Database {
+  readonly #state: KvState;
+  readonly #turn: Turn;
+  readonly system: Database;
+
+  /** @param system the state behind the system database; null for that itself. */
+  constructor(state: KvState, turn: Turn, system: KvState | null) {
+    this.#state = state;
+    this.#turn = turn;
+    this.system = system === null ? this : new LiveDatabase(system, turn, null);
+  }
+
+  get time(): number {
+    return this.#state.time;
+  }
+
+  get index(): number {
+    return this.#turn.index;
+  }
+
+  read(key: string, type: Type, look: (found: Content | null) => KvResult): KvResult {
+    const found = this.#state.collection(key);
+    if (found === undefined) return this.#state.hasText(key) ? WRONG_TYPE : look(null);
+    return found.type === type ? look(this.#state.open(type, found)) : WRONG_TYPE;
+  }
+
+  change(key: string, type: Type, work: (draft: Draft) => KvResult): KvResult {
+    const found = this.#state.collection(key);
+    if (found === undefined ? this.#state.hasText(key) : found.type !== type) return WRONG_TYPE;
+    const draft = this.#state.open(type, found ?? null);
+    const result = work(draft);
+    if (!draft.written) return result;
+    if (found === undefined && key.length > MAX_COLLECTION_KEY_BYTES)
+      return draft.size === 0 ? result : KEY_TOO_LONG;
+    this.#state.close(key, draft, this.index, found?.at ?? null);
+    return result;
+  }
+
+  text(key: string, look: (found: KvItem | undefined) => KvResult): KvResult {
+    const item = this.#state.get(key);
+    return item === undefined && this.#state.collection(key) !== undefined ? WRONG_TYPE : look(item);
+  }
+
+  put(key: string, value: string, at: KvInteger | null): void {
+    this.#state.set(key, value, at);
+  }
+
+  remove(key: string): boolean {
+    return this.#state.delete(key);
+  }
+
+  item(key: string): KvItem | undefined {
+    return this.#state.get(key);
+  }
+
+  expiry(key: string): KvInteger | null | undefined {
+    return this.#state.expiry(key);
+  }
+
+  get size(): number {
+    return this.#state.size;
+  }
+
+  page(after: string | null, count: number): KeyPage {
+    return this.#state.page(after, count);
+  }
+
+  clear(): void {
+    this.#state.clear();
+  }
+
+  typeOf(key: string): Type | 'string' | null {
+    if (this.#state.hasText(key)) return 'string';
+    return this.#state.collection(key)?.type ?? null;
+  }
+
+  expire(key: string, at: KvInteger | null): void {
+    this.#state.expire(key, at, this.index);
+  }
+
+  rename(from: string, to: string): KvResult | null {
+    const item = this.#state.get(from);
+    const found = item === undefined ? this.#state.collection(from) : undefined;
+    if (found !== undefined && to.length > MAX_COLLECTION_KEY_BYTES) return KEY_TOO_LONG;
+    if (from === to) return null;
+    this.#state.delete(from);
+    this.#state.delete(to);
+    if (item !== undefined) this.#state.set(to, textOf(item), expiryOf(item));
+    else if (found !== undefined) this.#state.put(to, { ...found, revision: this.index });
+    return null;
+  }
+
+  copy(from: string, to: string): KvResult | null {
+    const item = this.#state.get(from);
+    const found = item === undefined ? this.#state.collection(from) : undefined;
+    if (found !== undefined && to.length > MAX_COLLECTION_KEY_BYTES) return KEY_TOO_LONG;
+    this.#state.delete(to);
+    if (item !== undefined) this.#state.set(to, textOf(item), expiryOf(item));
+    else if (found !== undefined) this.#state.copy(to, { ...found, revision: this.index });
+    return null;
+  }
+
+  mayAnswer(values: number, bytes: number): boolean {
+    return this.#turn.mayAnswer(bytes, values);
+  }
+
+  mayLook(entries: number): boolean {
+    return this.#turn.mayLook(entries);
+  }
+}

@@ -1,0 +1,42 @@
+import type { Database } from './database.ts';
+import type { Field, ValueOf } from './fields.ts';
+import type { Latin1Reader } from './latin1-bytes.ts';
+import type { KvResult } from './result.ts';
+
+/** The fields of an operation by name, in the order in which they are encoded. */
+export type Fields = Readonly<Record<string, Field<unknown>>>;
+
+type ValuesOf<F extends Fields> = { readonly [Name in keyof F]: ValueOf<F[Name]> };
+
+/** An operation is one row of the machine's table: a command or a query. A released row keeps its bytes and its behaviour. */
+export interface Operation<Op extends string, F extends Fields> {
+  readonly op: Op;
+  /** The opcode, which is the first byte of the encoding: 16 to 63 for queries; 11 and 12 are transactions; all others are commands. */
+  readonly number: number;
+  /** The machine version that introduced the operation. */
+  readonly since: 1 | 2 | 3 | 4;
+  /** Set if the operation can make the state larger, so that it is refused while a voter is out of memory. */
+  readonly grows?: true;
+  /** False if the operation cannot be a step of a transaction. */
+  readonly step?: false;
+  readonly fields: F;
+  /** Replaces the field-by-field encoding, for an operation that packs its fields differently. `decode` starts after the opcode. */
+  readonly codec?: {
+    encode(number: number, operation: ValuesOf<F>): Uint8Array;
+    decode(reader: Latin1Reader): { readonly op: NoInfer<Op> } & ValuesOf<F>;
+  };
+  /** Must be deterministic: it uses only the database and the operation. An error result means that nothing was changed. */
+  run(database: Database, operation: ValuesOf<F>): KvResult;
+}
+
+/** The command or query that a row describes. */
+export type Sent<Row> = Row extends Operation<infer Op, infer F> ? { readonly op: Op } & ValuesOf<F> : never;
+
+export type AnyOperation = Operation<string, Fields>;
+
+/** Declares an operation, and infers its type from its fields. */
+export function operation<const Op extends string, F extends Fields>(
+  row: Operation<Op, F>,
+): Operation<Op, F> {
+  return row;
+}

@@ -1,0 +1,99 @@
+import { DecodeError } from '@smalti/core';
+import { hashCommands, hashQueries } from '../hashes/operations.ts';
+import { keyCommands, keyQueries } from '../keys/operations.ts';
+import { listCommands, listQueries } from '../lists/operations.ts';
+import { setCommands, setQueries } from '../sets/operations.ts';
+import { sortedSetCommands, sortedSetQueries } from '../sorted-sets/operations.ts';
+import { stringCommands, stringQueries } from '../strings/operations.ts';
+import { jobCommands, jobQueries } from '../system/jobs.ts';
+import { leaseCommands, leaseQueries } from '../system/leases.ts';
+import type { Field } from './fields.ts';
+import { type Latin1Reader, Latin1Writer } from './latin1-bytes.ts';
+import type { AnyOperation, Sent } from './operation.ts';
+
+const commands = [
+  ...keyCommands,
+  ...stringCommands,
+  ...hashCommands,
+  ...listCommands,
+  ...setCommands,
+  ...sortedSetCommands,
+  ...leaseCommands,
+  ...jobCommands,
+] as const;
+
+const queries = [
+  ...keyQueries,
+  ...stringQueries,
+  ...hashQueries,
+  ...listQueries,
+  ...setQueries,
+  ...sortedSetQueries,
+  ...leaseQueries,
+  ...jobQueries,
+] as const;
+
+/** Any command but a transaction. Each is described at its row: in `hashes/operations.ts`, for example. */
+export type KvPlainCommand = Sent<(typeof commands)[number]>;
+
+/** A read of the state. A key that has expired by group time does not exist. */
+export type KvQuery = Sent<(typeof queries)[number]>;
+
+/** The operation table. The codecs, the version check and the memory check are derived from it. */
+export const operations = [...commands, ...queries] as unknown as readonly AnyOperation[];
+
+const MIN_QUERY_NUMBER = 16;
+const MAX_QUERY_NUMBER = 63;
+
+interface Row {
+  readonly operation: AnyOperation;
+  readonly fields: readonly (readonly [name: string, field: Field<unknown>])[];
+}
+
+const rows = operations.map((operation): Row => ({ operation, fields: Object.entries(operation.fields) }));
+const byOp: ReadonlyMap<string, Row> = new Map(rows.map((row) => [row.operation.op, row]));
+const byNumber: ReadonlyMap<number, Row> = new Map(rows.map((row) => [row.operation.number, row]));
+
+/** @throws RangeError if the machine has no operation of that name. */
+export function operationOf(op: string): AnyOperation {
+  return rowOf(op).operation;
+}
+
+/** Returns true for the opcode of a query. */
+export function isQueryNumber(number: number): boolean {
+  return number >= MIN_QUERY_NUMBER && number <= MAX_QUERY_NUMBER;
+}
+
+/** Encodes the opcode, and then the fields in order. @throws RangeError if a value cannot be encoded. */
+export function encodeOperation(sent: { readonly op: string }): Uint8Array {
+  const { operation, fields } = rowOf(sent.op);
+  const values = sent as Readonly<Record<string, unknown>>;
+  if (operation.codec !== undefined) return operation.codec.encode(operation.number, values);
+  let length = 1;
+  for (const [name, field] of fields) length += field.bytes(values[name]);
+  const writer = new Latin1Writer(length).u8(operation.number);
+  for (const [name, field] of fields) field.write(writer, values[name]);
+  return writer.finish();
+}
+
+/** Decodes an operation that fills the rest of the reader. Each operation has exactly one encoding. @throws DecodeError */
+export function decodeOperation(reader: Latin1Reader): KvPlainCommand | KvQuery {
+  const number = reader.u8();
+  const row = byNumber.get(number);
+  if (row === undefined) throw new DecodeError(`no operation has the number ${number}`, 0);
+  const sent = row.operation.codec?.decode(reader) ?? decodeFields(row, reader);
+  reader.end();
+  return sent as KvPlainCommand | KvQuery;
+}
+
+function decodeFields({ operation, fields }: Row, reader: Latin1Reader): object {
+  const sent: Record<string, unknown> = { op: operation.op };
+  for (const [name, field] of fields) sent[name] = field.read(reader);
+  return sent;
+}
+
+function rowOf(op: string): Row {
+  const row = byOp.get(op);
+  if (row === undefined) throw new RangeError(`the machine has no operation ${op}`);
+  return row;
+}

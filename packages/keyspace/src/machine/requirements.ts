@@ -1,0 +1,24 @@
+import { operationOf } from './operations.ts';
+import type { KvCommand, KvCondition } from './types.ts';
+
+/** Returns true if the command can make the state larger. As in Redis, that includes storing a shorter value, but not setting an expiry. */
+export function needsMemory(command: KvCommand): boolean {
+  const steps = command.op === 'transaction' ? command.steps : [command];
+  return steps.some(({ op }) => operationOf(op).grows === true);
+}
+
+/**
+ * Returns the machine version that introduced the command. A node that does not know that version cannot decode the command and would stop
+ * applying the log, so the command must not be sent before the version is in force.
+ */
+export function needsVersion(command: KvCommand): number {
+  if (command.op !== 'transaction') return operationOf(command.op).since;
+  let version = command.whole ? 3 : 2;
+  for (const condition of command.conditions) version = Math.max(version, versionOf(condition));
+  for (const { op } of command.steps) version = Math.max(version, operationOf(op).since);
+  return version;
+}
+
+function versionOf(condition: KvCondition): number {
+  return 'member' in condition || 'revision' in condition ? 3 : 2;
+}

@@ -1,0 +1,107 @@
+import { DecodeError } from '@smalti/core';
+import { natural, optional, position, text, tuple } from './fields.ts';
+import { compact } from './integer.ts';
+import { expiryOf, type KvItem, textOf } from './item.ts';
+import { fieldBytes, type Latin1Reader, Latin1Writer, varintBytes } from './latin1-bytes.ts';
+import type { KvCondition, KvStep, KvTransaction } from './types.ts';
+
+/*
+ * What it is; the number of conditions, and those; then steps up to the end, each with its length before it, and in the
+ * bytes that it has as a command or a query by itself. So whatever comes to be a command can be a step.
+ */
+
+/** What a key has to hold. Other forms of conditions can come behind these. */
+const Form = Object.freeze({ absent: 0, lasting: 1, expiring: 2, revision: 3, entry: 4, token: 5 });
+
+export function encodeTransaction(
+  op: number,
+  { conditions, steps }: KvTransaction,
+  encodeStep: (step: KvStep) => Uint8Array,
+): Uint8Array {
+  const parts = steps.map(encodeStep);
+  let length = 1 + varintBytes(conditions.length);
+  for (const each of conditions) length += conditionBytes(each);
+  for (const each of parts) length += varintBytes(each.length) + each.length;
+  const writer = new Latin1Writer(length).u8(op).varint(conditions.length);
+  for (const each of conditions) writeCondition(writer, each);
+  for (const each of parts) writer.part(each);
+  return writer.finish();
+}
+
+/** @param readStep reads one, with its length before it. */
+export function decodeTransaction(
+  reader: Latin1Reader,
+  readStep: (reader: Latin1Reader) => KvStep,
+): KvTransaction {
+  const conditions: KvCondition[] = [];
+  // Grows as they come: what the bytes say of their number is not believed before.
+  for (let left = reader.varint(); left > 0; left--) conditions.push(readCondition(reader));
+  const steps: KvStep[] = [];
+  while (reader.remaining > 0) steps.push(readStep(reader));
+  return { op: 'transaction', conditions, steps };
+}
+
+/** Bytes of a condition, in a transaction. */
+export function conditionBytes(condition: KvCondition): number {
+  const key = 1 + fieldBytes(condition.key);
+  if ('revision' in condition) return key + revision.bytes([condition.revision, condition.size]);
+  if ('token' in condition) return key + token.bytes([condition.member, condition.token]);
+  if ('member' in condition) return key + entry.bytes([condition.member, condition.held]);
+  const { held } = condition;
+  if (held === null) return key;
+  return key + (expiryOf(held) === null ? 0 : 8) + fieldBytes(textOf(held));
+}
+
+const revision = tuple(position, natural);
+const entry = tuple(text, optional(text));
+const token = tuple(text, position);
+
+function writeCondition(writer: Latin1Writer, condition: KvCondition): void {
+  const { key } = condition;
+  if ('revision' in condition) {
+    revision.write(writer.u8(Form.revision).field(key), [condition.revision, condition.size]);
+  } else if ('token' in condition) {
+    token.write(writer.u8(Form.token).field(key), [condition.member, condition.token]);
+  } else if ('member' in condition) {
+    entry.write(writer.u8(Form.entry).field(key), [condition.member, condition.held]);
+  } else if (condition.held === null) {
+    writer.u8(Form.absent).field(key);
+  } else {
+    const at = expiryOf(condition.held);
+    writer.u8(at === null ? Form.lasting : Form.expiring).field(key);
+    if (at !== null) writer.i64(BigInt(at));
+    writer.field(textOf(condition.held));
+  }
+}
+
+function readCondition(reader: Latin1Reader): KvCondition {
+  const form = reader.u8();
+  const key = reader.field();
+  switch (form) {
+    case Form.absent:
+      return { key, held: null };
+    case Form.lasting:
+    case Form.expiring:
+      return { key, held: readItem(reader, form === Form.expiring) };
+    case Form.revision: {
+      const [index, size] = revision.read(reader);
+      return { key, revision: index, size };
+    }
+    case Form.entry: {
+      const [member, held] = entry.read(reader);
+      return { key, member, held };
+    }
+    case Form.token: {
+      const [member, held] = token.read(reader);
+      return { key, member, token: held };
+    }
+    default:
+      throw new DecodeError(`no condition has the form ${form}`, 0);
+  }
+}
+
+function readItem(reader: Latin1Reader, expires: boolean): KvItem {
+  if (!expires) return reader.field();
+  const at = compact(reader.i64());
+  return { value: reader.field(), at };
+}

@@ -1,0 +1,482 @@
+import type { SnapshotItem } from '@smalti/core';
+import { EXPIRES, LASTS, textItem } from '../items/value.ts';
+import { compact, type KvInteger } from '../machine/integer.ts';
+import { expiryOf, type KvItem, LONG_TEXT, textOf } from '../machine/item.ts';
+import { type HostBuffer, lastingBytes, passingBytes, writeText } from '../machine/latin1-bytes.ts';
+import type { Era } from '../tree/index.ts';
+
+/** Entries of a block, at most. */
+const MOST = 64;
+/** With so many bytes it is full as well, if it has more than one entry. */
+const FULL_BYTES = 8 * 1024;
+/** Blocks with fewer entries are joined with the next one, unless that would make them nearly full. */
+const FEW = MOST / 4;
+const JOINED = (MOST * 3) / 4;
+/** A block may have room for so many more bytes than twice what is in it. */
+const SPARE_BYTES = 512;
+const HEADS = 2 * MOST + 1;
+const HEAD_BYTES = 4;
+/** The first byte of an item's key. */
+const KEY = 1;
+const KEY_TEXT = String.fromCharCode(KEY);
+/** Of a value, before its text. */
+const LASTS_HEAD = 1;
+const EXPIRES_HEAD = 9;
+/** Heap bytes of a string that waits beside a block, besides its characters. */
+const NEWER_BYTES = 80;
+/** Blocks copy their bytes after different numbers of strings: so many differences, of so many bytes each. */
+const TURNS = 8;
+const TURN_BYTES = 128;
+
+/** A string that has come to a key, and those that came before it. */
+interface Newer {
+  readonly at: number;
+  readonly item: KvItem;
+  readonly before: Newer | null;
+  /** Heap bytes of this string and those before it. */
+  readonly bytes: number;
+  /** A bit for the place of each, which two places share: most looks end here. */
+  readonly places: number;
+}
+
+/**
+ * Strings at keys that follow each other, in one piece of memory outside of the heap: one thing for the garbage collector, and
+ * not a hundred. Each is there as it is in a snapshot, its key and then its value, in the unsigned byte order of the keys.
+ */
+export class Block {
+  readonly era: Era;
+  #size = 0;
+  #bytes: HostBuffer;
+  /**
+   * Where the key of each entry begins, and then its value; and in the end where another entry would begin. From
+   * {@link HEADS} on, with which bytes each key goes on after those that all begin with: mostly they say which is which.
+   */
+  #places: Uint32Array;
+  /** All keys begin with so many characters of the first. */
+  #shared = 0;
+  /** Of each entry its text, if that is long. */
+  #long: (string | undefined)[] | null = null;
+  /** True while another block has the same bytes and places, which then stay as they are. */
+  #isShared = false;
+  /** Strings that have come to keys since then. */
+  #newer: Newer | null = null;
+  /** Once they take so many bytes it gets bytes of its own. */
+  #patience = 0;
+
+  /** @param room bytes that are expected. @param other has the same entries. */
+  constructor(era: Era, room = 0, other: Block | null = null) {
+    this.era = era;
+    this.#bytes = other === null ? lastingBytes(room) : other.#bytes;
+    this.#places = other === null ? new Uint32Array(HEADS + MOST) : other.#places;
+  }
+
+  /**
+   * The same entries, to be written in that era. All blocks are copied within a moment after a snapshot was taken: so this takes
+   * O(1), and bytes are copied only when the strings that have come take as much as a copy would.
+   *
+   * @param turn another number for each block: how many more strings that are depends on it, or it would be for all blocks within
+   * one moment again, and commands would wait.
+   * @param allowance bytes of the heap that they may take, about, if that is less.
+   */
+  copy(era: Era, turn: number, allowance: number): Block {
+    const copy = new Block(era, 0, this);
+    copy.#size = this.#size;
+    copy.#shared = this.#shared;
+    copy.#long = this.#long;
+    copy.#isShared = true;
+    copy.#newer = this.#newer;
+    copy.#patience =
+      this.#newer === null
+        ? Math.min(allowance, this.#from(this.#size), FULL_BYTES) + (1 + (turn % TURNS)) * TURN_BYTES
+        : this.#patience;
+    return copy;
+  }
+
+  /** Nobody reads the other blocks any more that have its bytes: from now on they are written in place. */
+  own(): void {
+    const newer = this.#newer;
+    this.#isShared = false;
+    this.#newer = null;
+    if (newer !== null) this.#replaceAll(newer);
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  get bytes(): number {
+    this.#settle();
+    return this.#from(this.#size);
+  }
+
+  /** Bytes that it could have. */
+  get room(): number {
+    return this.#bytes.length;
+  }
+
+  get isFull(): boolean {
+    return this.#size === MOST || (this.#size > 1 && this.bytes >= FULL_BYTES);
+  }
+
+  /** The place of a key; of one that is not there -1 less the place that it would have. */
+  find(key: string): number {
+    const size = this.#size;
+    if (size === 0) return -1;
+    const shared = this.#shared;
+    const alike = this.#alike(key);
+    if (alike < shared) {
+      const isBefore = alike === key.length || key.charCodeAt(alike) < (this.#bytes[1 + alike] as number);
+      return isBefore ? -1 : -1 - size;
+    }
+    const places = this.#places;
+    const head = headOf(key, shared);
+    // Keys that come in order are after all others; and one that is no latin1 is not there.
+    if (head > (places[HEADS + size - 1] as number) || head < 0) return -1 - size;
+    let low = 0;
+    let high = size;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      const order =
+        head - (places[HEADS + middle] as number) || this.#compare(key, middle, shared + HEAD_BYTES);
+      if (order === 0) return middle;
+      if (order < 0) high = middle;
+      else low = middle + 1;
+    }
+    return -1 - low;
+  }
+
+  keyAt(i: number): string {
+    return this.#bytes.latin1Slice(this.#from(i) + 1, this.#valueFrom(i));
+  }
+
+  itemAt(i: number): KvItem {
+    const newer = this.#newerAt(i);
+    if (newer !== undefined) return newer;
+    const at = this.expiryAt(i);
+    const value = this.#long?.[i] ?? this.#bytes.latin1Slice(this.#textFrom(i), this.#from(i + 1));
+    return at === null ? value : { value, at };
+  }
+
+  /** Null if it never expires. */
+  expiryAt(i: number): KvInteger | null {
+    const newer = this.#newerAt(i);
+    if (newer !== undefined) return expiryOf(newer);
+    const from = this.#valueFrom(i);
+    return this.#bytes[from] === LASTS ? null : compact(this.#bytes.readBigInt64LE(from + 1));
+  }
+
+  /** How long the text is. */
+  lengthAt(i: number): number {
+    const newer = this.#newerAt(i);
+    if (newer !== undefined) return textOf(newer).length;
+    return this.#long?.[i]?.length ?? this.#from(i + 1) - this.#textFrom(i);
+  }
+
+  /** Adds entries from one to another, which is not among them, as a snapshot has them: copies, which hold whatever is written. */
+  addItems(first: number, last: number, found: SnapshotItem[]): void {
+    const [start, stop] = [this.#from(first), this.#from(last)];
+    const bytes = passingBytes(stop - start);
+    this.#bytes.copy(bytes, 0, start, stop);
+    const { buffer } = bytes;
+    const shift = bytes.byteOffset - start;
+    for (let i = first; i < last; i++) {
+      const newer = this.#newerAt(i);
+      if (newer !== undefined) {
+        found.push(textItem(KEY_TEXT, this.keyAt(i), newer));
+        continue;
+      }
+      const [from, valueFrom, end] = [this.#from(i), this.#valueFrom(i), this.#from(i + 1)];
+      const key = new Uint8Array(buffer, shift + from, valueFrom - from);
+      const value = new Uint8Array(buffer, shift + valueFrom, end - valueFrom);
+      const long = this.#long?.[i];
+      found.push({ key, value: long === undefined ? value : followedBy(value, long) });
+    }
+  }
+
+  /** Puts a key before the one at that place. */
+  insert(i: number, key: string, item: KvItem): void {
+    this.#settle();
+    const from = this.#open(i, 1 + key.length, valueBytes(item));
+    this.#bytes[from] = KEY;
+    writeText(this.#bytes, key, from + 1);
+    this.#came(i);
+    this.#long?.splice(i, 0, undefined);
+    this.#write(i, item);
+  }
+
+  /** True if all keys here are before that one, which is the key of an item. */
+  isBefore(key: Uint8Array): boolean {
+    const last = this.#size - 1;
+    if (last < 0) return true;
+    const bytes = this.#bytes;
+    const from = this.#from(last);
+    const length = this.#valueFrom(last) - from;
+    const shared = Math.min(key.length, length);
+    for (let i = 0; i < shared; i++) {
+      const difference = (key[i] as number) - (bytes[from + i] as number);
+      if (difference !== 0) return difference > 0;
+    }
+    return key.length > length;
+  }
+
+  /** Adds an item of a snapshot, whose text is short, after all others. */
+  append(key: Uint8Array, value: Uint8Array): void {
+    this.#settle();
+    const size = this.#size;
+    const from = this.#open(size, key.length, value.length);
+    const bytes = this.#bytes;
+    for (let i = 0; i < key.length; i++) bytes[from + i] = key[i] as number;
+    copyShort(value, bytes, from + key.length);
+    this.#came(size);
+    this.#long?.push(undefined);
+  }
+
+  /** Puts another string at the key there. */
+  replace(i: number, item: KvItem): void {
+    if (this.#isShared) {
+      if (this.#putsOff(item)) {
+        const before = this.#newer;
+        const bytes = (before?.bytes ?? 0) + NEWER_BYTES + textOf(item).length;
+        this.#newer = { at: i, item, before, bytes, places: (before?.places ?? 0) | (1 << i) };
+        return;
+      }
+      this.#settle();
+    }
+    const end = this.#from(i + 1);
+    const more = this.#valueFrom(i) + valueBytes(item) - end;
+    if (more !== 0) {
+      this.#move(end, more);
+      for (let j = 2 * i + 2; j <= 2 * this.#size; j++) this.#places[j] = (this.#places[j] as number) + more;
+    }
+    this.#write(i, item);
+  }
+
+  remove(i: number): void {
+    this.#settle();
+    const places = this.#places;
+    const less = this.#from(i + 1) - this.#from(i);
+    this.#move(this.#from(i + 1), -less);
+    this.#size--;
+    for (let j = 2 * i; j <= 2 * this.#size; j++) places[j] = (places[j + 2] as number) - less;
+    for (let j = HEADS + i; j < HEADS + this.#size; j++) places[j] = places[j + 1] as number;
+    this.#long?.splice(i, 1);
+  }
+
+  /** Entries from one to another, which is not among them, as a block that may be written in that era. */
+  part(from: number, to: number, era: Era, room = 0): Block {
+    this.#settle();
+    const [start, end] = [this.#from(from), this.#from(to)];
+    const part = new Block(era, end - start + room);
+    this.#bytes.copy(part.#bytes, 0, start, end);
+    for (let i = 2 * from; i <= 2 * to; i++) part.#places[i - 2 * from] = (this.#places[i] as number) - start;
+    part.#size = to - from;
+    part.#share(part.#alikeAt(0, part.#size - 1));
+    part.#long = this.#long?.slice(from, to) ?? null;
+    return part;
+  }
+
+  get isSmall(): boolean {
+    return this.#size < FEW && this.bytes < FULL_BYTES / 4;
+  }
+
+  /** True if there is room for all of the next block, and for more. */
+  takes(next: Block): boolean {
+    return this.#size + next.#size <= JOINED && next.bytes <= FULL_BYTES / 2;
+  }
+
+  /** All of this block and the next one, to be written in that era. */
+  joined(next: Block, era: Era): Block {
+    const { bytes: start, size } = this;
+    const all = this.part(0, size, era, next.bytes);
+    next.#bytes.copy(all.#bytes, start, 0, next.bytes);
+    for (let i = 0; i <= 2 * next.#size; i++) all.#places[2 * size + i] = start + (next.#places[i] as number);
+    all.#size += next.#size;
+    all.#share(all.#alikeAt(0, all.#size - 1));
+    if (this.#long === null && next.#long === null) return all;
+    all.#long = Array.from({ length: all.#size }, (_, i) =>
+      i < size ? this.#long?.[i] : next.#long?.[i - size],
+    );
+    return all;
+  }
+
+  #newerAt(i: number): KvItem | undefined {
+    for (let newer = this.#newer; newer !== null && (newer.places & (1 << i)) !== 0; newer = newer.before) {
+      if (newer.at === i) return newer.item;
+    }
+    return undefined;
+  }
+
+  /** True if a string may come beside the bytes. Long ones may not, nor replace others: what is gone would take memory. */
+  #putsOff(item: KvItem): boolean {
+    return (
+      (this.#newer?.bytes ?? 0) < this.#patience && this.#long === null && textOf(item).length < LONG_TEXT
+    );
+  }
+
+  /** Gives it bytes of its own, with all that has come. */
+  #settle(): void {
+    if (!this.#isShared) return;
+    const newer = this.#newer;
+    const used = this.#from(this.#size);
+    let need = used;
+    for (let each = newer; each !== null; each = each.before) {
+      need += Math.max(0, valueBytes(each.item) - this.#from(each.at + 1) + this.#valueFrom(each.at));
+    }
+    const bytes = lastingBytes(need);
+    this.#bytes.copy(bytes, 0, 0, used);
+    this.#bytes = bytes;
+    this.#places = this.#places.slice();
+    this.#long = this.#long?.slice() ?? null;
+    this.own();
+  }
+
+  /** The earliest first. */
+  #replaceAll({ at, item, before }: Newer): void {
+    if (before !== null) this.#replaceAll(before);
+    this.replace(at, item);
+  }
+
+  /** Where an entry begins, or, if there is none, would begin. */
+  #from(i: number): number {
+    return this.#places[2 * i] as number;
+  }
+
+  #valueFrom(i: number): number {
+    return this.#places[2 * i + 1] as number;
+  }
+
+  #textFrom(i: number): number {
+    const from = this.#valueFrom(i);
+    return from + (this.#bytes[from] === LASTS ? LASTS_HEAD : EXPIRES_HEAD);
+  }
+
+  /** How many characters the key has in common with the first ones of all keys. */
+  #alike(key: string): number {
+    const bytes = this.#bytes;
+    const most = Math.min(key.length, this.#shared);
+    // The first key begins behind one byte.
+    for (let i = 0; i < most; i++) if (key.charCodeAt(i) !== bytes[1 + i]) return i;
+    return most;
+  }
+
+  /** Less than 0 if that key is before the one there, more if it is after it. So many characters are known to be alike. */
+  #compare(key: string, i: number, known: number): number {
+    const bytes = this.#bytes;
+    const from = this.#from(i) + 1;
+    const length = this.#valueFrom(i) - from;
+    const shared = Math.min(key.length, length);
+    for (let j = known; j < shared; j++) {
+      const difference = key.charCodeAt(j) - (bytes[from + j] as number);
+      if (difference !== 0) return difference;
+    }
+    return key.length - length;
+  }
+
+  /** How many characters two keys begin with alike; none if one is not there. */
+  #alikeAt(i: number, j: number): number {
+    if (j < 0) return 0;
+    const bytes = this.#bytes;
+    const [one, other] = [this.#from(i) + 1, this.#from(j) + 1];
+    const most = Math.min(this.#valueFrom(i) - one, this.#valueFrom(j) - other);
+    for (let k = 0; k < most; k++) if (bytes[one + k] !== bytes[other + k]) return k;
+    return most;
+  }
+
+  /** A key has come there: all of them may have less in common now. */
+  #came(i: number): void {
+    const alike = this.#alikeAt(i, i === 0 ? this.#size - 1 : 0);
+    if (alike < this.#shared || this.#size === 1) this.#share(alike);
+    else this.#head(i);
+  }
+
+  /** All keys begin with so many characters of the first. */
+  #share(length: number): void {
+    this.#shared = length;
+    for (let i = 0; i < this.#size; i++) this.#head(i);
+  }
+
+  /** Notes how that key goes on. */
+  #head(i: number): void {
+    const [bytes, end] = [this.#bytes, this.#valueFrom(i)];
+    let head = 0;
+    let at = this.#from(i) + 1 + this.#shared;
+    for (let j = 0; j < HEAD_BYTES; j++, at++) head = (head << 8) | (at < end ? (bytes[at] as number) : 0);
+    this.#places[HEADS + i] = head;
+  }
+
+  /** Makes room for an entry at that place, and says where it begins. */
+  #open(i: number, keyBytes: number, valueLength: number): number {
+    const places = this.#places;
+    const from = this.#from(i);
+    const more = keyBytes + valueLength;
+    this.#move(from, more);
+    for (let j = 2 * this.#size; j >= 2 * i; j--) places[j + 2] = (places[j] as number) + more;
+    for (let j = HEADS + this.#size; j > HEADS + i; j--) places[j] = places[j - 1] as number;
+    places[2 * i + 1] = from + keyBytes;
+    this.#size++;
+    return from;
+  }
+
+  /** Moves the bytes from there on towards the end, or back. */
+  #move(from: number, by: number): void {
+    const used = this.bytes;
+    const need = used + by;
+    // Where much has gone there is no use for all of the room.
+    const most = by < 0 ? 2 * need + SPARE_BYTES : this.#bytes.length;
+    if (need <= this.#bytes.length && this.#bytes.length <= most) {
+      if (from < used) this.#bytes.copyWithin(from + by, from, used);
+      return;
+    }
+    const moved = lastingBytes(need + (need >> 3));
+    this.#bytes.copy(moved, 0, 0, Math.min(from, from + by));
+    this.#bytes.copy(moved, from + by, from, used);
+    this.#bytes = moved;
+  }
+
+  /** The value, where there is room for it. */
+  #write(i: number, item: KvItem): void {
+    const [text, at] = [textOf(item), expiryOf(item)];
+    const from = this.#valueFrom(i);
+    const bytes = this.#bytes;
+    bytes[from] = at === null ? LASTS : EXPIRES;
+    if (at !== null) bytes.writeBigInt64LE(BigInt(at), from + 1);
+    if (text.length < LONG_TEXT) {
+      writeText(bytes, text, from + (at === null ? LASTS_HEAD : EXPIRES_HEAD));
+      if (this.#long !== null) this.#long[i] = undefined;
+    } else {
+      this.#long ??= new Array<string | undefined>(this.#size).fill(undefined);
+      this.#long[i] = text;
+    }
+  }
+}
+
+/** Four characters of a key from that place on, as a number: zeros behind its end, and -1 if one is no latin1. */
+function headOf(key: string, from: number): number {
+  let head = 0;
+  for (let i = from; i < from + HEAD_BYTES; i++) {
+    const byte = i < key.length ? key.charCodeAt(i) : 0;
+    if (byte > 0xff) return -1;
+    head = (head << 8) | byte;
+  }
+  return head >>> 0;
+}
+
+/** Bytes of a value within the block. */
+function valueBytes(item: KvItem): number {
+  const { length } = textOf(item);
+  return (expiryOf(item) === null ? LASTS_HEAD : EXPIRES_HEAD) + (length < LONG_TEXT ? length : 0);
+}
+
+function followedBy(head: Uint8Array, text: string): Uint8Array {
+  const bytes = lastingBytes(head.length + text.length);
+  copyShort(head, bytes, 0);
+  writeText(bytes, text, head.length);
+  return bytes;
+}
+
+/** As `set`, which takes longer to call than a few bytes take to copy. */
+function copyShort(from: Uint8Array, to: Uint8Array, at: number): void {
+  const { length } = from;
+  if (length > 64) to.set(from, at);
+  else for (let i = 0; i < length; i++) to[at + i] = from[i] as number;
+}

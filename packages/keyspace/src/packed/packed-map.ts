@@ -1,0 +1,268 @@
+import { invariant, type SnapshotItem } from '@smalti/core';
+import { decodeText, LASTS } from '../items/value.ts';
+import type { KvInteger } from '../machine/integer.ts';
+import { expiryOf, type KvItem, LONG_TEXT, memoryOf, textOf } from '../machine/item.ts';
+import { latin1Of } from '../machine/latin1-bytes.ts';
+import { Era, OrderedTree, textOrder } from '../tree/index.ts';
+import { Block } from './block.ts';
+import { ItemReader } from './item-reader.ts';
+
+/** A block, and which keys belong there: from one on, and up to another that does not, or all others. */
+interface Stretch {
+  readonly block: Block;
+  readonly from: string;
+  readonly to: string | undefined;
+}
+
+/**
+ * Strings at keys, both latin1 (one character a byte), in the unsigned byte order of the keys. They are packed into blocks, and
+ * each is made anew when it is asked for: ten million take little more memory than their characters, and no time of the garbage
+ * collector. Copies take O(1), and share all blocks that neither of them has written since. When all but one
+ * are released, that one writes them in place again.
+ */
+export class PackedMap {
+  /** By the key from which on keys belong there. The first is `''`, and always there. */
+  #tree: OrderedTree<string, Block> | null;
+  /** How many maps may have some of them: this one, and all that are copies of it or that it is a copy of, until they are released. */
+  #sharers = { count: 1 };
+  #era = new Era();
+  #size = 0;
+  #memory = 0;
+  /** Where a key was looked for last: the next one is often there, too. */
+  #near: Stretch | null = null;
+  /** Grows whenever keys come or go, and blocks are copied. */
+  #changes = 0;
+
+  constructor(blocks?: OrderedTree<string, Block>) {
+    this.#tree = blocks ?? new OrderedTree<string, Block>(textOrder);
+    if (blocks === undefined) this.#blocks.set('', new Block(this.#era));
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Bytes that all of it takes, about. */
+  get memory(): number {
+    return this.#memory;
+  }
+
+  /** A copy: what is written in one of them does not show in the other. */
+  clone(): PackedMap {
+    // Blocks that this map has made are shared from now on.
+    this.#era = new Era();
+    const copy = new PackedMap(this.#blocks.clone());
+    copy.#sharers = this.#sharers;
+    this.#sharers.count++;
+    copy.#size = this.#size;
+    copy.#memory = this.#memory;
+    return copy;
+  }
+
+  /** Releases the map: it and its iterators throw afterwards. Until then, its copies write no shared block in place. */
+  release(): void {
+    if (this.#tree === null) return;
+    this.#tree = null;
+    this.#near = null;
+    this.#changes++;
+    this.#sharers.count--;
+  }
+
+  get(key: string): KvItem | undefined {
+    const { block } = this.#stretchOf(key);
+    const at = block.find(key);
+    return at < 0 ? undefined : block.itemAt(at);
+  }
+
+  /** When what is at the key expires, null for never; undefined if nothing is there. */
+  expiry(key: string): KvInteger | null | undefined {
+    const { block } = this.#stretchOf(key);
+    const at = block.find(key);
+    return at < 0 ? undefined : block.expiryAt(at);
+  }
+
+  /**
+   * Gives what {@link expiry} gave before.
+   *
+   * @param spareHeap bytes of the heap in which strings may wait beside blocks that are shared, so that those are not copied.
+   */
+  set(key: string, item: KvItem, spareHeap = 0): KvInteger | null | undefined {
+    const stretch = this.#toWrite(this.#stretchOf(key), spareHeap);
+    const { block } = stretch;
+    const at = block.find(key);
+    this.#memory += memoryOf(key.length, textOf(item).length, expiryOf(item) !== null);
+    if (at < 0) {
+      this.#insert(stretch, -1 - at, key, item);
+      return undefined;
+    }
+    const before = block.expiryAt(at);
+    this.#memory -= memoryOf(key.length, block.lengthAt(at), before !== null);
+    block.replace(at, item);
+    return before;
+  }
+
+  /** Gives what {@link expiry} gave before. */
+  delete(key: string): KvInteger | null | undefined {
+    const found = this.#stretchOf(key);
+    const at = found.block.find(key);
+    if (at < 0) return undefined;
+    const stretch = this.#toWrite(found);
+    const { block } = stretch;
+    const before = block.expiryAt(at);
+    this.#memory -= memoryOf(key.length, block.lengthAt(at), before !== null);
+    block.remove(at);
+    this.#size--;
+    this.#changes++;
+    this.#tidy(stretch);
+    return before;
+  }
+
+  /**
+   * Adds the item of a snapshot. False if its key is not after all others: then nothing has changed.
+   *
+   * @throws DecodeError if its value is none.
+   */
+  append({ key, value }: SnapshotItem): boolean {
+    const stretch = this.#toWrite(this.#lastStretch());
+    const { block } = stretch;
+    if (!block.isBefore(key)) return false;
+    if (value[0] !== LASTS || value.length > LONG_TEXT) {
+      const [text, item] = [latin1Of(key, 1), decodeText(value)];
+      this.#memory += memoryOf(text.length, textOf(item).length, expiryOf(item) !== null);
+      this.#insert(stretch, block.size, text, item);
+      return true;
+    }
+    this.#memory += memoryOf(key.length - 1, value.length - 1, false);
+    this.#size++;
+    this.#changes++;
+    (block.isFull ? this.#after(stretch, latin1Of(key, 1)) : block).append(key, value);
+    return true;
+  }
+
+  /** From that key on, be it there or not. What is written meanwhile is fine: a key comes if it is there when its turn comes. */
+  entries(from = ''): IterableIterator<[key: string, item: KvItem]> {
+    return this.#walk(from, (key, block, at) => [key, block.itemAt(at)]);
+  }
+
+  /** The same without what is there. */
+  keys(from = ''): IterableIterator<string> {
+    return this.#walk(from, (key) => key);
+  }
+
+  /** Gives items of a snapshot, but for so many of the first. Nothing may be written meanwhile. */
+  reader(skipped = 0): ItemReader {
+    return new ItemReader(this.#blocks.entries(), skipped);
+  }
+
+  get #blocks(): OrderedTree<string, Block> {
+    invariant(this.#tree !== null, 'strings are not used after they were released');
+    return this.#tree;
+  }
+
+  *#walk<T>(from: string, give: (key: string, block: Block, at: number) => T): Generator<T, undefined> {
+    let { block, to } = this.#stretchOf(from);
+    let at = placeFrom(block, from);
+    for (;;) {
+      while (at === block.size) {
+        if (to === undefined) return;
+        const next: string = to;
+        ({ block, to } = this.#stretchOf(next));
+        at = placeFrom(block, next);
+      }
+      const changes = this.#changes;
+      const key = block.keyAt(at);
+      yield give(key, block, at);
+      at++;
+      if (changes === this.#changes) continue;
+      ({ block, to } = this.#stretchOf(key));
+      at = placeFrom(block, key) + (block.find(key) < 0 ? 0 : 1);
+    }
+  }
+
+  #stretchOf(key: string): Stretch {
+    const near = this.#near;
+    if (near !== null && near.from <= key && (near.to === undefined || key < near.to)) return near;
+    const { leaf, at, edge } = this.#blocks.seek(key, false, true);
+    const to = at < leaf.size ? leaf.keys[at] : edge;
+    if (at > 0) {
+      this.#near = { block: leaf.items[at - 1] as Block, from: leaf.keys[at - 1] as string, to };
+      return this.#near;
+    }
+    // A node of the tree may have lost its first keys: what belongs there then ends the node before.
+    const [from, block] = this.#blocks.entries(key, true).next().value as [string, Block];
+    this.#near = { block, from, to };
+    return this.#near;
+  }
+
+  #lastStretch(): Stretch {
+    if (this.#near !== null && this.#near.to === undefined) return this.#near;
+    const [from, block] = this.#blocks.entries(undefined, true).next().value as [string, Block];
+    this.#near = { block, from, to: undefined };
+    return this.#near;
+  }
+
+  #toWrite(stretch: Stretch, spareHeap = 0): Stretch {
+    const { block } = stretch;
+    if (this.#sharers.count === 1) block.own();
+    else if (block.era !== this.#era) {
+      const allowance = Math.floor(spareHeap / this.#blocks.size);
+      return this.#put(stretch, block.copy(this.#era, this.#changes, allowance));
+    }
+    return stretch;
+  }
+
+  /** Another block in the place of one. */
+  #put({ from, to }: Stretch, block: Block): Stretch {
+    this.#blocks.set(from, block);
+    this.#changes++;
+    this.#near = { block, from, to };
+    return this.#near;
+  }
+
+  /** A new block after one, for keys from that one on. */
+  #after({ block, to }: Stretch, from: string): Block {
+    return this.#put({ block, from, to }, new Block(this.#era, block.bytes)).block;
+  }
+
+  #insert(stretch: Stretch, at: number, key: string, item: KvItem): void {
+    const { block } = stretch;
+    this.#size++;
+    this.#changes++;
+    if (!block.isFull) {
+      block.insert(at, key, item);
+    } else if (at === block.size) {
+      // Keys that come in order leave full blocks behind.
+      this.#after(stretch, key).insert(0, key, item);
+    } else {
+      const middle = block.size >> 1;
+      const [low, high] = [block.part(0, middle, this.#era), block.part(middle, block.size, this.#era)];
+      this.#blocks.set(high.keyAt(0), high);
+      this.#put({ ...stretch, to: high.keyAt(0) }, low);
+      if (at <= middle) low.insert(at, key, item);
+      else high.insert(at - middle, key, item);
+    }
+  }
+
+  /** A block that has lost a key goes, or is joined with the next, if little is left. */
+  #tidy(stretch: Stretch): void {
+    const { block, from, to } = stretch;
+    if (!block.isSmall) return;
+    if (block.size === 0 && from !== '') {
+      this.#blocks.delete(from);
+      this.#near = null;
+      return;
+    }
+    const next = to === undefined ? undefined : this.#blocks.get(to);
+    if (to === undefined || next === undefined || !block.takes(next)) return;
+    this.#blocks.delete(to);
+    this.#put(stretch, block.joined(next, this.#era));
+    // More keys belong there than before.
+    this.#near = null;
+  }
+}
+
+/** How many keys of the block are before that one. */
+function placeFrom(block: Block, key: string): number {
+  const at = block.find(key);
+  return at < 0 ? -1 - at : at;
+}

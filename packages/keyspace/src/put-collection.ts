@@ -1,0 +1,22 @@
+import type { Entry, Type } from './entries/types.ts';
+import { MAX_COLLECTION_KEY_BYTES } from './limits.ts';
+import type { Database } from './machine/database.ts';
+import { KEY_TOO_LONG, type KvResult } from './machine/result.ts';
+
+/**
+ * Puts a collection of these entries, which come in the order of their members, in the place of whatever is there; nothing, if there are none.
+ * The result is how many there are.
+ */
+export function putCollection(
+  database: Database,
+  key: string,
+  type: Type,
+  entries: readonly Entry[],
+): KvResult {
+  if (entries.length > 0 && key.length > MAX_COLLECTION_KEY_BYTES) return KEY_TOO_LONG;
+  database.remove(key);
+  return database.change(key, type, (draft) => {
+    if (entries.length > 0) draft.refill(entries);
+    return { kind: 'integer', value: entries.length };
+  });
+}

@@ -1,0 +1,324 @@
+import { byChance } from '../by-chance.ts';
+import { memberAt, orderOf } from '../entries/collection.ts';
+import type { Content } from '../entries/types.ts';
+import type { Database } from '../machine/database.ts';
+import { flags, float, integer, list, natural, oneOf, optional, text, tuple } from '../machine/fields.ts';
+import { operation } from '../machine/operation.ts';
+import { error, type KvResult, type KvScored, NONE, TOO_MUCH } from '../machine/result.ts';
+import { putCollection } from '../put-collection.ts';
+import { removeMembers } from '../remove-members.ts';
+import { combineScored, entriesOf } from './combine.ts';
+import { kept, scored } from './member.ts';
+import { type Found, findRange, type Range, range } from './range.ts';
+
+const NOT_A_NUMBER = error('ERR resulting score is not a number (NaN)');
+const direction = oneOf(['up', 'down']);
+
+/** When a score is set: only if the member is there or not, or if it becomes greater or less, which new members always may. */
+const when = flags(['nx', 'xx', 'gt', 'lt']);
+interface When {
+  readonly nx: boolean;
+  readonly xx: boolean;
+  readonly gt: boolean;
+  readonly lt: boolean;
+}
+
+/**
+ * Sets scores, and values that are kept with members; without a value the one before stays, and with `keep` the score. The result
+ * counts the members that are new, with `changed` also those that have changed.
+ */
+const zadd = operation({
+  op: 'zadd',
+  number: 100,
+  since: 3,
+  grows: true,
+  fields: {
+    key: text,
+    when,
+    options: flags(['changed', 'keep']),
+    items: list(tuple(float, text, optional(text))),
+  },
+  run(database, { key, when, options, items }) {
+    return database.change(key, 'zset', (set) => {
+      let [added, changed] = [0, 0];
+      for (const [score, member, value] of items) {
+        const before = lookUp(set, member);
+        if (!may(when, before, score)) continue;
+        const next = before !== null && (options.keep || before.score === score) ? before.score : score;
+        const held = value ?? before?.value ?? null;
+        if (before !== null && next === before.score && held === before.value) continue;
+        set.set(member, kept(next, held));
+        if (before === null) added++;
+        else changed++;
+      }
+      return { kind: 'integer', value: options.changed ? added + changed : added };
+    });
+  },
+});
+
+/** Adds to a score, which counts as 0 if the member is not there. The result is the new one, or null if it was not set. */
+const zincrby = operation({
+  op: 'zincrby',
+  number: 101,
+  since: 3,
+  grows: true,
+  fields: { key: text, when, delta: float, member: text },
+  run(database, { key, when, delta, member }) {
+    return database.change(key, 'zset', (set) => {
+      const before = lookUp(set, member);
+      const score = (before?.score ?? 0) + delta;
+      if (before !== null && when.nx) return NONE;
+      if (Number.isNaN(score)) return NOT_A_NUMBER;
+      if (!may(when, before, score)) return NONE;
+      if (before?.score !== score) set.set(member, kept(score, before?.value ?? null));
+      return { kind: 'float', value: score };
+    });
+  },
+});
+
+/** Removes members; the result counts those that were there. */
+const zrem = operation({
+  op: 'zrem',
+  number: 102,
+  since: 3,
+  fields: { key: text, members: list(text) },
+  run(database, { key, members }) {
+    return database.change(key, 'zset', (set) => {
+      return { kind: 'integer', value: members.filter((member) => set.delete(member)).length };
+    });
+  },
+});
+
+/** Removes a range of members, and counts them. */
+const zremrange = operation({
+  op: 'zremrange',
+  number: 103,
+  since: 3,
+  fields: { key: text, range },
+  run(database, { key, range }) {
+    return database.change(key, 'zset', (set) => {
+      const members = [...membersOf(set, findRange(set, range), false)];
+      removeMembers(set, members);
+      return { kind: 'integer', value: members.length };
+    });
+  },
+});
+
+/** Takes so many members with the least or the greatest scores from the first of these sorted sets that is there. */
+const zpop = operation({
+  op: 'zpop',
+  number: 104,
+  since: 3,
+  fields: { keys: list(text), side: oneOf(['min', 'max']), count: natural },
+  run(database, { keys, side, count }) {
+    for (const key of keys) {
+      const result = database.change(key, 'zset', (set) => {
+        if (set.size === 0) return NONE;
+        const down = side === 'max';
+        const from = down ? Math.max(0, set.size - count) : 0;
+        const found = { order: set.order, from, end: Math.min(set.size, from + count) };
+        const members = [...membersOf(set, found, down)];
+        const answer = answerWith(database, key, set, members);
+        if (answer.kind !== 'error') removeMembers(set, members);
+        return answer;
+      });
+      if (result !== NONE) return result;
+    }
+    return { kind: 'scored', key: null, members: [] };
+  },
+});
+
+/** What several sorted sets are made into: see `Combined`. */
+const combined = {
+  how: oneOf(['inter', 'union', 'diff']),
+  keys: list(text),
+  weights: list(float),
+  aggregate: oneOf(['sum', 'min', 'max']),
+};
+
+/** Puts what is made of several sorted sets in the place of whatever is there. The result is its size. */
+const zstore = operation({
+  op: 'zstore',
+  number: 105,
+  since: 3,
+  grows: true,
+  fields: { to: text, ...combined },
+  run(database, { to, ...asked }) {
+    const found = combineScored(database, asked);
+    return 'kind' in found ? found : putCollection(database, to, 'zset', entriesOf(found));
+  },
+});
+
+/** Puts a range of members, which is that of `zrange`, in the place of whatever is there. The result is its size. */
+const zstorerange = operation({
+  op: 'zstorerange',
+  number: 106,
+  since: 3,
+  grows: true,
+  fields: { to: text, key: text, range, direction, offset: natural, count: optional(natural) },
+  run(database, { to, key, ...asked }) {
+    const found: KvScored[] = [];
+    const result = database.read(key, 'zset', (set): KvResult => {
+      if (set === null) return NONE;
+      const page = pageOf(set, asked);
+      if (!database.mayLook(page.end - page.from)) return TOO_MUCH;
+      for (const member of membersOf(set, page, false)) found.push(lookUp(set, member) as KvScored);
+      return NONE;
+    });
+    if (result.kind === 'error') return result;
+    found.sort((a, b) => (a.member < b.member ? -1 : 1));
+    return putCollection(database, to, 'zset', entriesOf(found));
+  },
+});
+
+/** Scores and values of members, null for those that are not there. */
+const zget = operation({
+  op: 'zget',
+  number: 50,
+  since: 3,
+  fields: { key: text, members: list(text) },
+  run: (database, { key, members }) => {
+    return database.read(key, 'zset', (set) => answerWith(database, null, set, members));
+  },
+});
+
+/**
+ * Members of a range, from the lowest score up or from the highest down: without the first `offset` ones, and at most `count`, all if
+ * that is null.
+ */
+const zrange = operation({
+  op: 'zrange',
+  number: 51,
+  since: 3,
+  fields: { key: text, range, direction, offset: natural, count: optional(natural) },
+  run(database, { key, range, direction, offset, count }) {
+    return database.read(key, 'zset', (set) => {
+      if (set === null) return answerWith(database, null, null, []);
+      const page = pageOf(set, { range, direction, offset, count });
+      return answerWith(database, null, set, membersOf(set, page, direction === 'down'));
+    });
+  },
+});
+
+/** What is made of several sorted sets, from the lowest score up: at most so many members, 0 for all. */
+const zcombine = operation({
+  op: 'zcombine',
+  number: 54,
+  since: 3,
+  fields: { ...combined, limit: natural },
+  run(database, { limit, ...asked }) {
+    const found = combineScored(database, asked);
+    if ('kind' in found) return found;
+    const members = found.toSorted((a, b) => a.score - b.score || (a.member < b.member ? -1 : 1));
+    return answerScored(database, null, limit === 0 ? members : members.slice(0, limit));
+  },
+});
+
+/** Members by chance: so many different ones; with a number below 0 each time any of them. */
+const zrandom = operation({
+  op: 'zrandom',
+  number: 55,
+  since: 3,
+  fields: { key: text, seed: natural, count: integer },
+  run(database, { key, seed, count }) {
+    return database.read(key, 'zset', (set) => {
+      const chosen = set === null ? [] : byChance(database, set, seed, Number(count));
+      return chosen === null ? TOO_MUCH : answerWith(database, null, set, chosen);
+    });
+  },
+});
+
+/** Counts the members of a range. */
+const zcount = operation({
+  op: 'zcount',
+  number: 52,
+  since: 3,
+  fields: { key: text, range },
+  run(database, { key, range }) {
+    return database.read(key, 'zset', (set) => {
+      if (set === null) return { kind: 'integer', value: 0 };
+      const { from, end } = findRange(set, range);
+      return { kind: 'integer', value: end - from };
+    });
+  },
+});
+
+/** How many members come before that one, from the lowest score up or from the highest down. Null if it is not there. */
+const zrank = operation({
+  op: 'zrank',
+  number: 53,
+  since: 3,
+  fields: { key: text, member: text, direction },
+  run(database, { key, member, direction }) {
+    return database.read(key, 'zset', (set) => {
+      const item = set?.get(member);
+      if (set === null || item === undefined) return NONE;
+      const rank = set.order.rank(orderOf('zset', member, item) ?? '');
+      return { kind: 'integer', value: direction === 'up' ? rank : set.size - 1 - rank };
+    });
+  },
+});
+
+/** What is known of a member; null if it is not there. */
+function lookUp(set: Content, member: string): KvScored | null {
+  const item = set.get(member);
+  return item === undefined ? null : scored(member, item);
+}
+
+function may(when: When, before: KvScored | null, score: number): boolean {
+  if (before === null) return !when.xx;
+  return !when.nx && !(when.gt && score <= before.score) && !(when.lt && score >= before.score);
+}
+
+/** A part of a range, as `zrange` asks for it. */
+interface Page {
+  readonly range: Range;
+  readonly direction: 'up' | 'down';
+  readonly offset: number;
+  readonly count: number | null;
+}
+
+function pageOf(set: Content, { range, direction, offset, count }: Page): Found {
+  const down = direction === 'down';
+  const { order, from, end } = findRange(set, range, down);
+  const most = Math.min(count ?? end - from, Math.max(0, end - from - offset));
+  const first = down ? end - offset - most : from + offset;
+  return { order, from: first, end: first + most };
+}
+
+function* membersOf(set: Content, { order, from, end }: Found, down: boolean): Iterable<string> {
+  let left = end - from;
+  if (left <= 0) return;
+  for (const [place] of order.walk(down ? end - 1 : from, down)) {
+    yield order === set ? place : memberAt(place);
+    if (--left === 0) return;
+  }
+}
+
+/** What is known of each member, unless the entry may not answer with that. */
+function answerWith(
+  database: Database,
+  key: string | null,
+  set: Content | null,
+  members: Iterable<string>,
+): KvResult {
+  return answerScored(database, key, lookUpAll(set, members));
+}
+
+function* lookUpAll(set: Content | null, members: Iterable<string>): Iterable<KvScored | null> {
+  for (const member of members) yield set === null ? null : lookUp(set, member);
+}
+
+function answerScored(database: Database, key: string | null, members: Iterable<KvScored | null>): KvResult {
+  const found: (KvScored | null)[] = [];
+  for (const each of members) {
+    const bytes = each === null ? 0 : each.member.length + (each.value?.length ?? 0);
+    if (!database.mayAnswer(1, bytes)) return TOO_MUCH;
+    found.push(each);
+  }
+  return { kind: 'scored', key, members: found };
+}
+
+/** Commands and queries of sorted sets. */
+export const sortedSetCommands = [zadd, zincrby, zrem, zremrange, zpop, zstore, zstorerange] as const;
+export const sortedSetQueries = [zget, zrange, zcount, zrank, zcombine, zrandom] as const;

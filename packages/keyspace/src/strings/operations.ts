@@ -1,0 +1,340 @@
+import { answerWith } from '../answer.ts';
+import { TYPES } from '../entries/types.ts';
+import { MAX_VALUE_BYTES } from '../limits.ts';
+import type { Database } from '../machine/database.ts';
+import { expiry, integer, list, natural, oneOf, optional, rest, text, tuple } from '../machine/fields.ts';
+import { addIntegers, parseInteger } from '../machine/integer.ts';
+import { expiryOf, type KvItem, textOf } from '../machine/item.ts';
+import { operation } from '../machine/operation.ts';
+import {
+  type KvResult,
+  NO,
+  NO_FLOAT,
+  NO_KEY,
+  NONE,
+  NOT_A_FLOAT,
+  NOT_AN_INTEGER,
+  OK,
+  OVERFLOW,
+  TOO_LATE,
+  TOO_LONG,
+  TOO_MUCH,
+  YES,
+} from '../machine/result.ts';
+import { addDecimals, parseDecimal } from './decimal.ts';
+import { set, stringAt } from './set.ts';
+
+/** Of a value that is copied, so many bytes count as an entry that is looked at. */
+const COPIED_BYTES = 1024;
+
+/** Stores each string, in order, without an expiry. */
+const mset = operation({
+  op: 'mset',
+  number: 4,
+  since: 1,
+  grows: true,
+  fields: { items: list(tuple(text, text)) },
+  run(database, { items }) {
+    for (const [key, value] of items) database.put(key, value, null);
+    return OK;
+  },
+});
+
+/** Adds to the integer at the key, which counts as 0 if it is absent. Keeps the expiry. */
+const incrby = operation({
+  op: 'incrby',
+  number: 3,
+  since: 1,
+  grows: true,
+  fields: { delta: integer, key: rest },
+  run(database, { key, delta }) {
+    return database.text(key, (item) => {
+      const before = parseInteger(textOrNull(item) ?? '0');
+      if (before === null) return NOT_AN_INTEGER;
+      const after = addIntegers(before, delta);
+      if (after === null) return OVERFLOW;
+      database.put(key, String(after), item === undefined ? null : expiryOf(item));
+      return { kind: 'integer', value: after };
+    });
+  },
+});
+
+/** Appends to the value, and keeps the expiry. The result is the new length. */
+const append = operation({
+  op: 'append',
+  number: 5,
+  since: 1,
+  grows: true,
+  fields: { key: text, value: rest },
+  run(database, { key, value }) {
+    return database.text(key, (item) => {
+      const before = textOrNull(item) ?? '';
+      if (before.length + value.length > MAX_VALUE_BYTES) return TOO_LONG;
+      database.put(key, before + value, item === undefined ? null : expiryOf(item));
+      return { kind: 'integer', value: before.length + value.length };
+    });
+  },
+});
+
+/** Removes the string at the key, and returns it. */
+const getdel = operation({
+  op: 'getdel',
+  number: 9,
+  since: 2,
+  fields: { key: rest },
+  run(database, { key }) {
+    const before = stringAt(database, key);
+    if (before.kind !== 'error') database.remove(key);
+    return before;
+  },
+});
+
+const get = operation({
+  op: 'get',
+  number: 16,
+  since: 1,
+  fields: { key: rest },
+  run: (database, { key }) => stringAt(database, key),
+});
+
+/** Returns the string at each key: null for a key that is absent or holds a collection. */
+const mget = operation({
+  op: 'mget',
+  number: 19,
+  since: 1,
+  fields: { keys: list(text) },
+  run: (database, { keys }) => ({
+    kind: 'values',
+    values: keys.map((key) => textOrNull(database.item(key))),
+  }),
+});
+
+const strlen = operation({
+  op: 'strlen',
+  number: 20,
+  since: 1,
+  fields: { key: rest },
+  run: (database, { key }) =>
+    database.text(key, (item) => ({ kind: 'integer', value: textOrNull(item)?.length ?? 0 })),
+});
+
+/** Adds to the decimal number at the key, which counts as 0 if it is not there. Keeps its expiry. */
+const incrbyfloat = operation({
+  op: 'incrbyfloat',
+  number: 64,
+  since: 3,
+  grows: true,
+  fields: { key: text, delta: text },
+  run(database, { key, delta }) {
+    return database.text(key, (item) => {
+      const [before, more] = [parseDecimal(item === undefined ? '0' : textOf(item)), parseDecimal(delta)];
+      if (before === null || more === null) return NOT_A_FLOAT;
+      const value = addDecimals(before, more);
+      if (value === null) return NO_FLOAT;
+      database.put(key, value, item === undefined ? null : expiryOf(item));
+      return { kind: 'value', value };
+    });
+  },
+});
+
+/** Writes over a part of the value, behind zeros if it is too short. Keeps its expiry. The result is the length. */
+const setrange = operation({
+  op: 'setrange',
+  number: 65,
+  since: 3,
+  grows: true,
+  fields: { key: text, offset: natural, value: text },
+  run(database, { key, offset, value }) {
+    return database.text(key, (item) => {
+      const before = item === undefined ? '' : textOf(item);
+      if (value === '') return { kind: 'integer', value: before.length };
+      const length = Math.max(before.length, offset + value.length);
+      if (length > MAX_VALUE_BYTES) return TOO_LONG;
+      const zeros = Math.max(0, offset - before.length);
+      if (!database.mayLook(Math.floor(length / COPIED_BYTES)) || !database.mayAnswer(0, zeros))
+        return TOO_MUCH;
+      const after =
+        before.slice(0, offset) + '\0'.repeat(zeros) + value + before.slice(offset + value.length);
+      database.put(key, after, item === undefined ? null : expiryOf(item));
+      return { kind: 'integer', value: length };
+    });
+  },
+});
+
+/** Gives what a key holds another name. With `nx` only if that is free: the result is 1 then, else 0. */
+const rename = operation({
+  op: 'rename',
+  number: 66,
+  since: 3,
+  fields: { key: text, to: text, when: oneOf(['always', 'nx']) },
+  run(database, { key, to, when }) {
+    if (database.typeOf(key) === null) return NO_KEY;
+    if (when === 'nx' && database.typeOf(to) !== null) return NO;
+    return database.rename(key, to) ?? (when === 'nx' ? YES : OK);
+  },
+});
+
+/**
+ * The value, whose key expires from then on in so many milliseconds, or at that group time if there is one; `keep` changes nothing. One that has
+ * passed removes the key.
+ */
+const getex = operation({
+  op: 'getex',
+  number: 67,
+  since: 3,
+  fields: { key: text, expiry, at: optional(integer) },
+  run(database, { key, expiry, at }) {
+    return database.text(key, (item) => {
+      if (item === undefined) return NONE;
+      const until = at ?? (typeof expiry === 'string' ? null : addIntegers(database.time, expiry));
+      if (until === null && typeof expiry !== 'string') return TOO_LATE;
+      const value = textOf(item);
+      if (!database.mayAnswer(1, value.length)) return TOO_MUCH;
+      if (at !== null || expiry !== 'keep') database.expire(key, until);
+      return { kind: 'value', value };
+    });
+  },
+});
+
+/** Sets each key, if none of them is there: the result is 1 then, else 0. */
+const msetnx = operation({
+  op: 'msetnx',
+  number: 68,
+  since: 3,
+  grows: true,
+  fields: { items: list(tuple(text, text)) },
+  run(database, { items }) {
+    if (items.some(([key]) => database.typeOf(key) !== null)) return NO;
+    for (const [key, value] of items) database.put(key, value, null);
+    return YES;
+  },
+});
+
+/** As `set`, with an expiry at that group time; a key whose time has passed is not there then. */
+const setat = operation({
+  op: 'setat',
+  number: 69,
+  since: 3,
+  grows: true,
+  fields: {
+    key: text,
+    value: text,
+    when: oneOf(['always', 'nx', 'xx']),
+    at: integer,
+    get: oneOf(['no', 'yes']),
+  },
+  run(database, { key, value, when, at, get }) {
+    const before = get === 'yes' ? valueAt(database, key) : null;
+    if (before?.kind === 'error') return before;
+    const takesPlace = when === 'always' || (when === 'nx') === (database.typeOf(key) === null);
+    if (takesPlace) database.put(key, value, at);
+    return before ?? (takesPlace ? OK : NONE);
+  },
+});
+
+/** Puts the same at another key, its expiry included. With `nx` only if that is free. The result is 1, or 0 if nothing was done. */
+const copy = operation({
+  op: 'copy',
+  number: 74,
+  since: 3,
+  grows: true,
+  fields: { key: text, to: text, when: oneOf(['always', 'nx']) },
+  run(database, { key, to, when }) {
+    if (database.typeOf(key) === null || (when === 'nx' && database.typeOf(to) !== null)) return NO;
+    return key === to ? YES : (database.copy(key, to) ?? YES);
+  },
+});
+
+/** What a key holds: `string`, or a type of collections; null for nothing. */
+const type = operation({
+  op: 'type',
+  number: 23,
+  since: 3,
+  fields: { key: text },
+  run: (database, { key }) => ({ kind: 'value', value: database.typeOf(key) }),
+});
+
+/** A part of the value, both ends included; those below 0 count from the end. */
+const getrange = operation({
+  op: 'getrange',
+  number: 24,
+  since: 3,
+  fields: { key: text, from: integer, to: integer },
+  run(database, { key, from, to }) {
+    return database.text(key, (item) => {
+      const value = item === undefined ? '' : textOf(item);
+      if (from < 0 && to < 0 && from > to) return { kind: 'value', value: '' };
+      // As Redis has it, an end that is before the value is its first byte.
+      const [first, last] = [from, to].map((each) => {
+        return Math.max(0, Number(each) < 0 ? Number(each) + value.length : Number(each));
+      });
+      const part = value.slice(first, (last ?? 0) + 1);
+      return database.mayAnswer(1, part.length) ? { kind: 'value', value: part } : TOO_MUCH;
+    });
+  },
+});
+
+/** How many entries a collection has. */
+const size = operation({
+  op: 'size',
+  number: 25,
+  since: 3,
+  fields: { key: text, type: oneOf(TYPES) },
+  run(database, { key, type }) {
+    return database.read(key, type, (found) => ({ kind: 'integer', value: found?.size ?? 0 }));
+  },
+});
+
+/** At most so many members of a collection, in byte order, from the first that comes behind that one. Null if it is not there. */
+const members = operation({
+  op: 'members',
+  number: 26,
+  since: 3,
+  fields: { key: text, type: oneOf(TYPES), after: optional(text), count: natural },
+  run(database, { key, type, after, count }) {
+    return database.read(key, type, (found) => {
+      if (found === null) return NONE;
+      const from = after === null ? 0 : found.rank(`${after}\0`);
+      return answerWith(database, some(found.walk(from), count));
+    });
+  },
+});
+
+function* some(entries: Iterable<readonly [string, unknown]>, count: number): Iterable<string> {
+  let left = count;
+  if (left > 0) {
+    for (const [member] of entries) {
+      yield member;
+      if (--left === 0) return;
+    }
+  }
+}
+
+function textOrNull(item: KvItem | undefined): string | null {
+  return item === undefined ? null : textOf(item);
+}
+
+function valueAt(database: Database, key: string): KvResult {
+  return database.text(key, (item) => {
+    if (item === undefined) return NONE;
+    const value = textOf(item);
+    return database.mayAnswer(1, value.length) ? { kind: 'value', value } : TOO_MUCH;
+  });
+}
+
+/** Commands and queries of strings, and of keys of any type. */
+export const stringCommands = [
+  set,
+  mset,
+  incrby,
+  append,
+  getdel,
+  incrbyfloat,
+  setrange,
+  rename,
+  getex,
+  msetnx,
+  setat,
+  copy,
+] as const;
+export const stringQueries = [get, mget, strlen, type, getrange, size, members] as const;

@@ -1,0 +1,221 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { scoreOrder, scoreText } from '../../src/entries/number-text.ts';
+import { type Content, TYPES, type Type } from '../../src/entries/types.ts';
+import { type KvItem, textOf } from '../../src/machine/item.ts';
+import { LiveDatabase } from '../../src/machine/live-database.ts';
+import { OK } from '../../src/machine/result.ts';
+import { KvSnapshot } from '../../src/machine/snapshot.ts';
+import { KvState } from '../../src/machine/state.ts';
+import { Turn } from '../../src/machine/turn.ts';
+
+/** Two databases, as a machine has them, without its commands. */
+class Ground {
+  readonly state = new KvState();
+  readonly system = new KvState();
+  readonly turn = new Turn();
+  readonly database = new LiveDatabase(this.state, this.turn, this.system);
+  index = 0;
+
+  begin(time: number): void {
+    this.turn.begin(++this.index);
+    this.state.moveTo(time, 3);
+    this.system.moveTo(time, 3);
+  }
+
+  snapshot(): KvSnapshot {
+    return new KvSnapshot({
+      main: this.state.content(),
+      system: this.system.content(),
+      time: this.state.time,
+    });
+  }
+
+  install(snapshot: KvSnapshot): void {
+    const { main, system, time } = snapshot.content;
+    this.state.replace(main, time);
+    this.system.replace(system, time);
+  }
+}
+
+function itemsOf(snapshot: KvSnapshot): string[] {
+  return snapshot.items(0, snapshot.length).map(({ key, value }) => {
+    return `${Buffer.from(key).toString('hex')} ${Buffer.from(value).toString('hex')}`;
+  });
+}
+
+const key = fc.constantFrom('', 'a', 'a\0', 'a\0b', 'a\x01');
+const member = fc.oneof(
+  fc.constantFrom('', '\0', 'm', 'mm', '\xff'),
+  fc.nat({ max: 200 }).map((each) => `member ${each}`),
+);
+const score = fc.constantFrom(-0, 0, 1, -1, 1.5, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 1e-300);
+const text = fc.oneof(
+  fc.constantFrom('', 'v'),
+  fc.nat({ max: 40 }).map((length) => '\xfe'.repeat(length)),
+);
+
+interface Step {
+  readonly system: boolean;
+  readonly key: string;
+  /** Mostly it is taken as what it is. */
+  readonly other: Type | null;
+  readonly sets: readonly (readonly [string, string, number, number])[];
+  readonly deletes: readonly string[];
+  readonly refill: boolean;
+  readonly passed: number;
+  readonly after: 'nothing' | 'capture' | 'install' | 'remove' | 'expire';
+}
+
+const step: fc.Arbitrary<Step> = fc.record({
+  system: fc.boolean(),
+  key,
+  other: fc.constantFrom(null, null, null, null, null, ...TYPES),
+  // Enough of them, now and then, that the collection is no small one.
+  sets: fc
+    .tuple(
+      fc.constantFrom(0, 1, 3, 30, 90),
+      fc.array(fc.tuple(member, text, score, fc.nat({ max: 30 })), { minLength: 3 }),
+    )
+    .map(([count, some]) => {
+      const more = Array.from({ length: count }, (_, i) => {
+        const [, value, number, expiry] = some[i % some.length] ?? ['', '', 0, 0];
+        return [`member ${(i * 7) % 200}`, value, number, expiry] as const;
+      });
+      return [...some, ...more];
+    }),
+  deletes: fc.array(member, { maxLength: 5 }),
+  refill: fc.boolean(),
+  passed: fc.nat({ max: 6 }),
+  after: fc.constantFrom('nothing', 'nothing', 'capture', 'install', 'remove', 'expire'),
+});
+
+/** What a type keeps of a member. */
+function itemOf(type: Type, value: string, number: number, expiry: number, time: number): KvItem {
+  if (type === 'set') return '';
+  if (type === 'zset') return scoreText(number) + (value === '' ? '' : `\x01${value}`);
+  return type === 'hash' && expiry > 15 ? { value, at: time + expiry - 15 } : value;
+}
+
+/** What should be there: everything is looked at each time. */
+class Model {
+  readonly all = new Map<string, { type: Type; at: number | null; entries: Map<string, KvItem> }>();
+
+  forget(time: number): void {
+    for (const [name, { at, entries }] of this.all) {
+      for (const [each, item] of entries)
+        if (typeof item !== 'string' && item.at <= time) entries.delete(each);
+      if (entries.size === 0 || (at !== null && at <= time)) this.all.delete(name);
+    }
+  }
+}
+
+function shown(found: Content): unknown {
+  return [...found.walk()].map(([name, item]) => [name, textOf(item)]);
+}
+
+function sorted(entries: Iterable<readonly [string, KvItem]>): [string, KvItem][] {
+  return [...entries]
+    .map(([a, b]): [string, KvItem] => [a, b])
+    .sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0));
+}
+
+describe('collections', () => {
+  it('hold what was put into them, and so do their captures and copies', () => {
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 25, size: 'max' }), (steps) => {
+        let ground = new Ground();
+        let model = new Model();
+        let time = 100;
+        const captured: [KvSnapshot, string[]][] = [];
+        for (const { system, key, other, sets, deletes, refill, passed, after } of steps) {
+          time += passed;
+          ground.begin(time);
+          model.forget(time);
+          const database = system ? ground.database.system : ground.database;
+          const name = `${system}${key}`;
+          const known = model.all.get(name);
+          const type = other ?? known?.type ?? TYPES[steps.length % 4] ?? 'hash';
+          const result = database.change(key, type, (draft) => {
+            const all = known?.entries ?? new Map<string, KvItem>();
+            for (const [each, value, number, expiry] of sets) {
+              const item = itemOf(type, value, number, expiry, time);
+              expect(draft.set(each, item)).toBe(!all.has(each));
+              all.set(each, item);
+            }
+            for (const each of deletes) expect(draft.delete(each)).toBe(all.delete(each));
+            if (refill) draft.refill(sorted(all));
+            expect(draft.size).toBe(all.size);
+            if (known === undefined && all.size > 0) model.all.set(name, { type, at: null, entries: all });
+            if (all.size === 0) model.all.delete(name);
+            return OK;
+          });
+          if (known !== undefined && known.type !== type) expect(result.kind).toBe('error');
+          else expect(result).toBe(OK);
+          if (after === 'remove') expect(database.remove(key)).toBe(model.all.delete(name));
+          if (after === 'expire' && model.all.has(name)) {
+            database.expire(key, time + 4);
+            Object.assign(model.all.get(name) ?? {}, { at: time + 4 });
+          }
+          if (after === 'capture') {
+            const snapshot = ground.snapshot();
+            captured.push([snapshot, itemsOf(snapshot)]);
+          }
+          if (after === 'install') {
+            const [from, to, copy] = [ground.snapshot(), new KvSnapshot(3), new Ground()];
+            for (let at = 0; at < from.length; at += 7)
+              to.append(from.items(at, Math.min(at + 7, from.length)));
+            copy.install(to);
+            copy.index = ground.index;
+            expect(copy.state.memory + copy.system.memory).toBe(ground.state.memory + ground.system.memory);
+            expect(copy.state.deadline).toBe(ground.state.deadline);
+            captured.push([from, itemsOf(from)], [to, itemsOf(from)]);
+            ground = copy;
+          }
+          expectEqual(ground, model, time);
+        }
+        for (const [snapshot, items] of captured) expect(itemsOf(snapshot)).toEqual(items);
+        const last = itemsOf(ground.snapshot());
+        expect(last).toEqual(
+          [...last].sort((a, b) => ((a.split(' ')[0] ?? '') < (b.split(' ')[0] ?? '') ? -1 : 1)),
+        );
+        model = new Model();
+      }),
+      { seed: 3, numRuns: 40 },
+    );
+  });
+});
+
+function expectEqual(ground: Ground, { all }: Model, time: number): void {
+  for (const [name, { type, entries }] of all) {
+    const database = name.startsWith('true') ? ground.database.system : ground.database;
+    const wanted = sorted(entries);
+    database.read(name.replace(/^true|^false/, ''), type, (found) => {
+      expect(found && shown(found)).toEqual(wanted.map(([each, item]) => [each, textOf(item)]));
+      if (found === null) return OK;
+      const middle = wanted.length >> 1;
+      expect(found.at(middle)?.[0]).toBe(wanted[middle]?.[0]);
+      expect(found.rank(wanted[middle]?.[0] ?? '')).toBe(middle);
+      expect([...found.walk(middle, true)].map(([each]) => each)).toEqual(
+        wanted
+          .slice(0, middle + 1)
+          .reverse()
+          .map(([each]) => each),
+      );
+      if (type === 'zset') {
+        const places = wanted.map(([each, item]) => scoreOrder(scoreIn(item)) + each).sort(byBytes);
+        expect([...found.order.walk()].map(([place]) => place)).toEqual(places);
+      }
+      return OK;
+    });
+  }
+  expect(ground.state.time).toBe(time);
+}
+
+function scoreIn(item: KvItem): number {
+  return Buffer.from(textOf(item), 'latin1').readDoubleLE(0);
+}
+
+function byBytes(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}

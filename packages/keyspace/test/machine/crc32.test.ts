@@ -1,0 +1,13 @@
+import { crc32 as ofZlib } from 'node:zlib';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { crc32 } from '../../src/machine/crc32.ts';
+
+it('gives of a latin1 string what zlib gives of it as UTF-8', () => {
+  fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
+      const text = Buffer.from(bytes).toString('latin1');
+      expect(crc32(text)).toBe(ofZlib(text));
+    }),
+  );
+});

@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+import { KvMachine, type KvStep } from '../../src/index.ts';
+import { TOO_MUCH } from '../../src/machine/result.ts';
+import { Turn } from '../../src/machine/turn.ts';
+
+it('many steps that ask for much are answered with little, and soon', () => {
+  const machine = new KvMachine();
+  const items = Array.from({ length: 1_000 }, (_, i) => [`${i}`, 'v'.repeat(1_000)] as const);
+  machine.apply({ op: 'hset', key: 'h', when: 'always', expiry: 'never', items }, { time: 0 });
+  const steps: KvStep[] = Array.from({ length: 1_000 }, () => {
+    return { op: 'hget', key: 'h', fields: items.map(([field]) => field) };
+  });
+  const result = machine.apply({ op: 'transaction', conditions: [], steps }, { time: 0 });
+  const results = result.kind === 'results' ? result.results : [];
+  // A value counts for 16 bytes besides its own: 64 MiB are 66 times a thousand.
+  expect(results.map((each) => each === TOO_MUCH).indexOf(true)).toBe(66);
+  expect(results.slice(66).every((each) => each === TOO_MUCH)).toBe(true);
+  // Each query by itself, and each entry, has all of it again.
+  expect(machine.query({ op: 'hget', key: 'h', fields: ['1'] })).toHaveProperty('values');
+});
+
+it('what is looked through without an answer is bounded from the second time on', () => {
+  const turn = new Turn();
+  for (let round = 1; round < 3; round++) {
+    turn.begin(round);
+    expect([5_000_000, 999_999, 2, 1].map((entries) => turn.mayLook(entries))).toEqual([
+      true,
+      true,
+      false,
+      true,
+    ]);
+  }
+});

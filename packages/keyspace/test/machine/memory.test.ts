@@ -1,0 +1,66 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { type KvCommand, KvMachine, type KvStep, needsMemory } from '../../src/index.ts';
+
+const key = fc.constantFrom('a', 'b', 'a longer key');
+const value = fc.string({ unit: 'binary-ascii', maxLength: 40 });
+const expiry = fc.constantFrom('never' as const, 'keep' as const, 5, 50);
+const command: fc.Arbitrary<KvCommand> = fc.oneof(
+  fc.record({
+    op: fc.constant('set' as const),
+    key,
+    value,
+    when: fc.constantFrom('always' as const, 'nx' as const, 'xx' as const),
+    expiry,
+    get: fc.constant(false),
+  }),
+  fc.record({ op: fc.constant('mset' as const), items: fc.array(fc.tuple(key, value), { minLength: 1 }) }),
+  fc.record({ op: fc.constant('append' as const), key, value }),
+  fc.record({ op: fc.constant('del' as const), keys: fc.array(key) }),
+  fc.record({
+    op: fc.constant('expire' as const),
+    key,
+    in: fc.constantFrom(-1, 5),
+    when: fc.constant('always' as const),
+  }),
+  fc.record({ op: fc.constant('persist' as const), key }),
+  fc.record({ op: fc.constant('getdel' as const), key }),
+  fc.constant({ op: 'flushall' as const }),
+);
+
+it('what the state takes is what its items take, however it came about', () => {
+  fc.assert(
+    fc.property(fc.array(command, { maxLength: 30 }), (commands) => {
+      const machine = new KvMachine();
+      commands.forEach((each, i) => {
+        machine.apply(each, { time: 1_000 + 3 * i });
+      });
+      // A state that was made of the items alone has no history.
+      const [snapshot, other] = [machine.createSnapshot(), new KvMachine()];
+      const copy = other.emptySnapshot(1);
+      copy.append(snapshot.items(0, snapshot.length));
+      other.installSnapshot(copy);
+      expect(other.memory).toBe(machine.memory);
+      machine.apply({ op: 'flushall' }, { time: 2_000 });
+      expect(machine.memory).toBe(0);
+    }),
+  );
+});
+
+it('counts keys and values, with what is around them', () => {
+  const machine = new KvMachine();
+  const set = { op: 'set', key: 'key', value: 'v'.repeat(100), when: 'always', get: false } as const;
+  machine.apply({ ...set, expiry: 'never' }, { time: 1 });
+  expect(machine.memory).toBe(103 + 12 + 24);
+  machine.apply({ ...set, expiry: 1_000 }, { time: 1 });
+  expect(machine.memory).toBe(103 + 12 + 24 + 3 + 104);
+});
+
+it('what can make the state larger needs memory, be it in a transaction', () => {
+  const del: KvStep = { op: 'del', keys: ['a'] };
+  const add: KvStep = { op: 'incrby', key: 'a', delta: 1 };
+  expect([needsMemory(del), needsMemory(add)]).toEqual([false, true]);
+  const transaction = { op: 'transaction', conditions: [] } as const;
+  expect(needsMemory({ ...transaction, steps: [{ op: 'get', key: 'a' }, del] })).toBe(false);
+  expect(needsMemory({ ...transaction, steps: [del, add] })).toBe(true);
+});

@@ -1,0 +1,78 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { KvMachine } from '../../src/index.ts';
+
+/** They have the same CRC-32. */
+const TWINS = ['plumless', 'buckeroo'] as const;
+
+function machineOf(keys: readonly string[]): KvMachine {
+  const machine = new KvMachine();
+  for (const key of keys) put(machine, key);
+  return machine;
+}
+
+function put(machine: KvMachine, key: string, expiry: number | 'never' = 'never', time = 0): void {
+  machine.apply({ op: 'set', key, value: 'v', when: 'always', expiry, get: false }, { time });
+}
+
+function scanAll(machine: KvMachine, count: number, between: () => void = () => {}): string[] {
+  const seen: string[] = [];
+  for (let from: number | null = 0; from !== null; ) {
+    while (!machine.prepareScan(3)) between();
+    const { keys, next } = machine.scan(from, count);
+    seen.push(...keys);
+    from = next;
+    between();
+  }
+  return seen;
+}
+
+describe('a scan', () => {
+  it('gives each key that is there all the time once, whatever comes and goes meanwhile', () => {
+    const key = fc.string({ unit: fc.constantFrom('a', 'b', 'c', '\xff'), maxLength: 4 });
+    const change = fc.record({ key, op: fc.constantFrom('set', 'del', 'expire', 'install') });
+    fc.assert(
+      fc.property(
+        fc.uniqueArray(key),
+        fc.array(change),
+        fc.integer({ min: 1, max: 9 }),
+        (all, changes, count) => {
+          const machine = machineOf(all);
+          const steady = new Set(all);
+          const todo = [...changes];
+          const seen = scanAll(machine, count, () => {
+            const next = todo.shift();
+            if (next === undefined) return;
+            if (next.op === 'install') machine.installSnapshot(machine.createSnapshot());
+            else if (next.op === 'set') put(machine, next.key);
+            else {
+              steady.delete(next.key);
+              if (next.op === 'del') machine.apply({ op: 'del', keys: [next.key] }, { time: 0 });
+              else put(machine, next.key, -1);
+            }
+          });
+          expect(seen).toEqual(expect.arrayContaining([...steady]));
+          expect(seen.filter((each) => steady.has(each))).toHaveLength(steady.size);
+        },
+      ),
+    );
+  });
+
+  it('gives keys of one hash together, and neither of them twice', () => {
+    const machine = machineOf([...TWINS, 'other']);
+    expect(scanAll(machine, 1).sort()).toEqual([...TWINS, 'other'].sort());
+    machine.apply({ op: 'del', keys: [TWINS[0]] }, { time: 0 });
+    expect(scanAll(machine, 1).sort()).toEqual([TWINS[1], 'other'].sort());
+  });
+
+  it('gives nothing that has expired, and begins anew after a long pause', () => {
+    const machine = machineOf(['a', 'b']);
+    put(machine, 'gone', 5);
+    expect(scanAll(machine, 10)).toHaveLength(3);
+    put(machine, 'c', 'never', 5);
+    expect(scanAll(machine, 10).sort()).toEqual(['a', 'b', 'c']);
+    put(machine, 'd', 'never', 3_600_000);
+    expect(machine.scan(0, 10)).toEqual({ keys: [], next: 0 });
+    expect(scanAll(machine, 10).sort()).toEqual(['a', 'b', 'c', 'd']);
+  });
+});
