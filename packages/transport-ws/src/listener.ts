@@ -1,3 +1,4 @@
+import cluster from 'node:cluster';
 import type { IncomingMessage, Server } from 'node:http';
 import { createServer as createNetServer, type Server as NetServer, type Socket } from 'node:net';
 import {
@@ -71,7 +72,8 @@ export class Listener {
     await new Promise<void>((resolve, reject) => {
       // Once it listens, these are connections that the system could not give: whoever dialled dials again.
       this.#net.on('error', (error: NodeJS.ErrnoException) => reject(cannotListen(error, at)));
-      this.#net.listen(at.port, at.host, resolve);
+      // Without `exclusive`, workers of node:cluster share the port, and each bootstraps its own group at one address.
+      this.#net.listen({ host: at.host, port: at.port, exclusive: true }, resolve);
     });
     const bound = this.#net.address();
     return bound !== null && typeof bound === 'object' ? bound.port : at.port;
@@ -175,9 +177,13 @@ function cannotListen(error: NodeJS.ErrnoException, at: HostPort): SmaltiError {
   const address = showAddress(at);
   const details = { address };
   if (error.code === 'EADDRINUSE') {
+    const advice = cluster.isWorker
+      ? 'workers of node:cluster or pm2 cannot share it: give each worker its own port and data directory, and ' +
+        'list all workers as peers, so that they form one group'
+      : 'stop it, or choose another port';
     return new SmaltiError(
       'ADDRESS_IN_USE',
-      `cannot listen at ${address}: another process has that port: stop it, or choose another port`,
+      `cannot listen at ${address}: another process has that port: ${advice}`,
       { cause: error, details },
     );
   }

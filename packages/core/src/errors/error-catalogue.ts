@@ -163,7 +163,8 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
   ADDRESS_IN_USE: {
     about: 'starting',
     meaning: 'Another process listens at this address.',
-    advice: 'End that process, or choose another port.',
+    advice:
+      'End that process, or choose another port. Each worker of node:cluster or pm2 needs its own ports and data directory.',
   },
   PLUGIN_MISMATCH: {
     about: 'starting',

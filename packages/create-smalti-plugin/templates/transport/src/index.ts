@@ -56,7 +56,8 @@ export async function tcpTransport({ listen, limits: given, ...ports }: TcpOptio
     link.events = board.accept(link);
   });
   const { host, port } = placeOf(listen);
-  server.listen(port, host);
+  // Without `exclusive`, workers of node:cluster would share the port, although each is a different node.
+  server.listen({ host, port, exclusive: true });
   await once(server, 'listening');
   return {
     descriptor: { name: 'tcp', version: '0.1.0', contract: 'transport', contractVersion: 1 },
