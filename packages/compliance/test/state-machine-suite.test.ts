@@ -1,4 +1,4 @@
-import { noopMachine } from '@smalti/core';
+import { jsonCodec, noopMachine, RejectCommand } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { failuresOf, registerCases, type StateMachineFactory, stateMachineSuite } from '../src/index.ts';
 import { datedShelves, type VersionBugs } from './dated-shelves.ts';
@@ -15,6 +15,31 @@ const nothing: StateMachineFactory<void, void, void> = {
   query: () => {},
 };
 registerCases({ describe, it }, 'the no-op machine', stateMachineSuite(nothing));
+
+/** A machine that trusts `jsonCodec` never to give it `undefined` as a command. Its query and its command results are `void`. */
+const jsonTotal: StateMachineFactory<{ add: number }, void, number | undefined> = {
+  abilities: [],
+  create() {
+    let total = 0;
+    return {
+      descriptor: { name: 'total', version: '1.0.0', contract: 'state-machine', contractVersion: 1 },
+      signature: 'example.com/total/1',
+      commands: jsonCodec(),
+      queries: jsonCodec(),
+      results: jsonCodec(),
+      apply(command) {
+        if (command === null || !Number.isInteger(command.add))
+          throw new RejectCommand('INVALID', 'not an addition');
+        total += command.add;
+        return undefined;
+      },
+      query: () => total,
+    };
+  },
+  command: (random) => ({ add: random.below(100) }),
+  query: () => {},
+};
+registerCases({ describe, it }, 'a machine with jsonCodec', stateMachineSuite(jsonTotal, { seeds: 2 }));
 
 describe('the suite of state machines', () => {
   const failure = async (bugs: Bugs, id: string, abilities = ABILITIES): Promise<string | null> => {

@@ -77,7 +77,7 @@ export {
 } from './client-session/index.ts';
 export { ByteReader, DecodeError, readSafeInteger } from './codec/byte-reader.ts';
 export { ByteWriter, writeSafeInteger } from './codec/byte-writer.ts';
-export { bytesCodec, type Codec, jsonCodec, textCodec } from './codec/codec.ts';
+export { bytesCodec, type Codec, decodeTrusted, jsonCodec, textCodec } from './codec/codec.ts';
 export { compareBytes } from './codec/compare-bytes.ts';
 export { behind, hasRoom, roomyBytes } from './codec/head-room.ts';
 export { fromHex, toHex } from './codec/hex.ts';

@@ -5,6 +5,7 @@ import {
   ByteWriter,
   behind,
   DecodeError,
+  decodeTrusted,
   fromHex,
   jsonCodec,
   ownBytes,
@@ -143,6 +144,18 @@ describe('codecs', () => {
     expect(() => textCodec.decode(new Uint8Array([0xff]))).toThrow();
     const nothing = jsonCodec<void>();
     expect(nothing.decode(nothing.encode())).toBeUndefined();
+  });
+
+  it('of JSON reject empty input, unless the codec is known to have written it', () => {
+    const json = jsonCodec<unknown>();
+    const stored = json.encode(undefined).slice();
+    expect(stored).toHaveLength(0);
+    expect(() => json.decode(stored)).toThrow(SyntaxError);
+    expect(decodeTrusted(json, stored)).toBeUndefined();
+    expect(decodeTrusted(textCodec, stored)).toBe('');
+    expect(() => decodeTrusted(json, textCodec.encode('{'))).toThrow(SyntaxError);
+    const neverEmpty = { ...json, encode: (value: unknown) => json.encode([value]) };
+    expect(() => decodeTrusted(neverEmpty, stored)).toThrow(SyntaxError);
   });
 });
 

@@ -1,4 +1,11 @@
-import { type AnyStateMachine, checkDescriptor, isSnapshotStateMachine, versionsOf } from '@smalti/core';
+import {
+  type AnyStateMachine,
+  type Codec,
+  checkDescriptor,
+  decodeTrusted,
+  isSnapshotStateMachine,
+  versionsOf,
+} from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { damaged, readsOrThrows, refusesChance, roundTrips } from '../suite/codec-checks.ts';
 import { check, same } from '../suite/expect.ts';
@@ -198,10 +205,10 @@ export const plainCases: readonly MachineCase[] = [
       const { commands, queries, results } = replica.machine;
       for (let i = 0; i < 100; i++) {
         roundTrips(commands, commands.encode(factory.command(random)), 'a command');
-        roundTrips(queries, queries.encode(factory.query(random)), 'a query');
+        roundTrips(trusting(queries), queries.encode(factory.query(random)), 'a query');
       }
       replica.run(historyOf(factory, seed, LENGTH), (_, result) => {
-        roundTrips(results, results.encode(result as never), 'a result');
+        roundTrips(trusting(results), results.encode(result as never), 'a result');
       });
     },
   },
@@ -242,3 +249,8 @@ export const plainCases: readonly MachineCase[] = [
     },
   },
 ];
+
+/** Returns the codec as the runtime uses it for bytes that the codec wrote itself. Queries and results may be `void`. */
+function trusting<T>(codec: Codec<T>): Codec<T> {
+  return { encode: (value) => codec.encode(value), decode: (bytes) => decodeTrusted(codec, bytes) };
+}

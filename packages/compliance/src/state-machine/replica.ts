@@ -1,4 +1,5 @@
 import {
+  decodeTrusted,
   isSnapshotStateMachine,
   RejectCommand,
   type Snapshot,
@@ -101,7 +102,7 @@ export class Replica<C, Q, R> {
 
   #ask(query: Q): string {
     const { queries, results } = this.machine;
-    const asked = queries.decode(Uint8Array.from(queries.encode(query)));
+    const asked = decodeTrusted(queries, Uint8Array.from(queries.encode(query)));
     let answer: R;
     try {
       answer = this.machine.query(asked);

@@ -1,6 +1,6 @@
 import { ByteReader, DecodeError } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
-import type { Codec } from '../codec/codec.ts';
+import { type Codec, decodeTrusted } from '../codec/codec.ts';
 import { RejectCommand, SmaltiError } from '../errors/smalti-error.ts';
 import type { Index, Term } from '../vocabulary/cursor.ts';
 
@@ -70,7 +70,7 @@ export function decodeResults<Result>(bytes: Uint8Array, codec: Codec<Result>): 
     if (tag > 3) throw new DecodeError(`a result of type ${tag}`, reader.offset);
     const more = tag >= 2;
     const part = more ? reader.bytes() : reader.raw(reader.remaining);
-    results.push((tag & 1) === REJECTION ? readRejection(part) : codec.decode(part));
+    results.push((tag & 1) === REJECTION ? readRejection(part) : decodeTrusted(codec, part));
     if (!more) return results;
   }
   if (bytes.length > 0) throw new DecodeError('results end within themselves', reader.offset);

@@ -20,13 +20,44 @@ export const textCodec: Codec<string> = {
   decode: (bytes) => strictDecoder.decode(bytes),
 };
 
+/** The array that `jsonCodec` returns for `undefined`, which has no JSON text. */
+const NO_JSON = new Uint8Array(0);
+
 /**
- * JSON as UTF-8. For values whose JSON text is deterministic (objects are written in the order of their keys). `undefined`,
- * of which JSON has no text, is no bytes.
+ * Encodes values as JSON in UTF-8. Use it for values whose JSON text is deterministic (objects are written in the order of their keys).
+ *
+ * `undefined` is encoded as an empty array, and only that very array decodes as `undefined`. Empty bytes from a file or the network
+ * are invalid JSON, so they never become a command. Results and queries may be `void`: see {@link decodeTrusted}.
  */
 export function jsonCodec<T>(): Codec<T> {
   return {
-    encode: (value) => encoder.encode(JSON.stringify(value)),
-    decode: (bytes) => (bytes.length === 0 ? undefined : JSON.parse(strictDecoder.decode(bytes))) as T,
+    encode(value) {
+      const text: string | undefined = JSON.stringify(value);
+      return text === undefined ? NO_JSON : encoder.encode(text);
+    },
+    decode: (bytes) => (bytes === NO_JSON ? undefined : JSON.parse(strictDecoder.decode(bytes))) as T,
   };
+}
+
+/**
+ * Decodes bytes that `codec` is known to have written, such as a stored result or a committed command. If the codec writes
+ * `undefined` as empty bytes but rejects empty input, as `jsonCodec` does, empty bytes decode as `undefined`.
+ *
+ * @throws what the codec throws for any other bytes.
+ */
+export function decodeTrusted<T>(codec: Codec<T>, bytes: Uint8Array): T {
+  try {
+    return codec.decode(bytes);
+  } catch (error) {
+    if (bytes.length === 0 && encodesUndefinedAsEmpty(codec)) return undefined as T;
+    throw error;
+  }
+}
+
+function encodesUndefinedAsEmpty<T>(codec: Codec<T>): boolean {
+  try {
+    return codec.encode(undefined as T).length === 0;
+  } catch {
+    return false;
+  }
 }

@@ -255,7 +255,8 @@ function kindOf({ as, through = 0 }: CommandOptions): RequestKind {
 function encode<Command>(codec: Codec<Command>, command: Command): Uint8Array {
   try {
     const bytes = codec.encode(command);
-    codec.decode(bytes);
+    // Replicas decode a copy, and `jsonCodec` rejects any empty array but its own.
+    codec.decode(bytes.length === 0 ? new Uint8Array(0) : bytes);
     return bytes;
   } catch (error) {
     if (error instanceof SmaltiError) throw error;

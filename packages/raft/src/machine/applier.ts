@@ -5,6 +5,7 @@ import {
   type CommandEnvelope,
   type Cursor,
   decodeEnvelope,
+  decodeTrusted,
   type Entry,
   EntryKind,
   type EntryName,
@@ -439,8 +440,8 @@ export class Applier {
 
   #commandsIn(run: readonly Part[]): unknown[] {
     const { commands } = this.#machine;
-    if (run.length === 1) return [commands.decode((run[0] as Part).command)];
-    return run.map(({ command }) => commands.decode(command));
+    if (run.length === 1) return [decodeTrusted(commands, (run[0] as Part).command)];
+    return run.map(({ command }) => decodeTrusted(commands, command));
   }
 
   #context(index: Index, { term, stamp }: Entry): ApplyContext {

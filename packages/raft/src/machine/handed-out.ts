@@ -1,4 +1,4 @@
-import { decodeResults, type RejectCommand, type StateMachine } from '@smalti/core';
+import { decodeResults, decodeTrusted, type RejectCommand, type StateMachine } from '@smalti/core';
 import { callError } from '../api/errors.ts';
 
 type Machine<Result> = Pick<StateMachine<never, never, Result>, 'results' | 'freshResults'>;
@@ -51,7 +51,7 @@ export function answerFor<Result>(
   if (freshResults || isShareable(answer)) return answer;
   try {
     // What a codec writes may be a part of the state as well.
-    return codec.decode(codec.encode(answer).slice());
+    return decodeTrusted(codec, codec.encode(answer).slice());
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     throw callError('ENCODING', `the machine's codec of results refuses the answer: ${why}`, 'none', error);

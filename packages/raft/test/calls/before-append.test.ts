@@ -1,4 +1,4 @@
-import { encodeEnvelope, type MemberKey, textCodec } from '@smalti/core';
+import { encodeEnvelope, jsonCodec, type MemberKey, textCodec } from '@smalti/core';
 import { expect, it } from 'vitest';
 import { onlyReadable } from '../../src/calls/before-append.ts';
 
@@ -20,4 +20,12 @@ it('H31: a command that no machine can read is not logged if another node has se
   expect(() => look(bad, follower)).toThrow('poison');
   // It was read when it was sent.
   expect(look(bad, null)).toBe(bad);
+});
+
+it('a leader refuses a forwarded empty command if the machine uses jsonCodec', () => {
+  const place = { part: 0, of: 1, origin: '0'.repeat(16), request: 1 };
+  const empty = encodeEnvelope({ type: 'plain', ...place, command: new Uint8Array(0) });
+  expect(() => onlyReadable({ commands: jsonCodec() })(empty, 'n2@1' as MemberKey)).toThrow(
+    expect.objectContaining({ code: 'ENCODING', outcome: 'not-applied' }),
+  );
 });

@@ -107,6 +107,22 @@ describe('what callers are given is none of the state', () => {
   });
 });
 
+it('a query may return undefined through jsonCodec', () => {
+  expect(answerFor({ results: jsonCodec<void>() }, undefined)).toBeUndefined();
+});
+
+it('an empty command that release 0.2.0 committed through jsonCodec is replayed as undefined', async () => {
+  const sim = new Simulation();
+  const script = new Script(simHasher);
+  const applied: unknown[] = [];
+  const apply = (command: unknown): string => String(applied.push(command));
+  const machine = Object.assign(new ListMachine(), { apply, commands: jsonCodec() });
+  const one = new Applying(script, { sim, machine: machine as never });
+  script.say('');
+  await one.run(sim);
+  expect([applied, one.failures]).toEqual([[undefined], []]);
+});
+
 const refuse = (): never => {
   throw new TypeError('not this one');
 };

@@ -1,3 +1,4 @@
+import { jsonCodec } from '@smalti/core';
 import type { GroupHandle } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';
 import { CounterCluster, outcomeOf } from '../../src/counter-cluster.ts';
@@ -112,6 +113,18 @@ describe('the calls of one handle', () => {
       expect(error).toMatchObject({ code: 'ENCODING', outcome: 'not-applied' });
       expect((await cluster.sim.complete(group.execute(1))).result).toBe(1);
       expect(group.status().trouble).toBeNull();
+    }
+  });
+
+  it('jsonCodec refuses undefined as a command before it reaches the log', async () => {
+    const cluster = await new SimCluster<number, void, number, RegisterMachine>({
+      size: 3,
+      machine: () => Object.assign(new RegisterMachine(), { commands: jsonCodec<number>() }),
+    }).ready();
+    for (const { group } of cluster.running) {
+      const { error } = await outcomeOf(cluster.sim.complete(group.execute(undefined as never)));
+      expect(error).toMatchObject({ code: 'ENCODING', outcome: 'not-applied' });
+      expect((await cluster.sim.complete(group.execute(1))).result).toBe(1);
     }
   });
 });
