@@ -167,12 +167,12 @@ importers:
 
   apps/node-cluster:
     dependencies:
-      '@smalti/collections':
-        specifier: workspace:^
-        version: link:../../packages/collections
       '@smalti/core':
         specifier: workspace:^
         version: link:../../packages/core
+      '@smalti/keyspace':
+        specifier: workspace:^
+        version: link:../../packages/keyspace
       '@smalti/server':
         specifier: workspace:^
         version: link:../../packages/server
@@ -258,6 +258,64 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(yaml@2.9.1))
+
+  packages/cli:
+    dependencies:
+      '@smalti/backup':
+        specifier: workspace:^
+        version: link:../backup
+      '@smalti/keyspace':
+        specifier: workspace:^
+        version: link:../keyspace
+      '@smalti/node':
+        specifier: workspace:^
+        version: link:../node
+      '@smalti/platform-node':
+        specifier: workspace:^
+        version: link:../platform-node
+      '@smalti/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@smalti/storage-chunks':
+        specifier: workspace:^
+        version: link:../storage-chunks
+      '@smalti/storage-wal':
+        specifier: workspace:^
+        version: link:../storage-wal
+      '@smalti/transport-ws':
+        specifier: workspace:^
+        version: link:../transport-ws
+      commander:
+        specifier: 'catalog:'
+        version: 15.1.0
+      pino:
+        specifier: 'catalog:'
+        version: 10.4.0
+    devDependencies:
+      '@smalti/core':
+        specifier: workspace:^
+        version: link:../core
+      '@smalti/fixtures':
+        specifier: workspace:^
+        version: link:../../tooling/fixtures
+      '@smalti/tsconfig':
+        specifier: workspace:^
+        version: link:../../tooling/tsconfig
+      '@smalti/vitest-config':
+        specifier: workspace:^
+        version: link:../../tooling/vitest-config
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      typescript:
+        specifier: 'catalog:'
+        version: 7.0.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(yaml@2.9.1))
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
 
   packages/collections:
     dependencies:
@@ -463,6 +521,64 @@ importers:
         specifier: 'catalog:'
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(yaml@2.9.1))
 
+  packages/node:
+    dependencies:
+      '@smalti/auto-sync':
+        specifier: workspace:^
+        version: link:../auto-sync
+      '@smalti/keyspace':
+        specifier: workspace:^
+        version: link:../keyspace
+      '@smalti/log-replay':
+        specifier: workspace:^
+        version: link:../log-replay
+      '@smalti/platform-node':
+        specifier: workspace:^
+        version: link:../platform-node
+      '@smalti/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@smalti/snapshot-sync':
+        specifier: workspace:^
+        version: link:../snapshot-sync
+      '@smalti/storage-chunks':
+        specifier: workspace:^
+        version: link:../storage-chunks
+      '@smalti/storage-wal':
+        specifier: workspace:^
+        version: link:../storage-wal
+      '@smalti/transport-ws':
+        specifier: workspace:^
+        version: link:../transport-ws
+      prom-client:
+        specifier: 'catalog:'
+        version: 15.1.3
+    devDependencies:
+      '@opentelemetry/api':
+        specifier: 'catalog:'
+        version: 1.10.0
+      '@smalti/core':
+        specifier: workspace:^
+        version: link:../core
+      '@smalti/storage-memory':
+        specifier: workspace:^
+        version: link:../storage-memory
+      '@smalti/tsconfig':
+        specifier: workspace:^
+        version: link:../../tooling/tsconfig
+      '@smalti/vitest-config':
+        specifier: workspace:^
+        version: link:../../tooling/vitest-config
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      typescript:
+        specifier: 'catalog:'
+        version: 7.0.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(yaml@2.9.1))
+
   packages/platform-node:
     devDependencies:
       '@smalti/core':
@@ -526,58 +642,46 @@ importers:
       '@hono/node-server':
         specifier: 'catalog:'
         version: 2.1.9(hono@4.13.19)
-      '@smalti/auto-sync':
-        specifier: workspace:^
-        version: link:../auto-sync
       '@smalti/backup':
         specifier: workspace:^
         version: link:../backup
-      '@smalti/collections':
+      '@smalti/cli':
         specifier: workspace:^
-        version: link:../collections
-      '@smalti/log-replay':
+        version: link:../cli
+      '@smalti/keyspace':
         specifier: workspace:^
-        version: link:../log-replay
+        version: link:../keyspace
+      '@smalti/node':
+        specifier: workspace:^
+        version: link:../node
       '@smalti/platform-node':
         specifier: workspace:^
         version: link:../platform-node
       '@smalti/raft':
         specifier: workspace:^
         version: link:../raft
-      '@smalti/snapshot-sync':
-        specifier: workspace:^
-        version: link:../snapshot-sync
-      '@smalti/storage-chunks':
-        specifier: workspace:^
-        version: link:../storage-chunks
-      '@smalti/storage-wal':
-        specifier: workspace:^
-        version: link:../storage-wal
-      '@smalti/transport-ws':
-        specifier: workspace:^
-        version: link:../transport-ws
-      commander:
-        specifier: 'catalog:'
-        version: 15.1.0
       hono:
         specifier: 'catalog:'
         version: 4.13.19
-      pino:
-        specifier: 'catalog:'
-        version: 10.4.0
-      prom-client:
-        specifier: 'catalog:'
-        version: 15.1.3
     devDependencies:
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.10.0
+      '@smalti/collections':
+        specifier: workspace:^
+        version: link:../collections
       '@smalti/core':
         specifier: workspace:^
         version: link:../core
+      '@smalti/fixtures':
+        specifier: workspace:^
+        version: link:../../tooling/fixtures
       '@smalti/storage-memory':
         specifier: workspace:^
         version: link:../storage-memory
+      '@smalti/transport-ws':
+        specifier: workspace:^
+        version: link:../transport-ws
       '@smalti/tsconfig':
         specifier: workspace:^
         version: link:../../tooling/tsconfig
@@ -602,9 +706,6 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(yaml@2.9.1))
-      yaml:
-        specifier: 'catalog:'
-        version: 2.9.1
 
   packages/simulator:
     dependencies:
@@ -642,6 +743,9 @@ importers:
       '@smalti/core':
         specifier: workspace:^
         version: link:../core
+      '@smalti/node':
+        specifier: workspace:^
+        version: link:../node
       '@smalti/platform-node':
         specifier: workspace:^
         version: link:../platform-node
@@ -1069,6 +1173,9 @@ importers:
       '@smalti/backup':
         specifier: workspace:^
         version: link:../../packages/backup
+      '@smalti/cli':
+        specifier: workspace:^
+        version: link:../../packages/cli
       '@smalti/collections':
         specifier: workspace:^
         version: link:../../packages/collections
@@ -1078,9 +1185,15 @@ importers:
       '@smalti/core':
         specifier: workspace:^
         version: link:../../packages/core
+      '@smalti/keyspace':
+        specifier: workspace:^
+        version: link:../../packages/keyspace
       '@smalti/log-replay':
         specifier: workspace:^
         version: link:../../packages/log-replay
+      '@smalti/node':
+        specifier: workspace:^
+        version: link:../../packages/node
       '@smalti/platform-node':
         specifier: workspace:^
         version: link:../../packages/platform-node
@@ -1369,6 +1482,31 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(yaml@2.9.1))
+
+  tooling/fixtures:
+    dependencies:
+      '@smalti/core':
+        specifier: workspace:^
+        version: link:../../packages/core
+      '@smalti/node':
+        specifier: workspace:^
+        version: link:../../packages/node
+      '@smalti/platform-node':
+        specifier: workspace:^
+        version: link:../../packages/platform-node
+      '@smalti/storage-memory':
+        specifier: workspace:^
+        version: link:../../packages/storage-memory
+    devDependencies:
+      '@smalti/tsconfig':
+        specifier: workspace:^
+        version: link:../tsconfig
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      typescript:
+        specifier: 'catalog:'
+        version: 7.0.2
 
   tooling/manual:
     dependencies:

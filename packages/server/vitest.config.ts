@@ -1,7 +1,3 @@
 import { testsWith } from '@smalti/vitest-config';
 
-export default testsWith([
-  'test/embedded/open-member.test.ts',
-  'test/node/data-directory.test.ts',
-  'test/node/kv-node.test.ts',
-]);
+export default testsWith(['test/node/open-member.test.ts', 'test/node/kv-node.test.ts']);

@@ -1,4 +1,4 @@
-export type { KvCommand, KvInteger, KvQuery, KvResult } from '@smalti/collections';
+export type { KvCommand, KvInteger, KvQuery, KvResult } from '@smalti/keyspace';
 export {
   KvCapture,
   type KvGroup,

@@ -1,15 +1,26 @@
-export { adaptMeter, adaptTracer } from './embedded/adapt-telemetry.ts';
-export type { MemberOptions } from './embedded/member-options.ts';
-export { type Member, openMember } from './embedded/open-member.ts';
-export { type HeldGroup, type OpenServers, openServers } from './embedded/open-servers.ts';
-export type { ServerOptions, TlsOptions } from './embedded/server-options.ts';
-export { KvCapture, KvMachine } from './machine/index.ts';
-export { KvNode, type NodeEvents } from './node/index.ts';
-export type { KvGroup, KvHandle, KvService, KvTracer } from './service/index.ts';
-export type { MemberSettings, NodeSettings, ServerLimits } from './settings/index.ts';
-export type {
-  OpenTelemetryAttributes,
-  OpenTelemetryMeter,
-  OpenTelemetrySpan,
-  OpenTelemetryTracer,
-} from './telemetry/index.ts';
+export {
+  adaptMeter,
+  adaptTracer,
+  type HeldGroup,
+  KvCapture,
+  type KvGroup,
+  type KvHandle,
+  KvMachine,
+  type KvService,
+  type KvTracer,
+  type Member,
+  type MemberOptions,
+  type MemberSettings,
+  type NodeEvents,
+  type NodeSettings,
+  type OpenServers,
+  type OpenTelemetryAttributes,
+  type OpenTelemetryMeter,
+  type OpenTelemetrySpan,
+  type OpenTelemetryTracer,
+  type ServerLimits,
+  type ServerOptions,
+  type TlsOptions,
+} from '@smalti/node';
+export { protocols } from './protocols.ts';
+export { KvNode, openMember, openServers } from './served-node.ts';

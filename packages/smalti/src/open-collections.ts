@@ -7,7 +7,7 @@ import {
   needsVersion,
 } from '@smalti/collections';
 import type { Clock, Logger, Random } from '@smalti/core';
-import { adaptTracer, type KvGroup, type KvTracer, type OpenTelemetryTracer } from '@smalti/server';
+import { adaptTracer, type KvGroup, type KvTracer, type OpenTelemetryTracer } from '@smalti/node';
 
 /** What collections need of the machine that they run on. */
 export interface CollectionsPlatform {

@@ -1,6 +1,9 @@
+import { type MemberOptions, openMember } from '@smalti/node';
 import { stderrLogger } from '@smalti/platform-node';
-import { type MemberOptions, openMember } from '@smalti/server';
 import { Smalti } from './smalti.ts';
+
+/** The import is dynamic, so a program that opens no client port loads no server code. */
+const loadProtocols = async () => (await import('@smalti/server')).protocols;
 
 /**
  * Opens this process's part in a group, and waits until the group can be read and written. A new group needs more than half of its
@@ -9,5 +12,5 @@ import { Smalti } from './smalti.ts';
  * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open then.
  */
 export async function openSmalti(options: MemberOptions): Promise<Smalti> {
-  return new Smalti(await openMember(options), options.logger ?? stderrLogger);
+  return new Smalti(await openMember(options, { loadProtocols }), options.logger ?? stderrLogger);
 }

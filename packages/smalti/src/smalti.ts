@@ -1,7 +1,7 @@
 import { type CloseOptions, Collections } from '@smalti/collections';
 import type { Logger, SmaltiError } from '@smalti/core';
+import type { KvGroup, Member } from '@smalti/node';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
-import type { KvGroup, Member } from '@smalti/server';
 import { clientOf } from './open-collections.ts';
 
 /** Where a process serves clients, with the ports that were free if any were asked for; null for nowhere. */

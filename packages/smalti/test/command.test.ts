@@ -29,6 +29,6 @@ it('programs load neither the command nor servers that they do not open', async 
   const { stdout } = await run(process.execPath, ['--input-type=module', '-e', LOADED], { cwd: folder });
   const loaded: readonly string[] = JSON.parse(stdout);
   expect(loaded.some((url) => url.includes('/raft/dist/'))).toBe(true);
-  const heavy = /\/(hono|commander|pino)\/|\/server\/dist\/(http|resp\/commands|cli)\//;
+  const heavy = /\/(hono|commander|pino)\/|\/(server|cli)\/dist\//;
   expect(loaded.filter((url) => heavy.test(url))).toEqual([]);
 });

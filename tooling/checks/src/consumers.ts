@@ -34,7 +34,10 @@ export function checkConsumer(root: string, published: readonly Package[], host:
     const modules = join(scratch, 'node_modules');
     for (const each of published) install(root, each, modules);
     if (host === 'Node.js') link(join(packageFolder, 'node_modules'), '@types/node', modules);
-    const entries = published.flatMap(({ manifest }) => entriesOf(manifest));
+    // Only this repository's packages import an `internal` entry point, and they have the types of Node.js.
+    const entries = published
+      .flatMap(({ manifest }) => entriesOf(manifest))
+      .filter((entry) => host === 'Node.js' || !entry.endsWith('/internal'));
     writeFileSync(join(scratch, 'package.json'), '{"type":"module"}');
     writeFileSync(join(scratch, 'main.ts'), entries.map((entry) => `import '${entry}';\n`).join(''));
     const compilerOptions = {

@@ -81,7 +81,9 @@ export const zones: readonly Zone[] = [
     mayImport: [core, '@smalti/simulator', '@smalti/storage-memory'],
   },
 
-  // The servers of a node, and the node that they belong to.
+  // The node runtime, and the two packages above it. `checkCycles` keeps the runtime from importing either.
+  { folder: 'packages/node/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
+  { folder: 'packages/cli/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
   { folder: 'packages/server/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
 
   // A program of its own.

@@ -6,6 +6,7 @@ import { metrics } from './tables/metrics.ts';
 import { fieldsOf, optionsOf, wordsOf } from './tables/options.ts';
 
 const RAFT = 'packages/raft/src';
+const NODE = 'packages/node/src';
 const SERVER = 'packages/server/src';
 const LIMIT = ['limit', 'what it bounds, and what happens there'] as const;
 const FIELD = ['field', 'what it says'] as const;
@@ -14,12 +15,12 @@ const REASON = ['reason', 'what it means, and what to do'] as const;
 /** What the pages under docs have places for: `<!-- generated: NAME -->`. */
 export const GENERATED: Readonly<Record<string, () => string>> = {
   'command-line': commandLine,
-  'member-options': () => optionsOf(`${SERVER}/embedded/member-options.ts`, 'MemberOptions'),
-  'server-options': () => optionsOf(`${SERVER}/embedded/server-options.ts`, 'ServerOptions'),
-  'tls-options': () => optionsOf(`${SERVER}/embedded/server-options.ts`, 'TlsOptions'),
+  'member-options': () => optionsOf(`${NODE}/embedded/member-options.ts`, 'MemberOptions'),
+  'server-options': () => optionsOf(`${NODE}/embedded/server-options.ts`, 'ServerOptions'),
+  'tls-options': () => optionsOf(`${NODE}/embedded/server-options.ts`, 'TlsOptions'),
   timing: () => fieldsOf(`${RAFT}/api/options.ts`, 'Timing', ['name', 'what it is, in milliseconds']),
   'group-limits': () => fieldsOf(`${RAFT}/api/options.ts`, 'Limits', LIMIT),
-  'server-limits': () => fieldsOf(`${SERVER}/settings/settings.ts`, 'ServerLimits', LIMIT),
+  'server-limits': () => fieldsOf(`${NODE}/settings/settings.ts`, 'ServerLimits', LIMIT),
   checkpoints: () => optionsOf(`${RAFT}/api/checkpoint-options.ts`, 'CheckpointOptions', ['store', 'format']),
   'error-codes': errorCodes,
   'http-error-codes': httpErrorCodes,

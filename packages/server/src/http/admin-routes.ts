@@ -1,7 +1,7 @@
 import { type Logger, memberKey, type PeerId, type SmaltiError } from '@smalti/core';
+import { byName, type KvGroup, type KvService, membersAsLed } from '@smalti/node/internal';
 import type { ChangeOptions, GroupStatus, MemberChange } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
-import { byName, type KvGroup, type KvService, membersAsLed } from '../service/index.ts';
 import { checkToken } from './admin-token.ts';
 import { backup, takeCheckpoint } from './backup-route.ts';
 import { HttpError } from './http-error.ts';

@@ -1,5 +1,5 @@
+import { areSameSecret, digestOfSecret } from '@smalti/node/internal';
 import type { Context } from 'hono';
-import { areSameSecret, digestOfSecret } from '../service/index.ts';
 import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
 

@@ -1,5 +1,5 @@
+import type { KvService } from '@smalti/node/internal';
 import { Hono } from 'hono';
-import type { KvService } from '../service/index.ts';
 import { checkToken } from './admin-token.ts';
 import { HttpError } from './http-error.ts';
 import { type HttpEnv, rawPath } from './raw-path.ts';

@@ -1,7 +1,7 @@
 import { partsOf, writeArchive } from '@smalti/backup';
 import type { Logger, Manifest } from '@smalti/core';
+import type { KvCheckpoints, KvService } from '@smalti/node/internal';
 import type { Context } from 'hono';
-import type { KvCheckpoints, KvService } from '../service/index.ts';
 import { HttpError } from './http-error.ts';
 import { flagOf, timeoutOf } from './query.ts';
 import type { HttpEnv } from './raw-path.ts';

@@ -1,5 +1,5 @@
+import type { Access } from '@smalti/node/internal';
 import type { MiddlewareHandler } from 'hono';
-import type { Access } from '../service/index.ts';
 import { isToken } from './admin-token.ts';
 import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';

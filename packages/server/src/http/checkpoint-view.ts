@@ -1,5 +1,5 @@
+import type { KvLease } from '@smalti/node/internal';
 import type { CheckpointStatus } from '@smalti/raft';
-import type { KvLease } from '../service/index.ts';
 
 /** What `/status` tells of checkpoints, and of what keeps their parts. Positions are indices. */
 export function checkpointView(

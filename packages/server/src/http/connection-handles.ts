@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
+import type { KvGroup, KvHandle } from '@smalti/node/internal';
 import type { Context } from 'hono';
-import type { KvGroup, KvHandle } from '../service/index.ts';
 import type { HttpEnv } from './raw-path.ts';
 
 const handles = new WeakMap<Socket, { readonly group: KvGroup; readonly handle: KvHandle }>();

@@ -1,7 +1,7 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
-import type { DescriptorReserve } from '../service/descriptor-reserve.ts';
-import { turnAway } from '../service/turn-away.ts';
+import type { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
+import { turnAway } from '../sockets/turn-away.ts';
 import { HttpError } from './http-error.ts';
 import { rawAnswer } from './raw-answer.ts';
 

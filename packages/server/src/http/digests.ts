@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import type { KvGroup, KvService } from '../service/index.ts';
+import type { KvGroup, KvService } from '@smalti/node/internal';
 
 /** A digest of the whole state after the entry at that index was applied. */
 export interface Digest {

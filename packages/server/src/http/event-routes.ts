@@ -1,6 +1,6 @@
+import type { KvGroup, KvService } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
 import { stream } from 'hono/streaming';
-import type { KvGroup, KvService } from '../service/index.ts';
 import { eventView } from './event-view.ts';
 import { HttpError } from './http-error.ts';
 import { noHead } from './no-head.ts';

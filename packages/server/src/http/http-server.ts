@@ -2,12 +2,18 @@ import { createServer, type Server } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { getRequestListener } from '@hono/node-server';
 import type { Logger } from '@smalti/core';
+import {
+  Access,
+  boundAddress,
+  type KvService,
+  listenOn,
+  type NodeTls,
+  type ServerCounts,
+} from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
-import { pageRoutes } from '../page/index.ts';
-import { DescriptorReserve } from '../service/descriptor-reserve.ts';
-import { Access, type KvService, type NodeTls, type ServerCounts } from '../service/index.ts';
-import { boundAddress, listenOn } from '../service/listen.ts';
-import type { TlsAcceptor } from '../service/tls-acceptor.ts';
+import { pageRoutes } from '../dashboard/index.ts';
+import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
+import type { TlsAcceptor } from '../sockets/tls-acceptor.ts';
 import { adminRoutes } from './admin-routes.ts';
 import { auditRoute } from './audit-route.ts';
 import { checkAccess } from './check-access.ts';

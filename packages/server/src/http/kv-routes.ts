@@ -1,9 +1,9 @@
-import { type KvCommand, type KvResult, needsMemory } from '@smalti/collections';
 import type { ClientSessionId, Cursor } from '@smalti/core';
+import { type KvCommand, type KvResult, needsMemory } from '@smalti/keyspace';
+import { type KvGroup, type KvService, memoryTrouble } from '@smalti/node/internal';
 import type { CommandOptions, Consistency } from '@smalti/raft';
 import type { Context } from 'hono';
 import { Hono } from 'hono';
-import { type KvGroup, type KvService, memoryTrouble } from '../service/index.ts';
 import { handleOf } from './connection-handles.ts';
 import { HttpError, noSuchPath } from './http-error.ts';
 import { decodeKey, type HttpEnv, rawPath } from './raw-path.ts';

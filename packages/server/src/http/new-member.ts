@@ -1,7 +1,7 @@
 import { type Member, toIncarnation, toPeerId } from '@smalti/core';
+import { decodeText, unreachable } from '@smalti/node/internal';
 import type { GroupStatus } from '@smalti/raft';
 import type { Context } from 'hono';
-import { decodeText, unreachable } from '../service/index.ts';
 import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
 import { readBody } from './read-body.ts';

@@ -1,7 +1,7 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
-import type { NodeTls } from '../service/index.ts';
-import { TlsAcceptor } from '../service/tls-acceptor.ts';
+import type { NodeTls } from '@smalti/node/internal';
+import { TlsAcceptor } from '../sockets/tls-acceptor.ts';
 import { HttpError } from './http-error.ts';
 import { rawAnswer } from './raw-answer.ts';
 

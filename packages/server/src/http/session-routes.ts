@@ -1,5 +1,5 @@
+import type { KvService } from '@smalti/node/internal';
 import { Hono } from 'hono';
-import type { KvService } from '../service/index.ts';
 import { HttpError } from './http-error.ts';
 import { openGroup } from './kv-routes.ts';
 import { type HttpEnv, rawPath } from './raw-path.ts';

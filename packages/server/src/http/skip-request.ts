@@ -1,6 +1,6 @@
 import { isSkipReason, MAX_SKIP_REASON_BYTES } from '@smalti/core';
+import { decodeText } from '@smalti/node/internal';
 import type { Context } from 'hono';
-import { decodeText } from '../service/index.ts';
 import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
 import { readBody } from './read-body.ts';

@@ -1,6 +1,6 @@
+import { type KvService, memoryTrouble } from '@smalti/node/internal';
 import type { MemoryUse } from '@smalti/raft';
 import { Hono } from 'hono';
-import { type KvService, memoryTrouble } from '../service/index.ts';
 import { checkpointView } from './checkpoint-view.ts';
 import type { Digest } from './digests.ts';
 import { Digests } from './digests.ts';

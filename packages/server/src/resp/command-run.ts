@@ -1,4 +1,4 @@
-import type { KvCommand } from '@smalti/collections';
+import type { KvCommand } from '@smalti/keyspace';
 import type { LastSent } from './active-clients.ts';
 import type { ServerFacts } from './connection-state.ts';
 import { type Answered, type Step, Steps } from './steps.ts';

@@ -1,6 +1,6 @@
-import type { KvCommand } from '@smalti/collections';
+import type { KvCommand } from '@smalti/keyspace';
+import type { Access, KvHandle, KvService } from '@smalti/node/internal';
 import type { CommandOptions } from '@smalti/raft';
-import type { Access, KvHandle, KvService } from '../service/index.ts';
 import { CommandRun } from './command-run.ts';
 import type { HttpWarning } from './http-warning.ts';
 import type { Protocol } from './reply.ts';

@@ -1,10 +1,16 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
-import { DescriptorReserve } from '../service/descriptor-reserve.ts';
-import { Access, type KvService, type NodeTls, type ServerCounts } from '../service/index.ts';
-import { boundAddress, listenOn } from '../service/listen.ts';
-import { TlsAcceptor } from '../service/tls-acceptor.ts';
-import { turnAway } from '../service/turn-away.ts';
+import {
+  Access,
+  boundAddress,
+  type KvService,
+  listenOn,
+  type NodeTls,
+  type ServerCounts,
+} from '@smalti/node/internal';
+import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
+import { TlsAcceptor } from '../sockets/tls-acceptor.ts';
+import { turnAway } from '../sockets/turn-away.ts';
 import { ClientMemory } from './client-memory.ts';
 import { ConnectionState, type ServerFacts } from './connection-state.ts';
 import { HttpWarning } from './http-warning.ts';

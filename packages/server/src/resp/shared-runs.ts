@@ -1,6 +1,6 @@
 import { type Clock, type Scheduler, SmaltiError, type Timer } from '@smalti/core';
+import type { KvHandle, KvService } from '@smalti/node/internal';
 import { NodeScheduler, nodeClock } from '@smalti/platform-node';
-import type { KvHandle, KvService } from '../service/index.ts';
 import { ActiveClients, type LastSent } from './active-clients.ts';
 import type { RespLimits } from './limits.ts';
 import { Steps } from './steps.ts';

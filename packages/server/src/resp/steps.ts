@@ -1,4 +1,4 @@
-import type { KvCommand, KvResult } from '@smalti/collections';
+import type { KvCommand, KvResult } from '@smalti/keyspace';
 
 /** Told what became of a command: an error, or its result. */
 export type Answered = (error: unknown, result: KvResult | null) => void;

@@ -1,4 +1,4 @@
-import { conditionBytes, type KvCondition } from '@smalti/collections';
+import { conditionBytes, type KvCondition } from '@smalti/keyspace';
 import type { RespCommand } from './commands/command.ts';
 import { WORD_OVERHEAD } from './resp-parser.ts';
 

@@ -1,8 +1,7 @@
 import { SmaltiError, silentLogger } from '@smalti/core';
+import { ClusterOverview, FOLLOWED } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HttpServer } from '../../src/http/index.ts';
-import { ClusterOverview } from '../../src/page/cluster-overview.ts';
-import { FOLLOWED } from '../../src/service/index.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 const TOKEN = 'the token of the operator';

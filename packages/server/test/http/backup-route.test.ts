@@ -1,10 +1,10 @@
 import { type IncomingMessage, request } from 'node:http';
 import { verifyArchive } from '@smalti/backup';
 import { SmaltiError, silentLogger } from '@smalti/core';
+import { machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { nodeHasher } from '@smalti/platform-node';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HttpServer } from '../../src/http/index.ts';
-import { machineOf, OLD_CLUSTER, TestCheckpoints } from '../support/checkpoints.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 const token = 'the-token-of-the-operator';

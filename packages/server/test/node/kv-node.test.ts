@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { type Logger, silentLogger } from '@smalti/core';
+import type { NodeSettings } from '@smalti/node/internal';
 import type { WsTransportOptions } from '@smalti/transport-ws';
+import { freePort } from '@smalti/vitest-config/free-port';
 import { Redis } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { KvNode } from '../../src/node/index.ts';
-import type { NodeSettings } from '../../src/settings/index.ts';
-import { freePort } from '../support/free-port.ts';
+import { KvNode } from '../../src/index.ts';
 
 // A node alone listens for as long as others may pause between two dials before it founds a group.
 vi.mock('@smalti/transport-ws', async (load) => {

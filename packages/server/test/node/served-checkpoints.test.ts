@@ -1,10 +1,9 @@
 import { cursor } from '@smalti/core';
+import { servedCheckpoints, WatchedLeases } from '@smalti/node/internal';
 import { nodePlatform } from '@smalti/platform-node';
 import type { Checkpoints } from '@smalti/raft';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
-import { servedCheckpoints } from '../../src/node/served-checkpoints.ts';
-import { WatchedLeases } from '../../src/node/watched-leases.ts';
 import { FakeGroup } from '../support/fake-group.ts';
 
 /** A group of which checkpoints are asked for, in the order of what is asked and answered. */

@@ -1,4 +1,3 @@
-import type { KvCommand, KvQuery, KvResult } from '@smalti/collections';
 import {
   type ClientSessionId,
   cursor,
@@ -7,6 +6,8 @@ import {
   toClientSessionId,
   toGroupId,
 } from '@smalti/core';
+import type { KvCommand, KvQuery, KvResult } from '@smalti/keyspace';
+import { type KvGroup, type KvHandle, KvMachine, type KvService } from '@smalti/node/internal';
 import type {
   Answer,
   Answerer,
@@ -30,8 +31,6 @@ import type {
   SkippedCommand,
   When,
 } from '@smalti/raft';
-import { KvMachine } from '../../src/machine/index.ts';
-import type { KvGroup, KvHandle, KvService } from '../../src/service/index.ts';
 
 /** A group of one, without a log: what servers are tested on where the log does not matter. */
 export class FakeGroup implements KvGroup {

@@ -1,4 +1,4 @@
-import type { KvCommand, KvResult } from '@smalti/collections';
+import type { KvCommand, KvResult } from '@smalti/keyspace';
 import { array, bulk, double, failure, nil, nullArray } from '../reply.ts';
 import { type Call, type Render, type RespCommand, word } from './command.ts';
 import { type Side, sideOf, takenWithKey } from './lists.ts';

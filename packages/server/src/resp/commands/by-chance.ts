@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto';
-import { type KvResult, parseInteger } from '@smalti/collections';
+import { type KvResult, parseInteger } from '@smalti/keyspace';
 import { array, bulk, sharingArray } from '../reply.ts';
 import { ask } from './calls.ts';
 import { type Call, type Render, type RespCommand, word } from './command.ts';

@@ -1,4 +1,4 @@
-import { type KvCommand, type KvQuery, type KvResult, needsMemory } from '@smalti/collections';
+import { type KvCommand, type KvQuery, type KvResult, needsMemory } from '@smalti/keyspace';
 import { errorReply } from '../error-reply.ts';
 import { bulk, double, failure, integer, nil, OK, type Protocol, sharingArray } from '../reply.ts';
 import type { Answered } from '../steps.ts';

@@ -1,4 +1,4 @@
-import { type KvQuery, parseInteger } from '@smalti/collections';
+import { type KvQuery, parseInteger } from '@smalti/keyspace';
 import { failure, integer } from '../reply.ts';
 import { ask, submit } from './calls.ts';
 import { type Call, type Render, type RespCommand, word } from './command.ts';

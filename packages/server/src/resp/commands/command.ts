@@ -1,4 +1,4 @@
-import type { KvResult, KvStep } from '@smalti/collections';
+import type { KvResult, KvStep } from '@smalti/keyspace';
 import type { CommandOptions } from '@smalti/raft';
 import type { ConnectionState } from '../connection-state.ts';
 

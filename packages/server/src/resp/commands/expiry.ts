@@ -1,5 +1,5 @@
-import { type KvExpireIf, type KvInteger, type KvPlainCommand, parseInteger } from '@smalti/collections';
-import { timeOf } from '../../service/index.ts';
+import { type KvExpireIf, type KvInteger, type KvPlainCommand, parseInteger } from '@smalti/keyspace';
+import { timeOf } from '@smalti/node/internal';
 import { failure, integer } from '../reply.ts';
 import { ask, submit } from './calls.ts';
 import { type Call, type RespCommand, word } from './command.ts';

@@ -1,4 +1,4 @@
-import { parseInteger } from '@smalti/collections';
+import { parseInteger } from '@smalti/keyspace';
 import { failure, integer, OK } from '../reply.ts';
 import { ask, onlyValue, submit } from './calls.ts';
 import { type Call, type RespCommand, word, wrongArity } from './command.ts';

@@ -1,4 +1,4 @@
-import { type KvInteger, parseInteger } from '@smalti/collections';
+import { type KvInteger, parseInteger } from '@smalti/keyspace';
 import { failure } from '../reply.ts';
 import type { Render } from './command.ts';
 

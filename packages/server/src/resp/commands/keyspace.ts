@@ -1,5 +1,5 @@
-import { parseInteger } from '@smalti/collections';
-import type { KvCapture, KvMachine } from '../../machine/index.ts';
+import { parseInteger } from '@smalti/keyspace';
+import type { KvCapture, KvMachine } from '@smalti/node/internal';
 import { array, bulk, failure, simple } from '../reply.ts';
 import { ask, submit, tooLong } from './calls.ts';
 import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from './command.ts';

@@ -1,4 +1,4 @@
-import { type KvInteger, parseInteger } from '@smalti/collections';
+import { type KvInteger, parseInteger } from '@smalti/keyspace';
 import { array, bulk, failure, integer, nil, nullArray } from '../reply.ts';
 import { ask, onlyValue, submit } from './calls.ts';
 import { type Call, type Render, type RespCommand, word, wrongArity } from './command.ts';

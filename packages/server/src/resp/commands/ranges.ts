@@ -1,4 +1,4 @@
-import { type KvInteger, type KvQuery, parseInteger } from '@smalti/collections';
+import { type KvInteger, type KvQuery, parseInteger } from '@smalti/keyspace';
 import { failure } from '../reply.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
 import { parseScore } from './scores.ts';

@@ -1,4 +1,4 @@
-import { MAX_HASH, parseInteger } from '@smalti/collections';
+import { MAX_HASH, parseInteger } from '@smalti/keyspace';
 import { failure } from '../reply.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
 import { SYNTAX } from './set-options.ts';

@@ -1,5 +1,5 @@
-import { type KvQuery, type KvResult, type MemberScan, MemberScans } from '@smalti/collections';
-import type { KvMachine } from '../../machine/index.ts';
+import { type KvQuery, type KvResult, type MemberScan, MemberScans } from '@smalti/keyspace';
+import type { KvMachine } from '@smalti/node/internal';
 import { array, bulk, double, failure } from '../reply.ts';
 import { ask } from './calls.ts';
 import type { Call, RespCommand } from './command.ts';

@@ -1,4 +1,4 @@
-import { timeOf } from '../../service/index.ts';
+import { timeOf } from '@smalti/node/internal';
 import type { ConnectionState } from '../connection-state.ts';
 import {
   array,

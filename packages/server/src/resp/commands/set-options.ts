@@ -1,4 +1,4 @@
-import type { KvInteger, KvSetIf } from '@smalti/collections';
+import type { KvInteger, KvSetIf } from '@smalti/keyspace';
 import { failure } from '../reply.ts';
 import { parseLifetime, type Unit } from './integers.ts';
 

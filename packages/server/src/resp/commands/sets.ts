@@ -1,4 +1,4 @@
-import { parseInteger } from '@smalti/collections';
+import { parseInteger } from '@smalti/keyspace';
 import { array, failure, integer } from '../reply.ts';
 import { seed } from './by-chance.ts';
 import { ask, onlyValue, submit } from './calls.ts';

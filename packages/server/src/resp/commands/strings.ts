@@ -1,4 +1,4 @@
-import { type KvInteger, parseInteger } from '@smalti/collections';
+import { type KvInteger, parseInteger } from '@smalti/keyspace';
 import { failure, integer } from '../reply.ts';
 import { ask, submit } from './calls.ts';
 import { type Call, type RespCommand, word, wrongArity } from './command.ts';

@@ -1,5 +1,5 @@
-import type { KvResult, KvStep } from '@smalti/collections';
 import { invariant } from '@smalti/core';
+import type { KvResult, KvStep } from '@smalti/keyspace';
 import { array, failure, isFailure, nullArray, OK, sharingArray, simple } from '../reply.ts';
 import type { QueuedCommand } from '../transaction.ts';
 import { ask, rendererOf, submit } from './calls.ts';

@@ -1,4 +1,4 @@
-import type { KvCommand, KvResult } from '@smalti/collections';
+import type { KvCommand, KvResult } from '@smalti/keyspace';
 import { nullArray, type Protocol } from '../reply.ts';
 import { submit } from './calls.ts';
 import type { Call, Render } from './command.ts';

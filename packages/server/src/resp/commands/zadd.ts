@@ -1,4 +1,4 @@
-import type { KvCommand } from '@smalti/collections';
+import type { KvCommand } from '@smalti/keyspace';
 import { failure } from '../reply.ts';
 import { parseScore } from './scores.ts';
 import { SYNTAX } from './set-options.ts';

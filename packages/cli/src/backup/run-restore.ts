@@ -1,0 +1,99 @@
+import { restoreArchive, type Target } from '@smalti/backup';
+import { type CheckpointRoot, SmaltiError } from '@smalti/core';
+import {
+  auditMade,
+  beginRestore,
+  finishRestore,
+  type GroupKeys,
+  KvMachine,
+  type Release,
+  refuseUsed,
+} from '@smalti/node/internal';
+import { nodeHasher } from '@smalti/platform-node';
+import { type Founding, foundFrom } from '@smalti/raft';
+import { ExitCode, type Output } from '../program/index.ts';
+import { withProgress } from '../progress/index.ts';
+import type { RestoreSettings } from '../settings/index.ts';
+import { FileSource } from './file-source.ts';
+import { called, NewNode } from './new-node.ts';
+import { startCommands } from './start-commands.ts';
+
+/** A node in the making, and the checkpoint that it begins with. */
+interface Restored extends Target {
+  readonly node: NewNode;
+  readonly checkpoint: Founding;
+}
+
+/**
+ * Makes a backup the first node of a new cluster. The backup is verified before anything is written, and no node starts
+ * in the directory before all is done. Gives what the process ends with.
+ *
+ * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it is not empty, or the backup is of
+ * another machine; `STORAGE_CORRUPT` if the backup is damaged; `STORAGE_*`.
+ */
+export async function runRestore(
+  settings: RestoreSettings,
+  { keys, doubt }: GroupKeys,
+  output: Output,
+): Promise<number> {
+  const { file, data, json } = settings;
+  await refuseUsed(data);
+  if (doubt !== null) output.error(`${settings.keyFile}: ${doubt}\n`);
+  const source = await FileSource.open(file);
+  const begun: NewNode[] = [];
+  const held: Release[] = [];
+  const begin = async (old: CheckpointRoot): Promise<Restored> => {
+    checkMachine(file, old);
+    const { log, release } = await beginRestore(data);
+    held.push(release);
+    const node = await NewNode.make(log, settings, keys);
+    begun.push(node);
+    return { node, store: node.store, checkpoint: foundFrom(old, node.founder, nodeHasher) };
+  };
+  let restored: Restored;
+  try {
+    try {
+      restored = await withProgress('restoring', json ? null : output, (progress) =>
+        restoreArchive(source, { hasher: nodeHasher, progress, begin }),
+      );
+      const { manifest, hardState, birth } = restored.checkpoint;
+      // It begins where the checkpoint, which was committed, ends.
+      await restored.node.writeLog((log) =>
+        called((done) => log.resetTo(manifest.anchor, hardState, birth, done)),
+      );
+    } finally {
+      await source.close();
+      for (const each of begun) await each.close();
+    }
+    await finishRestore(data);
+    const { cluster } = restored.node.founder;
+    await auditMade(data, settings.id, { order: 'restore', detail: `restore ${file} as cluster ${cluster}` });
+  } finally {
+    for (const release of held) await release();
+  }
+  tell(settings, restored, output);
+  return ExitCode.done;
+}
+
+/** What the machine cannot read would be found when the node starts, which is too late. */
+function checkMachine(file: string, { machine }: CheckpointRoot): void {
+  const { signature, version: newest } = new KvMachine();
+  const { signature: other, version } = machine;
+  if (other === signature && version <= newest) return;
+  const message =
+    `${file} is of a machine ${other}, version ${version}; this program has ${signature}, up to version ` +
+    `${newest}: use the program that made it`;
+  throw new SmaltiError('STORAGE_FOREIGN', message, { details: { file } });
+}
+
+function tell(settings: RestoreSettings, { node, checkpoint }: Restored, output: Output): void {
+  const { file, data, id, network, json } = settings;
+  const { cluster, group, member } = node.founder;
+  const { index } = checkpoint.manifest.anchor;
+  const facts = { file, data, network, cluster, group, index, ...member };
+  if (json) output.out(`${JSON.stringify(facts, null, 2)}\n`);
+  else {
+    const made = `${data}: ${id} of the new cluster ${cluster}, with the state at index ${index}\n`;
+    output.out(made + startCommands({ ...settings, cluster }));
+  }
+}

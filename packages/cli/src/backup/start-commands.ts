@@ -1,0 +1,41 @@
+import { splitAddress } from '@smalti/node/internal';
+import { showCommand } from '../program/index.ts';
+
+/** A node that was made, and is to be started. */
+export interface MadeNode {
+  readonly id: string;
+  readonly data: string;
+  readonly cluster: string;
+  readonly network: string;
+  readonly keyFile: string;
+  /** Where it is to listen. */
+  readonly listen: string;
+  /** Where others will reach it: empty if it finds that out when it runs. */
+  readonly address: string;
+}
+
+/** So much less than the port of the group, as `smalti start` has them. */
+const RESP = 2_000;
+const HTTP = 1_000;
+const FIRST_FREE_PORT = 1_024;
+const USUAL_PORT = 9_001;
+
+/** How that node is started, with all that is needed, and how others join it. Lines for people. */
+export function startCommands(node: MadeNode): string {
+  const { id, data, cluster, network, keyFile, listen, address } = node;
+  const { port } = splitAddress(listen);
+  const base = port - RESP < FIRST_FREE_PORT ? USUAL_PORT : port;
+  const advertised = address !== '' && address !== listen ? ['--advertise', address] : [];
+  const common = ['--cluster', cluster, '--key-file', keyFile];
+  if (network !== 'smalti') common.push('--network', network);
+  const own = ['--id', id, '--listen', listen, ...advertised, '--data', data, ...common];
+  const clients = ['--resp', `127.0.0.1:${base - RESP}`, '--http', `127.0.0.1:${base - HTTP}`];
+  const join = address === '' ? `HOST:${port}` : address;
+  const others = '--id ID --data DIR --listen HOST:PORT --resp HOST:PORT --http HOST:PORT'.split(' ');
+  return (
+    `start it with (--resp and --http say where clients reach it):\n` +
+    `  ${showCommand(['smalti', 'node', '--bootstrap', ...own, ...clients])}\n` +
+    `others join it with empty directories, and with what they have for the words in capitals:\n` +
+    `  ${showCommand(['smalti', 'node', '--join', join, ...common, ...others])}\n`
+  );
+}

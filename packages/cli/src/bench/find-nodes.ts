@@ -1,0 +1,46 @@
+import { isWildcard, splitAddress } from '@smalti/node/internal';
+import { askNode } from '../client/ask-node.ts';
+import type { Failure } from '../client/index.ts';
+import type { BenchSettings } from '../settings/index.ts';
+
+const STATUS = { method: 'GET', path: '/status', body: null } as const;
+
+/** Nodes that can be measured. */
+export interface FoundNodes {
+  readonly ids: readonly string[];
+  /** Where they speak the Redis protocol. */
+  readonly resp: readonly string[];
+  /** Why others cannot. */
+  readonly failures: readonly Failure[];
+}
+
+/** Asks all nodes of `--http` where they speak the Redis protocol. */
+export async function findNodes(settings: BenchSettings): Promise<FoundNodes> {
+  const { http, password = null, tls = null, resp, timeoutMs } = settings;
+  const credentials = { token: null, password, tls };
+  const found = await Promise.all(
+    http.map(async (address, i) => {
+      const answer = await askNode(address, STATUS, credentials, timeoutMs);
+      if (!answer.ok) return answer.failure;
+      const place = resp?.[i] ?? placeOf(address, answer.body.resp);
+      return place === null ? unknownPlace(address) : { id: String(answer.body.id), place };
+    }),
+  );
+  const nodes = found.flatMap((each) => ('place' in each ? [each] : []));
+  return {
+    ids: nodes.map(({ id }) => id),
+    resp: nodes.map(({ place }) => place),
+    failures: found.flatMap((each) => ('place' in each ? [] : [each])),
+  };
+}
+
+/** A node that listens everywhere is where its HTTP is. */
+function placeOf(http: string, resp: unknown): string | null {
+  if (typeof resp !== 'string' || resp === '') return null;
+  return isWildcard(resp) ? `${http.slice(0, http.lastIndexOf(':'))}:${splitAddress(resp).port}` : resp;
+}
+
+function unknownPlace(address: string): Failure {
+  const message = `${address}: does not say where it speaks the Redis protocol; say it with --resp`;
+  return { code: 'NOT_READY', message, outcome: null, reason: null };
+}

@@ -1,0 +1,131 @@
+import { connect, type Socket } from 'node:net';
+import { connect as connectSecurely } from 'node:tls';
+import { type ClientTls, splitAddress } from '@smalti/node/internal';
+
+const LF = 10;
+
+/** How one gets in. */
+export interface Entrance {
+  readonly password: string | null;
+  readonly tls: ClientTls | null;
+  readonly timeoutMs: number;
+}
+
+/** A command as the Redis protocol has it. Words are latin1. */
+export function command(...words: readonly string[]): string {
+  return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
+}
+
+/**
+ * A connection of the Redis protocol for a load: it sends commands that are written already, and of each reply it keeps the first
+ * line alone, such as `+OK`, `$100` or `-OOM …`.
+ */
+export class LoadConnection {
+  readonly #socket: Socket;
+  /** Who hears the replies that are missing, in their order. */
+  readonly #hearers: ((line: string | null) => void)[] = [];
+  /** The beginning of a line. */
+  #line = '';
+  /** Bytes of a value that are still to come. */
+  #passing = 0;
+  #isLost = false;
+
+  private constructor(socket: Socket) {
+    this.#socket = socket;
+    socket.setNoDelay(true);
+    socket.on('data', (chunk: Buffer) => this.#take(chunk));
+    socket.on('error', () => {});
+    socket.on('close', () => {
+      this.#isLost = true;
+      for (const heard of this.#hearers.splice(0)) heard(null);
+    });
+  }
+
+  /** @throws Error if nobody is there, or lets one in. */
+  static async open(address: string, { password, tls, timeoutMs }: Entrance): Promise<LoadConnection> {
+    const socket = await connected(address, tls, timeoutMs);
+    const connection = new LoadConnection(socket);
+    if (password === null) return connection;
+    const reply = await connection.ask(command('AUTH', Buffer.from(password).toString('latin1')));
+    // A node without a password says so, and lets one in.
+    if (reply === '+OK' || reply?.startsWith('-ERR')) return connection;
+    connection.close();
+    throw new Error(reply?.slice(1) ?? 'NO_ANSWER the connection was closed');
+  }
+
+  get isLost(): boolean {
+    return this.#isLost;
+  }
+
+  /** Sends so many commands at once. `heard` is called for each, with null if the connection was lost before its reply. */
+  send(commands: string, count: number, heard: (line: string | null) => void): void {
+    if (this.#isLost) {
+      for (let i = 0; i < count; i++) heard(null);
+      return;
+    }
+    for (let i = 0; i < count; i++) this.#hearers.push(heard);
+    this.#socket.write(commands, 'latin1');
+  }
+
+  ask(one: string): Promise<string | null> {
+    return new Promise((resolve) => this.send(one, 1, resolve));
+  }
+
+  /** The replies of all, in their order. */
+  askAll(commands: readonly string[]): Promise<readonly (string | null)[]> {
+    return new Promise((resolve) => {
+      const lines: (string | null)[] = [];
+      this.send(commands.join(''), commands.length, (line) => {
+        lines.push(line);
+        if (lines.length === commands.length) resolve(lines);
+      });
+    });
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+
+  #take(chunk: Buffer): void {
+    for (let at = 0; at < chunk.length; ) {
+      if (this.#passing > 0) {
+        const passed = Math.min(this.#passing, chunk.length - at);
+        this.#passing -= passed;
+        at += passed;
+        if (this.#passing === 0) this.#hear();
+        continue;
+      }
+      const end = chunk.indexOf(LF, at);
+      this.#line += chunk.toString('latin1', at, end < 0 ? chunk.length : end);
+      if (end < 0) return;
+      at = end + 1;
+      this.#line = this.#line.trimEnd();
+      const length = this.#line.startsWith('$') ? Number(this.#line.slice(1)) : -1;
+      if (length < 0) this.#hear();
+      else this.#passing = length + 2;
+    }
+  }
+
+  #hear(): void {
+    const line = this.#line;
+    this.#line = '';
+    this.#hearers.shift()?.(line);
+  }
+}
+
+function connected(address: string, tls: ClientTls | null, timeoutMs: number): Promise<Socket> {
+  const place = splitAddress(address);
+  return new Promise((resolve, fail) => {
+    const trust = tls === null || tls.ca === null ? {} : { ca: tls.ca };
+    const socket = tls === null ? connect(place) : connectSecurely({ ...place, ...trust });
+    const timer = setTimeout(() => socket.destroy(new Error('no answer in time')), timeoutMs);
+    const reject = (error: Error): void => fail(new Error(`UNREACHABLE ${address}: ${error.message}`));
+    socket.once('error', reject);
+    socket.once('close', () => clearTimeout(timer));
+    socket.once(tls === null ? 'connect' : 'secureConnect', () => {
+      clearTimeout(timer);
+      socket.off('error', reject);
+      resolve(socket);
+    });
+  });
+}

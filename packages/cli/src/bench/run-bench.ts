@@ -1,0 +1,120 @@
+import { type Failure, tellFailure } from '../client/index.ts';
+import { ExitCode, type Output } from '../program/index.ts';
+import { showBytes } from '../progress/index.ts';
+import type { BenchSettings } from '../settings/index.ts';
+import { findNodes } from './find-nodes.ts';
+import { type Entrance, LoadConnection } from './load-connection.ts';
+import { type Measured, measure, type Trial, type Work } from './measure.ts';
+import { OwnKeys, randomText } from './own-keys.ts';
+import { showMeasured } from './show-measured.ts';
+
+const WORKS: readonly Work[] = ['writes', 'strong reads', 'half of each'];
+
+/**
+ * Measures a group that runs, with keys of its own, which it removes in the end. Gives what the process ends with.
+ *
+ * @param signal ends it early: the keys are removed all the same, and what was measured until then is told.
+ */
+export async function runBench(
+  settings: BenchSettings,
+  output: Output,
+  signal: AbortSignal,
+): Promise<number> {
+  const { password = null, tls = null, timeoutMs, json } = settings;
+  const { ids, resp, failures } = await findNodes(settings);
+  const [failure] = failures;
+  if (resp.length === 0 && failure !== undefined) return tellFailure(withAdvice(failure), json, output);
+  const say = (text: string): void => (json ? undefined : output.error(text));
+  for (const { code, message } of failures) say(`${code} ${message}; the others are measured\n`);
+
+  const entrance = { password, tls, timeoutMs };
+  const keys = new OwnKeys(settings.keys, () => openAny(resp, entrance));
+  const trials = trialsOf(settings);
+  const measured: Measured[] = [];
+  let wrong: Failure | null = null;
+  try {
+    say(`${resp.join(', ')}: ${introduction(await keys.all(), keys, trials)}`);
+    await measureAll(trials, keys, signal, async (trial, number) => {
+      const { lastLine } = output;
+      lastLine?.show(`${number} of ${trials.length}: ${trial.work}`.slice(0, lastLine.width));
+      const result = await measure(trial, resp, entrance, keys, signal);
+      lastLine?.show('');
+      // What was begun and not gone on with says little.
+      if (!signal.aborted) measured.push(result);
+    });
+  } catch (error) {
+    wrong = failureOf(error as Error);
+  }
+  if (wrong !== null && measured.length === 0) return tellFailure(wrong, json, output);
+  if (json) output.out(`${JSON.stringify({ nodes: ids, prefix: keys.prefix, measured }, null, 2)}\n`);
+  else if (measured.length > 0) output.out(showMeasured(measured));
+  return wrong === null ? ExitCode.done : tellFailure(wrong, false, output);
+}
+
+/** Writes the keys, has all be measured, and removes the keys, whatever becomes of it. */
+async function measureAll(
+  trials: readonly Trial[],
+  keys: OwnKeys,
+  signal: AbortSignal,
+  run: (trial: Trial, number: number) => Promise<void>,
+): Promise<void> {
+  try {
+    let size = 0;
+    for (const [i, trial] of trials.entries()) {
+      if (signal.aborted) return;
+      if (trial.size !== size) await keys.fill(randomText(trial.size));
+      size = trial.size;
+      await run(trial, i + 1);
+    }
+  } finally {
+    await keys.remove();
+  }
+}
+
+/** Every number with every other, and all kinds of work with each. */
+function trialsOf({ connections, sizes, pipelines, seconds }: BenchSettings): readonly Trial[] {
+  return sizes.flatMap((size) =>
+    connections.flatMap((count) =>
+      pipelines.flatMap((pipeline) =>
+        WORKS.map((work) => ({ work, connections: count, size, pipeline, ms: 1_000 * seconds })),
+      ),
+    ),
+  );
+}
+
+/** What it is about to do to whoever uses the same group. */
+function introduction(others: number, { count, prefix }: OwnKeys, trials: readonly Trial[]): string {
+  const bytes = count * Math.max(...trials.map(({ size }) => size));
+  const seconds = trials.reduce((sum, { ms }) => sum + ms, 0) / 1_000;
+  const there =
+    others === 0
+      ? ''
+      : ` There are ${others} keys, which stay as they are; whoever uses them waits longer meanwhile.`;
+  return (
+    `for ${seconds} s, as much as it can do.${there} ${count} keys under ${prefix} are written again and again, ` +
+    `${showBytes(bytes)} in all, and removed in the end; Ctrl-C does that at once\n`
+  );
+}
+
+async function openAny(addresses: readonly string[], entrance: Entrance): Promise<LoadConnection> {
+  let last: unknown = null;
+  for (const address of addresses) {
+    try {
+      return await LoadConnection.open(address, entrance);
+    } catch (error) {
+      last = error;
+    }
+  }
+  throw last;
+}
+
+/** An answer of the Redis protocol, or an error that is worded like one. */
+function failureOf({ message }: Error): Failure {
+  const [, code = 'NO_ANSWER', text = message] = /^([A-Z_]+) (.*)$/s.exec(message) ?? [];
+  return { code, message: text, outcome: null, reason: null };
+}
+
+function withAdvice(failure: Failure): Failure {
+  if (failure.code !== 'UNREACHABLE') return failure;
+  return { ...failure, message: `${failure.message}. To have a group on this machine: smalti start` };
+}

@@ -1,0 +1,170 @@
+import { type ClientRequest, type IncomingMessage, type RequestOptions, request } from 'node:http';
+import { request as requestSecurely } from 'node:https';
+import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
+import type { ClientTls } from '@smalti/node/internal';
+import type { AdminRequest } from './admin-request.ts';
+
+/** What a node made of a request, as it says itself or as far as can be told from here. */
+export type NodeAnswer =
+  | { readonly ok: true; readonly body: Readonly<Record<string, unknown>> }
+  | { readonly ok: false; readonly failure: Failure };
+
+type Refused = Extract<NodeAnswer, { readonly ok: false }>;
+
+/** Why something was not done, or is not known to be done. */
+export interface Failure {
+  readonly code: string;
+  readonly message: string;
+  readonly outcome: 'not-applied' | 'unknown' | null;
+  /** In a word for programs, where the group refused it. */
+  readonly reason: string | null;
+}
+
+/** How much longer an answer is waited for than the node waits itself, in milliseconds. */
+const SLACK_MS = 2_000;
+const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
+
+/** How nodes are asked, and what they may want to know of whoever asks; null where it is not known here. */
+export interface Credentials {
+  readonly token: string | null;
+  readonly password?: string | null;
+  readonly tls?: ClientTls | null;
+}
+
+/** Asks one node, once. Never throws. */
+export function askNode(
+  address: string,
+  { method, path, body, isForOperator = false }: AdminRequest,
+  credentials: Credentials,
+  timeoutMs: number,
+): Promise<NodeAnswer> {
+  const isChange = method !== 'GET';
+  const { tls = null } = credentials;
+  return new Promise((resolve) => {
+    let connected = false;
+    const fail = (error: NodeJS.ErrnoException): void => {
+      const isLate = error.name === 'AbortError' || error.name === 'TimeoutError';
+      const what = isLate ? 'no answer in time' : failureOf(error);
+      resolve(
+        connected ? unanswered(address, what, isChange) : unreachable(address, error.code ?? what, tls),
+      );
+    };
+    const headers = {
+      ...(body === null ? {} : { 'content-type': 'application/json' }),
+      ...authorizationOf(credentials, isChange || isForOperator),
+    };
+    const signal = AbortSignal.timeout(timeoutMs + SLACK_MS);
+    const call = beginRequest(address, path, tls, { method, headers, signal }, (response) => {
+      const chunks: Buffer[] = [];
+      let bytes = 0;
+      response.on('data', (chunk: Buffer) => {
+        bytes += chunk.length;
+        if (bytes > MAX_ANSWER_BYTES) response.destroy(new Error('an endless answer'));
+        else chunks.push(chunk);
+      });
+      response.on('error', fail);
+      response.on('end', () => {
+        const text = Buffer.concat(chunks).toString();
+        resolve(understand(address, response.statusCode ?? 0, text, isChange));
+      });
+    });
+    onceConnected(call, () => (connected = true));
+    call.on('error', fail);
+    call.end(body ?? undefined);
+  });
+}
+
+/** What went wrong; of an answer that is no HTTP, who may have sent it. */
+export function failureOf(error: NodeJS.ErrnoException & { readonly rawPacket?: Buffer }): string {
+  if (error.code?.startsWith('HPE_') !== true) return error.message;
+  const said = error.rawPacket?.toString('latin1') ?? '';
+  // Nodes say where they speak HTTP.
+  const [, http] = /that is spoken at ([\w.:[\]-]+)/.exec(said) ?? [];
+  const what = /^[-+:$*]/.test(said) ? 'speaks the Redis protocol, and no HTTP' : 'speaks no HTTP';
+  return `${what}; ${http === undefined ? 'is that the address after --http?' : `give --http ${http}`}`;
+}
+
+/** Begins a request to a node, on a connection of its own. */
+export function beginRequest(
+  address: string,
+  path: string,
+  tls: ClientTls | null,
+  options: RequestOptions,
+  answered: (response: IncomingMessage) => void,
+): ClientRequest {
+  const rest = `${address}${path}`;
+  if (tls === null) return request(`http://${rest}`, { ...options, agent: false }, answered);
+  const trust = tls.ca === null ? {} : { ca: tls.ca };
+  return requestSecurely(`https://${rest}`, { ...options, ...trust, agent: false }, answered);
+}
+
+/** Tells when somebody is there who may have been asked: with TLS, once it is known who that is. */
+export function onceConnected(call: ClientRequest, connected: () => void): void {
+  call.on('socket', (socket: Socket) => {
+    socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', connected);
+  });
+}
+
+/** The header that says who asks, if that is known. */
+export function authorizationOf(
+  { token, password = null }: Credentials,
+  needsToken: boolean,
+): { authorization?: string } {
+  // Either lets one in; what needs the token says so to whoever has the password alone.
+  if (token !== null && (needsToken || password === null)) return { authorization: `Bearer ${token}` };
+  if (password === null) return {};
+  return { authorization: `Basic ${Buffer.from(`default:${password}`).toString('base64')}` };
+}
+
+/** What a node says with an answer that is a document, whatever is at that address. */
+export function understand(address: string, status: number, text: string, isChange: boolean): NodeAnswer {
+  let body: Readonly<Record<string, unknown>> | null;
+  try {
+    body = JSON.parse(text) as typeof body;
+  } catch {
+    body = null;
+  }
+  if (typeof body !== 'object' || body === null) {
+    return unanswered(
+      address,
+      `status ${status}, and what no node says; is that the address after --http?`,
+      isChange,
+    );
+  }
+  if (status === 200) return { ok: true, body };
+  const { code, message, outcome, reason } = body;
+  const failure = {
+    code: String(code),
+    message: `${address}: ${String(message)}`,
+    outcome: outcome === 'unknown' || outcome === 'not-applied' ? outcome : null,
+    reason: typeof reason === 'string' ? reason : null,
+  } as const;
+  return { ok: false, failure };
+}
+
+/** What Node.js says of certificates that it does not take, and of those who speak without TLS. */
+const NOT_TRUSTED = /CERT|SIGNATURE|^ERR_TLS/;
+const NO_TLS = /^(?:EPROTO|ERR_SSL)/;
+
+/** Nobody was there, or somebody who was not asked. */
+export function unreachable(address: string, why: string, tls: ClientTls | null): Refused {
+  let advice = 'name a node that runs, as it was given after its --http';
+  if (tls !== null && NOT_TRUSTED.test(why)) {
+    advice =
+      'name who signed its certificate with --tls-ca-file, and the node by a name that the certificate has';
+  } else if (tls !== null && NO_TLS.test(why))
+    advice = 'if that node has no TLS, leave out --tls and --tls-ca-file';
+  const message = `${address}: cannot be reached (${why}); ${advice}`;
+  return { ok: false, failure: { code: 'UNREACHABLE', message, outcome: 'not-applied', reason: null } };
+}
+
+/** Somebody was there, and what became of it is not known. */
+export function unanswered(address: string, what: string, isChange: boolean): Refused {
+  const rest = isChange ? '; it may be done, or may still be: look with smalti members' : '';
+  const outcome = isChange ? 'unknown' : null;
+  return {
+    ok: false,
+    failure: { code: 'NO_ANSWER', message: `${address}: ${what}${rest}`, outcome, reason: null },
+  };
+}

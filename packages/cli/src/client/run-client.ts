@@ -1,0 +1,127 @@
+import { ExitCode, type Output } from '../program/index.ts';
+import type { ClientCommand, ClientSettings } from '../settings/index.ts';
+import { requestOf } from './admin-request.ts';
+import { askNode, type Failure, type NodeAnswer } from './ask-node.ts';
+import { listOf } from './body.ts';
+import { showAudit, showMembers, showStatuses } from './views.ts';
+
+/** Does what an operator wants of a group that runs, and tells what came of it. Gives what the process ends with. */
+export async function runClient(settings: ClientSettings, output: Output): Promise<number> {
+  if (settings.command.name === 'status') return tellAll(settings, output, 'status', showStatuses);
+  if (settings.command.name === 'audit') return tellAll(settings, output, 'audit', showAudit);
+  const answer = await askAny(settings);
+  if (!answer.ok) return tellFailure(answer.failure, settings.json, output);
+  if (settings.json) output.out(`${JSON.stringify(answer.body, null, 2)}\n`);
+  else output.out(`${summary(settings.command, answer.body)}${showMembers(answer.body)}`);
+  return ExitCode.done;
+}
+
+/** All nodes are asked, whatever the others say. */
+async function tellAll(
+  settings: ClientSettings,
+  output: Output,
+  what: string,
+  show: (answers: readonly (readonly [string, NodeAnswer])[]) => string,
+): Promise<number> {
+  const { http, json, timeoutMs, started = [] } = settings;
+  const request = requestOf(settings);
+  const all = await Promise.all(
+    http.map(async (address) => [address, await askNode(address, request, settings, timeoutMs)] as const),
+  );
+  const members = membersIn(all);
+  // Whom `smalti start` has made and the group has removed, nobody misses.
+  const answers = all.filter(([, answer], i) => {
+    const id = started[i];
+    return answer.ok || id === undefined || members === null || members.has(id);
+  });
+  if (json) {
+    const nodes = answers.map(([address, answer]) => ({
+      http: address,
+      ...(answer.ok ? { [what]: answer.body } : { failure: answer.failure }),
+    }));
+    output.out(`${JSON.stringify(nodes, null, 2)}\n`);
+  } else output.out(show(answers));
+  const failures = answers.flatMap(([, answer]) => (answer.ok ? [] : [answer.failure]));
+  for (const failure of failures) output.error(lineOf(failure));
+  return failures.length === 0 ? ExitCode.done : ExitCode.failed;
+}
+
+/** The ids of the members, as all know that have answered; null if nobody tells of any. */
+function membersIn(answers: readonly (readonly [string, NodeAnswer])[]): ReadonlySet<unknown> | null {
+  const members = answers.flatMap(([, answer]) => (answer.ok ? listOf(answer.body.members) : []));
+  return members.length === 0 ? null : new Set(members.map(({ id }) => id));
+}
+
+/**
+ * One node after the other, until one takes it. Another is asked only if this one has surely done nothing: every request
+ * may be repeated without harm, but what is in doubt is for people to look at.
+ */
+async function askAny(settings: ClientSettings): Promise<NodeAnswer> {
+  const request = requestOf(settings);
+  let last: NodeAnswer | null = null;
+  for (const address of settings.http) {
+    const answer = await askNode(address, request, settings, settings.timeoutMs);
+    if (answer.ok || !isForAnother(answer.failure)) return answer;
+    last = answer;
+  }
+  if (last === null) throw new Error('there is an address');
+  return last;
+}
+
+/** A skip is asked of the leader: it alone knows where the machines of the others have failed. */
+function isForAnother({ code, reason }: Failure): boolean {
+  return ELSEWHERE.has(code) || (code === 'SKIP_REFUSED' && reason === 'not-leader');
+}
+
+/** What another node may do that this one could not. */
+export const ELSEWHERE: ReadonlySet<string> = new Set([
+  'UNREACHABLE',
+  'NOT_READY',
+  'ADMIN_DISABLED',
+  'GROUP_CLOSED',
+  'STOPPED',
+  'REMOVED',
+  'DIVERGED',
+]);
+
+/** Tells why something was not done. Gives what the process ends with. */
+export function tellFailure(failure: Failure, json: boolean, output: Output): number {
+  if (json) output.out(`${JSON.stringify(failure, null, 2)}\n`);
+  output.error(lineOf(failure));
+  return failure.code === 'BAD_REQUEST' || failure.code === 'BAD_OPTION' ? ExitCode.usage : ExitCode.failed;
+}
+
+function lineOf({ code, message, reason }: Failure): string {
+  const why = reason === null ? '' : ` (${reason})`;
+  return `smalti: ${code}${why} ${message.replaceAll(/\s+/g, ' ')}\n`;
+}
+
+function summary(command: ClientCommand, body: Readonly<Record<string, unknown>>): string {
+  switch (command.name) {
+    case 'add':
+      return `${command.id} is a member\n`;
+    case 'remove':
+      return gone(command.nodes, body);
+    case 'promote':
+      return `${command.nodes.join(', ')}: may vote\n`;
+    case 'demote':
+      return `${command.nodes.join(', ')}: may not vote any more\n`;
+    case 'transfer':
+      return body.leader === null ? 'leadership was handed over\n' : `${String(body.leader)} leads\n`;
+    case 'skip':
+      return `the command in entry ${command.index} is skipped: start the nodes again whose state machine has failed\n`;
+    default:
+      return '';
+  }
+}
+
+function gone(nodes: readonly string[], { id, strangers }: Readonly<Record<string, unknown>>): string {
+  const unknown: readonly unknown[] = Array.isArray(strangers) ? strangers : [];
+  return nodes
+    .map((node) =>
+      unknown.includes(node)
+        ? `${node}: was no member before, as ${String(id)} knew; nothing was done\n`
+        : `${node}: no member any more\n`,
+    )
+    .join('');
+}

@@ -1,0 +1,97 @@
+import { resolve } from 'node:path';
+import type { LogStore } from '@smalti/core';
+import { NODE_LOCK, refuseUnfinished, type Successor, successorOf } from '@smalti/node/internal';
+import { findHolder } from '@smalti/platform-node';
+import { called } from '../backup/index.ts';
+import type { Tell } from '../progress/index.ts';
+import { damageOf, type Finding, note } from './finding.ts';
+import { type CheckpointReport, type ReadCheckpoints, readCheckpoints } from './read-checkpoints.ts';
+import { type GroupReport, readGroup, readLog, readOwner } from './read-log.ts';
+import { type Space, spaceOf } from './space.ts';
+
+/** What the directory of a node has. */
+export interface NodeReport {
+  readonly directory: string;
+  /** Null if nothing says whose it is. */
+  readonly node: string | null;
+  /** Who uses it now, such as `process 12 on alpha`; null if nobody does. */
+  readonly usedBy: string | null;
+  readonly groups: readonly GroupReport[];
+  readonly checkpoints: readonly CheckpointReport[];
+  /** What was made of it, if its cluster was given up. */
+  readonly successor: Successor | null;
+  readonly space: Space;
+  readonly findings: readonly Finding[];
+}
+
+/** The log is read twice: by its store, and entry by entry. */
+const READS_OF_LOG = 2;
+
+/**
+ * Says what the directory of a node has, and whether it is whole. It only reads, and takes no lock: a node can run, start or end
+ * meanwhile.
+ *
+ * @throws the system's error if the directory cannot be read.
+ */
+export async function examineNode(directory: string, tell: Tell): Promise<NodeReport> {
+  const before = await findHolder(directory, NODE_LOCK);
+  const first = await look(directory, tell);
+  const holder = before ?? (await findHolder(directory, NODE_LOCK));
+  if (holder === null) return first;
+  const usedBy = holder.name;
+  if (!holder.isSeen) {
+    const text = `${directory}: ${usedBy} had it when this was written, and may have it still; it may also be a copy`;
+    return { ...first, usedBy, findings: [...first.findings, note('STORAGE_LOCKED', text)] };
+  }
+  if (!first.findings.some(({ weight }) => weight === 'damage')) return { ...first, usedBy };
+  // What is being written looks damaged, and is whole or elsewhere the next time.
+  const seen = new Set(first.findings.map(({ message }) => message));
+  const second = await look(directory, tell);
+  return { ...second, usedBy, findings: second.findings.filter(({ message }) => seen.has(message)) };
+}
+
+async function look(directory: string, tell: Tell): Promise<NodeReport> {
+  const findings: Finding[] = [];
+  const [space, successor] = [await spaceOf(directory), await successorOf(directory)];
+  await refuseUnfinished(directory).catch((error: unknown) => findings.push(damageOf(error)));
+  if (successor !== null) findings.push(givenUp(directory, successor));
+  const owner = await readOwner(directory, findings);
+  const all = READS_OF_LOG * space.log + space.checkpoints;
+  let done = 0;
+  const wasRead = (bytes: number): void => {
+    done += bytes;
+    tell(Math.min(done, all), all);
+  };
+  let log: LogStore | null = null;
+  let checkpoints: ReadCheckpoints | null = null;
+  const groups: GroupReport[] = [];
+  try {
+    log = owner === null ? null : await readLog(directory, owner, wasRead, findings);
+    if (space.checkpoints > 0) checkpoints = await readCheckpoints(directory, owner, wasRead, findings);
+    for (const group of log?.groups ?? []) {
+      const report = await readGroup(log as LogStore, group, checkpoints, findings);
+      if (report !== null) groups.push(report);
+    }
+  } finally {
+    for (const store of [checkpoints?.store, log])
+      if (store != null) await called((closed) => store.close(closed));
+  }
+  const node = owner?.node ?? checkpoints?.owner.node ?? null;
+  return {
+    directory,
+    node,
+    usedBy: null,
+    groups,
+    checkpoints: checkpoints?.reports ?? [],
+    successor,
+    space,
+    findings,
+  };
+}
+
+function givenUp(directory: string, { cluster, data }: Successor): Finding {
+  const text =
+    `${resolve(directory)}: its cluster was given up: smalti recover has made cluster ${cluster} of it, in ${data}. No node starts ` +
+    'here any more';
+  return note('STORAGE_FOREIGN', text);
+}

@@ -1,0 +1,176 @@
+import type { Dirent } from 'node:fs';
+import { access, readdir, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { ArchiveReader, verifyArchive } from '@smalti/backup';
+import { SmaltiError } from '@smalti/core';
+import { byName, UsageError } from '@smalti/node/internal';
+import { nodeHasher } from '@smalti/platform-node';
+import { FileSource } from '../backup/file-source.ts';
+import { type BackupSummary, summaryOf } from '../backup/summary.ts';
+import type { Tell } from '../progress/index.ts';
+import { isWritten } from '../start/is-written.ts';
+import { FileName } from '../start/layout.ts';
+import { type Marker, readMarker } from '../start/marker.ts';
+import { examineNode, type NodeReport } from './examine-node.ts';
+import { damageOf, type Finding } from './finding.ts';
+
+/** Whether somebody begins to look at another part, such as a node, and what that is. */
+export type Section = <T>(what: string, work: (tell: Tell) => Promise<T>) => Promise<T>;
+
+/** What is at a path. */
+export interface Report {
+  readonly path: string;
+  readonly nodes: readonly NodeReport[];
+  readonly backups: readonly BackupSummary[];
+  /** Besides those of the nodes. */
+  readonly findings: readonly Finding[];
+}
+
+/** Names of files that a node's directory has. */
+const OF_NODE = /^(?:identity|hard-state|wal-\d{10}\.log|restore-unfinished|given-up)$/;
+const OF_CHECKPOINTS = /^(?:manifest-\d{16}|pack-\d{10})$/;
+
+/**
+ * Looks at a data directory, of one node or of several, or at backups. Changes nothing.
+ *
+ * @throws UsageError if there is nothing of Smalti, which says what there is; SmaltiError `STORAGE_ACCESS` if it cannot be read.
+ */
+export async function examine(path: string, section: Section): Promise<Report> {
+  const found = await readable(path, () => stat(path));
+  if (!found.isDirectory()) return await examineFile(path, section);
+  const names = await readable(path, () => readdir(path, { withFileTypes: true }));
+  if (names.some((each) => OF_CHECKPOINTS.test(each.name))) {
+    const rule = `has the checkpoints of a node alone; name the directory that it is in, ${dirname(path)}`;
+    throw new UsageError('PATH', path, rule);
+  }
+  if (names.some((each) => OF_NODE.test(each.name)))
+    return reportOf(path, { nodes: [await lookAtNode(path, section)] });
+  const folders = await foldersOfNodes(path, names);
+  if (folders.length > 0 || names.some((each) => each.name === FileName.marker))
+    return await examineNodes(path, folders, section);
+  return await examineBackups(path, names, section);
+}
+
+function reportOf(path: string, parts: Partial<Report>): Report {
+  return { path, nodes: [], backups: [], findings: [], ...parts };
+}
+
+async function lookAtNode(folder: string, section: Section): Promise<NodeReport> {
+  return await readable(folder, () => section(`reading ${folder}`, (tell) => examineNode(folder, tell)));
+}
+
+async function foldersOfNodes(path: string, names: readonly Dirent[]): Promise<readonly string[]> {
+  const folders: string[] = [];
+  for (const each of names.toSorted((a, b) => byName(a.name, b.name))) {
+    if (!each.isDirectory()) continue;
+    const folder = join(path, each.name);
+    const within = await readdir(folder).catch(() => []);
+    if (within.some((name) => OF_NODE.test(name))) folders.push(folder);
+  }
+  return folders;
+}
+
+/** As `smalti start` makes them, or as somebody keeps them. */
+async function examineNodes(path: string, folders: readonly string[], section: Section): Promise<Report> {
+  const findings: Finding[] = [];
+  let marker: Marker | null = null;
+  try {
+    if (await isThere(join(path, FileName.marker))) marker = await readMarker(path);
+  } catch (error) {
+    findings.push(damageOf(error));
+  }
+  const nodes: NodeReport[] = [];
+  for (const folder of folders) nodes.push(await lookAtNode(folder, section));
+  if (marker !== null && nodes.length > 0 && !(await isWritten(join(path, FileName.key)))) {
+    const where = join(path, FileName.key);
+    const text = `${where} is missing or empty, and there is data of ${nodes[0]?.node}; put the key back`;
+    findings.push(damageOf(new SmaltiError('STORAGE_FOREIGN', text)));
+  }
+  return reportOf(path, { nodes, findings });
+}
+
+async function examineFile(path: string, section: Section): Promise<Report> {
+  try {
+    return reportOf(path, { backups: [await verify(path, section)] });
+  } catch (error) {
+    if (!(error instanceof SmaltiError)) throw error;
+    if (error.code !== 'STORAGE_FOREIGN') return reportOf(path, { findings: [damageOf(error)] });
+    const isOfNode = (await readdir(dirname(path))).some(
+      (name) => OF_NODE.test(name) || OF_CHECKPOINTS.test(name),
+    );
+    const rule = isOfNode
+      ? `is one of the files of a node; name its directory, ${dirname(path)}`
+      : 'is no backup of Smalti, and no data directory';
+    throw new UsageError('PATH', path, rule);
+  }
+}
+
+async function examineBackups(path: string, names: readonly Dirent[], section: Section): Promise<Report> {
+  const backups: BackupSummary[] = [];
+  const findings: Finding[] = [];
+  for (const file of names.filter((each) => each.isFile()).map((each) => join(path, each.name))) {
+    if (!(await isBackup(file))) continue;
+    try {
+      backups.push(await verify(file, section));
+    } catch (error) {
+      findings.push(damageOf(error));
+    }
+  }
+  if (backups.length + findings.length > 0) return reportOf(path, { backups, findings });
+  // What cannot be looked into may be the directory of a node.
+  for (const folder of names.filter((each) => each.isDirectory()).map((each) => join(path, each.name)))
+    await readable(folder, () => readdir(folder));
+  const some = names.slice(0, 3).map(({ name }) => name);
+  const rule =
+    some.length === 0
+      ? 'is empty: a node that starts there is a new one'
+      : `has nothing of Smalti: it has ${some.join(', ')}; name a data directory, or a backup`;
+  throw new UsageError('PATH', path, rule);
+}
+
+/** True also for one that is damaged behind its beginning. */
+async function isBackup(file: string): Promise<boolean> {
+  const source = await FileSource.open(file).catch(() => null);
+  if (source === null) return false;
+  try {
+    await ArchiveReader.open(source, nodeHasher);
+    return true;
+  } catch (error) {
+    return error instanceof SmaltiError && error.code !== 'STORAGE_FOREIGN';
+  } finally {
+    await source.close();
+  }
+}
+
+async function verify(file: string, section: Section): Promise<BackupSummary> {
+  const source = await FileSource.open(file);
+  try {
+    const verified = await section(`verifying ${file}`, (progress) =>
+      verifyArchive(source, { hasher: nodeHasher, progress }),
+    );
+    return summaryOf(file, verified);
+  } finally {
+    await source.close();
+  }
+}
+
+async function isThere(path: string): Promise<boolean> {
+  return await access(path).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** Says of the system's errors what they mean. */
+async function readable<T>(path: string, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT' || code === 'ENOTDIR')
+      throw new UsageError('PATH', path, 'is not there; name a data directory, or a backup');
+    if (code !== 'EACCES' && code !== 'EPERM') throw error;
+    const text = `${path}: cannot be read (${code}); look at it as the user whose it is, or as root`;
+    throw new SmaltiError('STORAGE_ACCESS', text, { cause: error });
+  }
+}

@@ -1,0 +1,132 @@
+import { join } from 'node:path';
+import {
+  type CheckpointRoot,
+  DamagedPart,
+  type GroupId,
+  type Hasher,
+  type Manifest,
+  openRoot,
+  type PartName,
+  reach,
+  SmaltiError,
+  type SnapshotStore,
+  type StoreIdentity,
+} from '@smalti/core';
+import { CHECKPOINTS } from '@smalti/node/internal';
+import { nodePlatform, openDisk } from '@smalti/platform-node';
+import { type ChunksOwner, findChunksOwner, openChunks } from '@smalti/storage-chunks';
+import { called } from '../backup/index.ts';
+import { damage, damageOf, type Finding } from './finding.ts';
+import { heardWarnings, meaningOfCheckpoints } from './heard-warnings.ts';
+
+/** Nothing is collected while checkpoints are looked at, in milliseconds. */
+const NEVER_MS = 86_400_000;
+
+/** A checkpoint, and whether all of it is there. */
+export interface CheckpointReport {
+  readonly index: number;
+  readonly term: number;
+  /** A majority has the same. */
+  readonly agreed: boolean;
+  readonly bytes: number;
+  /** Different parts may be equal, and stand once on the disk. */
+  readonly parts: number;
+  /** Of these are not there, or not what they were. */
+  readonly missing: number;
+}
+
+/** The checkpoints of a node, open. */
+export interface ReadCheckpoints {
+  readonly owner: ChunksOwner;
+  readonly store: SnapshotStore;
+  readonly reports: readonly CheckpointReport[];
+  /** Those of checkpoints that are whole, by their names. */
+  readonly roots: ReadonlyMap<PartName, CheckpointRoot>;
+}
+
+/**
+ * Opens the checkpoints in the directory of a node, without changing anything, and looks whether each is whole. The store has read
+ * and verified all parts when it is open. Null if there are none that can be read.
+ *
+ * @param node whose directory it is; null if that is not known.
+ */
+export async function readCheckpoints(
+  directory: string,
+  node: StoreIdentity | null,
+  wasRead: (bytes: number) => void,
+  findings: Finding[],
+): Promise<ReadCheckpoints | null> {
+  const folder = join(directory, CHECKPOINTS);
+  const platform = nodePlatform({ logger: heardWarnings(folder, meaningOfCheckpoints, findings) });
+  try {
+    const disk = await openDisk(folder, { readOnly: 'shared', wasRead });
+    const found = await findChunksOwner({ ...platform, disk });
+    if (found === null) return null;
+    // A node takes only its own.
+    const owner = { ...found, ...node };
+    const store = await openChunks({ ...platform, disk, owner, options: { graceMs: NEVER_MS } });
+    const reports: CheckpointReport[] = [];
+    const roots = new Map<PartName, CheckpointRoot>();
+    for (const manifest of store.manifests()) {
+      const { anchor, agreed, bytes } = manifest;
+      const { parts, missing, root } = await lookAt(store, manifest, platform.hasher);
+      reports.push({ ...anchor, agreed, bytes, parts, missing });
+      if (root !== null && missing === 0) roots.set(manifest.root, root);
+      else if (agreed) findings.push(notWhole(folder, manifest, parts, missing));
+    }
+    return { owner, store, reports, roots };
+  } catch (error) {
+    findings.push(damageOf(error));
+    return null;
+  }
+}
+
+function notWhole(folder: string, { anchor }: Manifest, parts: number, missing: number): Finding {
+  const text =
+    `${folder}: of the checkpoint at index ${anchor.index} ${missing} of ${parts} parts are missing or damaged. The node fetches ` +
+    'them from the others when they are needed; if there are no others, begin anew with a backup of the group';
+  return damage('STORAGE_CORRUPT', text);
+}
+
+/** Asks for every part that a checkpoint reaches. Only those are read that name others: the store has looked at all. */
+async function lookAt(
+  store: SnapshotStore,
+  { root: name }: Manifest,
+  hasher: Hasher,
+): Promise<{ readonly parts: number; readonly missing: number; readonly root: CheckpointRoot | null }> {
+  const get = (part: PartName) => called<Uint8Array | null>((done) => store.get(part, done));
+  let [parts, missing] = [0, 0];
+  try {
+    const search = reach(name, hasher, () => false);
+    for (let step = search.next(); step.done !== true; ) {
+      if ('get' in step.value) {
+        step = search.next(await Promise.all(step.value.get.map(get)));
+        continue;
+      }
+      parts += step.value.names.length;
+      missing += step.value.names.filter((part) => !store.has(part)).length;
+      step = search.next();
+    }
+    const bytes = await get(name);
+    return { parts, missing, root: bytes === null ? null : openRoot(name, bytes, hasher) };
+  } catch (error) {
+    // Not of this checkpoint, though it is what its name says.
+    if (error instanceof DamagedPart) return { parts, missing: missing + 1, root: null };
+    throw error;
+  }
+}
+
+/** For `findRemains`: it begins with a checkpoint that is known to be whole. */
+export function rootIn(
+  { roots }: Pick<ReadCheckpoints, 'roots'>,
+  { root, anchor }: Manifest,
+): CheckpointRoot {
+  const found = roots.get(root);
+  if (found !== undefined) return found;
+  throw new SmaltiError('STORAGE_CORRUPT', `the checkpoint at index ${anchor.index} is not whole`);
+}
+
+/** Whether a group's checkpoints are those. */
+export function isOf(checkpoints: ReadCheckpoints | null, group: GroupId): checkpoints is ReadCheckpoints {
+  return checkpoints?.owner.group === group;
+}

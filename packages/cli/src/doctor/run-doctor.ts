@@ -1,0 +1,17 @@
+import { ExitCode, type Output } from '../program/index.ts';
+import { withProgress } from '../progress/index.ts';
+import type { DoctorSettings } from '../settings/index.ts';
+import { examine } from './examine.ts';
+import { isWhole, showReport, verdictOf } from './show-report.ts';
+
+/**
+ * Says what is at a path, and whether it is whole. Changes nothing. Gives what the process ends with.
+ *
+ * @throws UsageError if there is nothing of Smalti; SmaltiError `STORAGE_ACCESS`.
+ */
+export async function runDoctor({ path, json }: DoctorSettings, output: Output): Promise<number> {
+  const report = await examine(path, (what, work) => withProgress(what, json ? null : output, work));
+  const verdict = { whole: isWhole(report), verdict: verdictOf(report) };
+  output.out(json ? `${JSON.stringify({ ...report, ...verdict }, null, 2)}\n` : showReport(report));
+  return verdict.whole ? ExitCode.done : ExitCode.failed;
+}

@@ -1,0 +1,31 @@
+import { lstat, readdir } from 'node:fs/promises';
+import { join, relative } from 'node:path';
+import { CHECKPOINTS } from '@smalti/node/internal';
+import { LOG_FILES } from '../start/fresh.ts';
+
+/** Bytes that the files of a node take on the disk. */
+export interface Space {
+  readonly log: number;
+  readonly checkpoints: number;
+  /** Files that are not of the node. */
+  readonly other: number;
+}
+
+const BLOCK_BYTES = 512;
+
+/** Of a file that is removed meanwhile nothing is counted. @throws the system's error if the directory cannot be read. */
+export async function spaceOf(directory: string): Promise<Space> {
+  const space = { log: 0, checkpoints: 0, other: 0 };
+  for (const each of await readdir(directory, { withFileTypes: true, recursive: true })) {
+    if (!each.isFile()) continue;
+    const kind = kindOf(relative(directory, each.parentPath), each.name);
+    const found = await lstat(join(each.parentPath, each.name)).catch(() => null);
+    if (found !== null) space[kind] += found.blocks * BLOCK_BYTES;
+  }
+  return space;
+}
+
+function kindOf(folder: string, name: string): keyof Space {
+  if (folder === CHECKPOINTS) return 'checkpoints';
+  return folder === '' && LOG_FILES.test(name) ? 'log' : 'other';
+}

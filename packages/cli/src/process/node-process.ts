@@ -1,0 +1,154 @@
+import { isatty } from 'node:tty';
+import type { Logger } from '@smalti/core';
+import {
+  type GroupKeys,
+  KvNode,
+  type NodeEvents,
+  type NodeParts,
+  type NodeSettings,
+  openTelemetryOfProcess,
+  paceCollector,
+  processHeap,
+} from '@smalti/node/internal';
+import { ExitCode, errorLine, exitCodeOf } from '../program/index.ts';
+import { lastLineHere } from '../progress/index.ts';
+import { type LogOutput, standardOutput } from './log-output.ts';
+import { tellParent } from './node-messages.ts';
+import { pinoLogger } from './pino-logger.ts';
+import { StartTeller } from './start-teller.ts';
+import { ToldRehearsal } from './told-rehearsal.ts';
+
+/** How long stopping may take before the process ends all the same, in milliseconds: longer than servers drain. */
+const STOP_MS = 8_000;
+/** How often a node that is not online says why, in milliseconds. */
+const WAITING_MS = 5_000;
+
+type Lines = Pick<LogOutput, 'write'>;
+
+/** Runs a node until it is told to stop, or fails. Gives what the process ends with. */
+export async function runNodeProcess(
+  settings: NodeSettings,
+  keys: GroupKeys,
+  parts: NodeParts,
+): Promise<number> {
+  paceCollector(processHeap, process.execArgv);
+  const output = standardOutput(2, (count, because) => {
+    // Whatever else is logged: it is what was to be logged that is missing.
+    logger.error('lines of this log are lost', { count, because });
+  });
+  const lastLine = lastLineHere((text) => output.write(text));
+  const write = (line: string): void => output.write(line);
+  const lines = {
+    write: lastLine === undefined ? write : (line: string) => lastLine.above(() => write(line)),
+  };
+  const logger: Logger = pinoLogger(settings.logLevel, { node: settings.id }, lines);
+  const teller = new StartTeller(logger, lastLine);
+  const stop = whenToldToStop();
+  if (keys.doubt !== null) logger.warn(keys.doubt, { file: settings.keyFile });
+  if (keys.exposed) logger.warn('others on this machine can read the key file', { file: settings.keyFile });
+  let node: KvNode | null;
+  try {
+    const events: NodeEvents = {
+      online: (each, online) => told(each, logger, online),
+      reading: (done, all) => teller.tell({ what: 'reading the log', unit: 'bytes', done, all }),
+    };
+    const started = KvNode.start(settings, keys.keys, logger, events, undefined, parts);
+    node = await Promise.race([started, stop.then(tooLate)]);
+  } catch (error) {
+    teller.end();
+    return fail(error, output);
+  }
+  if (node === null) {
+    logger.error(`stopped before it had started: that took more than ${STOP_MS} ms; look at the disk`);
+    return ExitCode.failed;
+  }
+  teller.watch(node);
+  try {
+    return await runNode(node, settings, stop, logger, lines);
+  } finally {
+    teller.end();
+  }
+}
+
+/** Runs a node that has started. */
+async function runNode(
+  node: KvNode,
+  settings: NodeSettings,
+  stop: Promise<string>,
+  logger: Logger,
+  output: Lines,
+): Promise<number> {
+  const { id: _, ...facts } = node.node;
+  logger.info('started', { ...facts, data: settings.data });
+  const telemetry = openTelemetryOfProcess();
+  if (telemetry !== null) node.reportTo(telemetry);
+  const rehearsal = new ToldRehearsal(node);
+  node.rehearsal = rehearsal;
+  rehearsal.listen();
+  tellParent({ type: 'started', pid: process.pid });
+  // Without such files the signal ends the process, as it does in a terminal that is closed.
+  if (node.hasLiveFiles && !isatty(0)) process.on('SIGHUP', () => void node.readFilesAgain());
+  const waiting = setInterval(() => tellWhy(node), WAITING_MS);
+  const end = await Promise.race([stop, node.failed, node.removed]);
+  clearInterval(waiting);
+  if (typeof end !== 'string' && end.code !== 'REMOVED') {
+    const code = fail(end, output);
+    await closeInTime(node, logger);
+    return code;
+  }
+  // Being removed is what somebody wanted: it is told, and is no failure.
+  if (typeof end !== 'string') tellParent({ type: 'removed', line: errorLine(end).trim() });
+  logger.info('stopping', { because: typeof end === 'string' ? end : end.message });
+  const closed = await closeInTime(node, logger);
+  logger.info('stopped');
+  return closed ? ExitCode.done : ExitCode.failed;
+}
+
+/** Resolves with the reason: a signal, or that the process that started this one is gone. */
+function whenToldToStop(): Promise<string> {
+  return new Promise((resolve) => {
+    // A terminal and the process above may both send one: those that follow the first change nothing.
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => resolve(signal));
+    process.on('disconnect', () => resolve('the process that started this one is gone'));
+  });
+}
+
+/** A node that is told to stop while it starts ends when it has. A disk that hangs may never let it. */
+function tooLate(): Promise<null> {
+  return new Promise((resolve) => setTimeout(resolve, STOP_MS, null).unref());
+}
+
+async function closeInTime(node: KvNode, logger: Logger): Promise<boolean> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<'late'>((resolve) => {
+    timer = setTimeout(() => resolve('late'), STOP_MS);
+  });
+  try {
+    if ((await Promise.race([node.close(), late])) !== 'late') return true;
+    logger.error(`stopping takes more than ${STOP_MS} ms; ending all the same, which the log survives`);
+  } catch (error) {
+    logger.error('could not stop as usual', { error });
+  } finally {
+    clearTimeout(timer);
+  }
+  return false;
+}
+
+function told(node: KvNode, logger: Logger, online: boolean): void {
+  const status = node.group?.status();
+  const leader = status?.leader ?? null;
+  logger.info(online ? 'online' : 'offline', { leader, role: status?.role, term: status?.term });
+  tellParent({ type: 'online', online, leader, cluster: status?.cluster ?? null });
+}
+
+function tellWhy(node: KvNode): void {
+  if (node.online) return;
+  tellParent({ type: 'waiting', why: node.waitsFor });
+}
+
+function fail(error: unknown, output: Lines): number {
+  const line = errorLine(error);
+  output.write(line);
+  tellParent({ type: 'failed', line: line.trim() });
+  return exitCodeOf(error);
+}

@@ -1,0 +1,49 @@
+import type { Logger } from '@smalti/core';
+import { type KvNode, type StartStage, startStage } from '@smalti/node/internal';
+import { Bar, type LastLine } from '../progress/index.ts';
+import { tellParent } from './node-messages.ts';
+
+/** How often it is looked how far a node is, in milliseconds. */
+const LOOK_MS = 250;
+/** How often that is written into a log, in milliseconds. */
+const LOG_MS = 5_000;
+
+/** Tells how far a node is before it is online: whoever has started its process, who looks at its terminal, or its log. */
+export class StartTeller {
+  readonly #logger: Logger;
+  readonly #bar: Bar | null;
+  #timer: NodeJS.Timeout | null = null;
+  #told = false;
+  #logged = performance.now();
+
+  /** @param lastLine undefined if nobody sees a line change. */
+  constructor(logger: Logger, lastLine: LastLine | undefined) {
+    this.#logger = logger;
+    this.#bar = lastLine === undefined ? null : new Bar(lastLine);
+  }
+
+  /** Looks at a node until it is online for the first time. */
+  watch(node: Pick<KvNode, 'online' | 'group'>): void {
+    this.#timer = setInterval(() => {
+      if (node.online || node.group === null) this.end();
+      else this.tell(startStage(node.group.status()));
+    }, LOOK_MS);
+  }
+
+  tell(stage: StartStage | null): void {
+    if (stage === null && !this.#told) return;
+    this.#told = stage !== null;
+    if (process.connected === true) tellParent({ type: 'stage', stage });
+    else if (this.#bar !== null) this.#bar.show(stage);
+    else if (stage !== null && performance.now() - this.#logged >= LOG_MS) {
+      this.#logged = performance.now();
+      const { what, unit, done, all } = stage;
+      this.#logger.info(what, { done, all, unit });
+    }
+  }
+
+  end(): void {
+    if (this.#timer !== null) clearInterval(this.#timer);
+    this.tell(null);
+  }
+}

@@ -1,0 +1,64 @@
+import type { KvPlainCommand } from '@smalti/keyspace';
+import type { KvService } from '@smalti/node/internal';
+
+/** How often some are sent, in milliseconds, and how many. */
+const EVERY_MS = 20;
+const AT_A_TIME = 12;
+/** So many may wait for their answers. */
+const MOST_OPEN = 240;
+const SESSIONS = 4_000;
+const USERS = 200;
+/** For so long a session is kept, in milliseconds. */
+const KEPT_MS = 600_000;
+const ALWAYS = { nx: false, xx: false, gt: false, lt: false };
+const PADDING = 'smalti '.repeat(1_000);
+
+/** Writes what a small shop might, so that there is something to see: some hundred commands and 3 MB a second, of which 30 MB are there at a time. */
+export class SteadyWrites {
+  readonly #service: Pick<KvService, 'group'>;
+  #timer: NodeJS.Timeout | null = null;
+  #open = 0;
+  #sent = 0;
+
+  constructor(service: Pick<KvService, 'group'>) {
+    this.#service = service;
+  }
+
+  write(isWanted: boolean): void {
+    if (isWanted === (this.#timer !== null)) return;
+    if (this.#timer !== null) clearInterval(this.#timer);
+    this.#timer = isWanted ? setInterval(() => this.#send(), EVERY_MS).unref() : null;
+  }
+
+  #send(): void {
+    const { group } = this.#service;
+    for (let left = AT_A_TIME; left > 0 && group !== null && this.#open < MOST_OPEN; left--) {
+      this.#open++;
+      group.submit(orderOf(this.#sent++), () => {
+        this.#open--;
+      });
+    }
+  }
+}
+
+function orderOf(number: number): KvPlainCommand {
+  const user = `user:${(number * 7) % USERS}`;
+  switch (number % 12) {
+    case 0:
+      return { op: 'hincrby', key: user, field: 'visits', delta: 1 };
+    case 1:
+      return { op: 'zincrby', key: 'most visits', when: ALWAYS, delta: 1, member: user };
+    case 2:
+      return { op: 'incrby', key: 'orders', delta: 1 };
+    default: {
+      const value = JSON.stringify({
+        user,
+        order: number,
+        basket: [number % 97, number % 31],
+        note: PADDING,
+      });
+      const key = `session:${number % SESSIONS}`;
+      return { op: 'set', key, value, when: 'always', expiry: KEPT_MS, get: false };
+    }
+  }
+}

@@ -1,0 +1,34 @@
+import type { KvNode, KvRehearsal, Misfortune, RehearsalView } from '@smalti/node/internal';
+import { type ParentMessage, tellParent } from './node-messages.ts';
+import { SteadyWrites } from './steady-writes.ts';
+
+/** Hands on to `smalti start` what is wished on this node's page, and does what that wants of this node. */
+export class ToldRehearsal implements KvRehearsal {
+  view: RehearsalView | null = null;
+  readonly #node: KvNode;
+  readonly #writes: SteadyWrites;
+
+  constructor(node: KvNode) {
+    this.#node = node;
+    this.#writes = new SteadyWrites(node);
+  }
+
+  /** Listens to the process that has started this one, if one has. */
+  listen(): void {
+    if (process.connected === true) process.on('message', (message) => this.hear(message as ParentMessage));
+  }
+
+  hear(message: ParentMessage): void {
+    if (message.type === 'rehearsal') this.view = message.view;
+    else if (message.type === 'cut-off') this.#node.cutOff(message.isCutOff);
+    else if (message.type === 'write') this.#writes.write(message.isWanted);
+  }
+
+  strike(node: string, misfortune: Misfortune): void {
+    tellParent({ type: 'strike', node, misfortune });
+  }
+
+  write(isWanted: boolean): void {
+    tellParent({ type: 'write', isWanted });
+  }
+}

@@ -1,0 +1,13 @@
+import { checked, oneOf } from '@smalti/node/internal';
+import type { Command } from 'commander';
+import { bashScript } from './bash.ts';
+import { SHELLS, shapeOf } from './command-shape.ts';
+import { fishScript } from './fish.ts';
+import { zshScript } from './zsh.ts';
+
+const SCRIPTS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
+
+/** What has a shell complete all that the program takes. @throws UsageError if that shell is not known. */
+export function completionOf(program: Command, shell: string): string {
+  return SCRIPTS[checked('SHELL', shell, oneOf(SHELLS))](shapeOf(program));
+}

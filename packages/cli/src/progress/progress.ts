@@ -1,0 +1,42 @@
+import type { Output } from '../program/index.ts';
+import { Bar } from './bar.ts';
+
+/** Told now and then how many bytes are done, and how many there are about. */
+export type Tell = (done: number, all: number) => void;
+
+/** How often a line is written where lines stay, in milliseconds. */
+const LINE_MS = 2_000;
+
+/**
+ * Does what takes long, and tells people meanwhile how far it is: with a bar that is gone afterwards, or with a line now and then
+ * where nobody would see a line change.
+ *
+ * @param output null if nobody is to be told.
+ */
+export async function withProgress<T>(
+  what: string,
+  output: Pick<Output, 'error' | 'lastLine'> | null,
+  work: (tell: Tell) => Promise<T>,
+  now: () => number = () => performance.now(),
+): Promise<T> {
+  if (output === null) return await work(() => {});
+  const { lastLine } = output;
+  if (lastLine === undefined) return await work(progressLines(what, output.error, now));
+  const bar = new Bar(lastLine, now);
+  try {
+    return await work((done, all) => bar.show({ what, unit: 'bytes', done, all }));
+  } finally {
+    bar.show(null);
+  }
+}
+
+/** Tells people how far something is, now and then, a line each; `say` is where to. */
+function progressLines(what: string, say: (text: string) => void, now: () => number): Tell {
+  let last = now();
+  return (done, all) => {
+    const at = now();
+    if (at - last < LINE_MS || done >= all) return;
+    last = at;
+    say(`${what}: ${Math.floor((100 * done) / all)} %\n`);
+  };
+}

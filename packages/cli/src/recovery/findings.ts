@@ -1,0 +1,114 @@
+import { membersOf } from '@smalti/core';
+import type { Successor } from '@smalti/node/internal';
+import type { Remains } from '@smalti/raft';
+
+/** What the directory of a node has of its cluster, and what cannot be there, for programs. */
+export interface Findings {
+  readonly directory: string;
+  readonly id: string;
+  readonly cluster: string;
+  readonly group: string;
+  readonly members: readonly string[];
+  /** Those that answer as members of that cluster: while there are any, no new one is made. */
+  readonly running: readonly string[];
+  /** `time` is that of the group, in milliseconds. */
+  readonly last: { readonly index: number; readonly term: number; readonly time: number };
+  /** Entries up to here were committed, at least. */
+  readonly committed: number;
+  /** So many entries at the end were committed or not: that is not known here. */
+  readonly uncertain: number;
+  /** So many entries after the last were committed, as is known here. */
+  readonly lost: number;
+  /** The newest term that the node heard of. */
+  readonly term: number;
+  /** The end of this log is missing, as is known here. */
+  readonly doubt: boolean;
+  /** What was made of the directory before; null if nothing was. */
+  readonly successor: Successor | null;
+  /** What one has to say so that it is done. */
+  readonly words: string;
+}
+
+export function findingsOf(
+  directory: string,
+  id: string,
+  { cluster, group, configuration, last, time, committed, term, doubt }: Remains,
+  running: readonly string[],
+  successor: Successor | null,
+): Findings {
+  return {
+    directory,
+    id,
+    cluster,
+    group,
+    members: membersOf(configuration).map((member) => member.id),
+    running,
+    last: { index: last.index, term: last.term, time },
+    committed,
+    uncertain: Math.max(0, last.index - committed),
+    lost: Math.max(0, committed - last.index),
+    term,
+    doubt,
+    successor,
+    words: `lose all after entry ${last.index}`,
+  };
+}
+
+/** The same for people. */
+export function showFindings(findings: Findings): string {
+  const { directory, id, cluster, members, running, last, committed, uncertain, successor } = findings;
+  const { index, term } = last;
+  const written = new Date(last.time).toISOString();
+  const facts = [
+    ['last entry', `${index}, of term ${term}, written ${written}`],
+    ['committed', `entries up to ${Math.min(index, committed)}, as far as is known here`],
+    ['uncertain', uncertain === 0 ? 'nothing' : `${countOf(uncertain, index)}: ${UNCERTAIN}`],
+    ['members', members.join(', ')],
+    ['running', running.length === 0 ? 'none answers at the address that is known here' : running.join(', ')],
+  ];
+  const lines = facts.map(([name = '', text = '']) => `  ${name.padEnd(12)}${text}\n`).join('');
+  const before =
+    successor === null
+      ? ''
+      : `  It was given up before: cluster ${successor.cluster} was made of it, in ${successor.data}\n`;
+  const losses = lossesOf(findings).map((loss) => `  - ${loss}\n`);
+  return `${directory}: what ${id} has of cluster ${cluster}\n${lines}${before}What may be lost:\n${losses.join('')}${CHOICE}`;
+}
+
+const UNCERTAIN =
+  'whether the group has committed that, is not known here. From now on it counts, even if a client was told otherwise';
+const CHOICE =
+  'If the directory of another node is left, look at that one too, with --dry-run, and recover the one whose last entry has ' +
+  'the highest term, and among equal terms the highest index.\n';
+
+function lossesOf({ id, members, last, lost, term, doubt }: Findings): string[] {
+  const { index } = last;
+  const losses = [
+    `all that the group committed after entry ${index}. How much that is, nobody can tell from this directory: ` +
+      'nothing was written in it later',
+  ];
+  if (lost > 0) {
+    losses.push(
+      `${countOf(lost, index + lost)}, which were committed: the checkpoint that had them is damaged`,
+    );
+  }
+  if (term > last.term) {
+    losses.push(
+      `what another leader has committed: ${id} knows of elections up to term ${term}, and has no entry of them`,
+    );
+  }
+  if (!members.includes(id)) {
+    losses.push(`all since ${id} was removed: it is no member any more, and the others went on without it`);
+  }
+  if (doubt) {
+    losses.push(
+      `what ${id} itself has acknowledged: the end of its log was damaged, or its directory went back in time`,
+    );
+  }
+  return losses;
+}
+
+/** So many entries, up to that one. */
+function countOf(count: number, through: number): string {
+  return count === 1 ? `entry ${through}` : `${count} entries, ${through - count + 1} to ${through}`;
+}

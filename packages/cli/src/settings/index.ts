@@ -1,0 +1,15 @@
+export {
+  type BackupSettings,
+  backupSettings,
+  type NewPlace,
+  type RecoverSettings,
+  type RestoreSettings,
+  recoverSettings,
+  restoreSettings,
+  type VerifySettings,
+  verifySettings,
+} from './backup-settings.ts';
+export { type BenchSettings, benchSettings } from './bench-settings.ts';
+export { type ClientCommand, type ClientSettings, clientSettings } from './client-settings.ts';
+export { type DoctorSettings, doctorSettings } from './doctor-settings.ts';
+export { startSettings } from './start-settings.ts';

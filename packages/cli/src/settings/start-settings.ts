@@ -1,0 +1,31 @@
+import { resolve } from 'node:path';
+import {
+  checks,
+  type Flags,
+  SettingsSource,
+  type StartSettings,
+  take,
+  tlsFiles,
+} from '@smalti/node/internal';
+import { START_DATA, START_PORT } from './started-nodes.ts';
+
+/** More on one machine would not show anything new. */
+const MAX_NODES = 25;
+/** The group's WebSocket is so much above the base port. */
+const HIGHEST_OFFSET = 2_000;
+
+/** @throws UsageError naming the flag, what was given, and what to do. */
+export function startSettings(flags: Flags): StartSettings {
+  const nodes = take<number | null>(flags, 'nodes', checks.wholeNumber(1, MAX_NODES), null);
+  const highest = 65_535 - HIGHEST_OFFSET - (nodes ?? MAX_NODES);
+  const basePort = take(flags, 'base-port', checks.wholeNumber(1, highest), START_PORT);
+  return {
+    nodes,
+    basePort,
+    data: resolve(take(flags, 'data', checks.path, START_DATA)),
+    fresh: take(flags, 'fresh', checks.flag, false),
+    logLevel: take(flags, 'log-level', checks.logLevel, 'info'),
+    passwordFile: take<string | null>(flags, 'password-file', checks.path, null),
+    tls: tlsFiles(new SettingsSource(flags, [])),
+  };
+}

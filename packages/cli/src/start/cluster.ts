@@ -1,0 +1,225 @@
+import { readFileSync } from 'node:fs';
+import { isatty } from 'node:tty';
+import type { StartSettings } from '@smalti/node/internal';
+import { ExitCode, type Output, showCommand } from '../program/index.ts';
+import { Bar } from '../progress/index.ts';
+import { ChildNode } from './child-node.ts';
+import type { Layout, NodePlace } from './layout.ts';
+import { nodeCommand } from './node-command.ts';
+import { Rehearsal } from './rehearsal.ts';
+
+/** How long nodes may take to stop, in milliseconds: longer than they give themselves. */
+const GRACE_MS = 10_000;
+/** How often it is said what is still waited for, in milliseconds. */
+const PATIENCE_MS = 10_000;
+
+/** The nodes of a started group, and what is said of them. */
+export class Cluster {
+  readonly #layout: Layout;
+  readonly #settings: StartSettings;
+  readonly #program: readonly string[];
+  #cluster: string | null;
+  readonly #born: (cluster: string) => void;
+  readonly #output: Output;
+  readonly #nodes: ChildNode[] = [];
+  readonly #announced = new Set<ChildNode>();
+  readonly #bar: Bar | null;
+  #ready = false;
+  #stopping = false;
+  #end: (code: number) => void = () => {};
+  readonly #rehearsal = new Rehearsal({
+    nodes: () => this.#nodes.filter((node) => !node.removed),
+    startAgain: (node) => this.#launch(node.place),
+    say: (line) => this.#say(line),
+  });
+
+  /**
+   * @param cluster the one that the nodes belong to, if it is known.
+   * @param born called once when it becomes known.
+   */
+  constructor(
+    layout: Layout,
+    settings: StartSettings,
+    program: readonly string[],
+    output: Output,
+    cluster: string | null,
+    born: (cluster: string) => void,
+  ) {
+    this.#cluster = cluster;
+    this.#born = born;
+    this.#layout = layout;
+    this.#settings = settings;
+    this.#program = program;
+    this.#output = output;
+    this.#bar = output.lastLine ? new Bar(output.lastLine) : null;
+  }
+
+  /** Runs until it is told to stop, or no node is left. Gives what the process ends with. */
+  async run(): Promise<number> {
+    const ended = new Promise<number>((resolve) => {
+      this.#end = resolve;
+    });
+    for (const place of this.#layout.nodes) this.#launch(place);
+    const patience = setInterval(() => this.#tellWhoWaits(), PATIENCE_MS);
+    const code = await ended;
+    clearInterval(patience);
+    return code;
+  }
+
+  /** Stops every node; a second call does not wait for them. */
+  stop(): void {
+    if (this.#stopping) {
+      for (const node of this.#nodes) node.kill('SIGKILL');
+      return;
+    }
+    this.#stopping = true;
+    this.#showStage();
+    this.#say('stopping');
+    for (const node of this.#nodes) {
+      node.kill('SIGINT');
+      if (node.paused) node.pause(false);
+    }
+    const late = setTimeout(() => {
+      for (const node of this.#nodes) node.kill('SIGKILL');
+    }, GRACE_MS);
+    void Promise.all(this.#nodes.map((node) => node.ended)).then(() => {
+      clearTimeout(late);
+      this.#end(ExitCode.done);
+    });
+  }
+
+  /** In the place of the one that was there before, if there was one. */
+  #launch(place: NodePlace): void {
+    const node = new ChildNode(place, this.#command(place), {
+      changed: () => this.#changed(),
+      advanced: () => this.#showStage(),
+      wished: (wish) => {
+        if (!this.#stopping) this.#rehearsal.fulfil(wish);
+      },
+    });
+    const before = this.#nodes.findIndex((each) => each.place === place);
+    this.#nodes.splice(before < 0 ? this.#nodes.length : before, 1, node);
+    void node.ended.then((reason) => {
+      this.#showStage();
+      this.#lost(node, reason);
+      this.#rehearsal.share();
+    });
+  }
+
+  get #living(): readonly ChildNode[] {
+    return this.#nodes.filter((node) => node.alive);
+  }
+
+  #changed(): void {
+    this.#look();
+    this.#rehearsal.share();
+  }
+
+  /** Below all lines: how far the node is that has most to do before it is online. */
+  #showStage(): void {
+    const busy = this.#nodes.flatMap(({ place, stage }) => (stage === null ? [] : [{ id: place.id, stage }]));
+    const [last] = busy.toSorted((a, b) => a.stage.done / a.stage.all - b.stage.done / b.stage.all);
+    const isShown = last !== undefined && !this.#stopping;
+    this.#bar?.show(isShown ? { ...last.stage, what: `${last.id}  ${last.stage.what}` } : null);
+  }
+
+  #command(place: NodePlace): string[] {
+    return nodeCommand(this.#program, this.#layout, place, this.#settings, this.#cluster);
+  }
+
+  #look(): void {
+    if (this.#stopping) return;
+    const born = this.#nodes.find((node) => node.cluster !== null)?.cluster ?? null;
+    if (this.#cluster === null && born !== null) {
+      this.#cluster = born;
+      this.#born(born);
+    }
+    for (const node of this.#nodes) {
+      if (!node.online || this.#announced.has(node)) continue;
+      this.#announced.add(node);
+      const { id, resp, http } = node.place;
+      this.#say(`${id}  online  redis ${resp}  http ${http}  pid ${node.pid}`);
+    }
+    const living = this.#living;
+    if (this.#ready || living.length === 0 || living.some((node) => !node.online)) return;
+    this.#ready = true;
+    this.#say(this.#pageLine());
+    this.#say(this.#readyLine());
+  }
+
+  /** Where only a person reads it, the address has the token: the page forgets that part of it as soon as it was read. */
+  #pageLine(): string {
+    const { tokenFile } = this.#layout;
+    const { tls } = this.#settings;
+    const page = `${tls && !tls.optional ? 'https' : 'http'}://${this.#living[0]?.place.http}/`;
+    if (!isatty(1)) return `page  ${page}  the token for changes is in ${tokenFile}`;
+    return `page  ${page}#token=${readFileSync(tokenFile, 'utf8').trim()}  open it in a browser, and kill a node`;
+  }
+
+  #readyLine(): string {
+    const places = this.#living.map(({ place }) => place);
+    const list = (which: 'resp' | 'http'): string => places.map((place) => place[which]).join(' ');
+    const first = places[0]?.resp ?? '';
+    const port = first.slice(first.lastIndexOf(':') + 1);
+    const { passwordFile, tls } = this.#settings;
+    const login = typeof passwordFile === 'string' ? ' --askpass' : '';
+    const secure = tls && !tls.optional ? ' --tls' : '';
+    return `ready  redis ${list('resp')}  http ${list('http')}  try: redis-cli -p ${port}${secure}${login} set greeting hello`;
+  }
+
+  #lost(node: ChildNode, reason: string): void {
+    if (this.#stopping) return;
+    const { id } = node.place;
+    const command = this.#command(node.place);
+    const living = this.#living;
+    if (node.removed && living.length > 0) {
+      const back = `stop, remove ${node.place.data}, start again, and run smalti add ${id}`;
+      this.#say(`${id} is no member of the group any more, and has ended; to have it back: ${back}`);
+      this.#look();
+      return;
+    }
+    this.#complain(`${id} (pid ${node.pid ?? 'none'}) has ended: ${reason}`);
+    if (living.length === 0) {
+      this.#complain('no node is left');
+      this.#end(ExitCode.failed);
+      return;
+    }
+    const members = this.#nodes.filter((each) => !each.removed);
+    const majority = Math.floor(members.length / 2) + 1;
+    const rest =
+      living.length >= majority ? 'the others go on' : `only ${living.length} of ${members.length} are left`;
+    this.#complain(`${rest}; to run ${id} again by itself: ${showCommand(command)}`);
+    if (!this.#ready && living.length < majority) {
+      this.#complain(`${majority} nodes are needed to begin`);
+      this.#fail();
+      return;
+    }
+    this.#look();
+  }
+
+  /** Stops the nodes that are left, because the group cannot begin. */
+  #fail(): void {
+    const end = this.#end;
+    this.#end = () => end(ExitCode.failed);
+    this.stop();
+  }
+
+  #tellWhoWaits(): void {
+    if (this.#ready || this.#stopping) return;
+    for (const node of this.#nodes) {
+      if (node.alive && !node.online) this.#say(`${node.place.id}  waiting  ${whyWaiting(node)}`);
+    }
+  }
+
+  #say(line: string): void {
+    this.#output.out(`${line}\n`);
+  }
+
+  #complain(line: string): void {
+    this.#output.error(`smalti: ${line}\n`);
+  }
+}
+
+function whyWaiting({ stage, waitsFor }: ChildNode): string {
+  return stage === null ? waitsFor : `${stage.what}: ${Math.floor((100 * stage.done) / stage.all)} %`;
+}

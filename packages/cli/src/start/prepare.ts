@@ -1,0 +1,98 @@
+import { randomBytes } from 'node:crypto';
+import { open } from 'node:fs/promises';
+import { SmaltiError } from '@smalti/core';
+import {
+  checkDirectory,
+  contentOf,
+  lockDirectory,
+  makeDirectory,
+  type StartSettings,
+  UsageError,
+} from '@smalti/node/internal';
+import { removeMade } from './fresh.ts';
+import { isWritten } from './is-written.ts';
+import { type Layout, layoutOf } from './layout.ts';
+import { type Marker, readMarker, writeMarker } from './marker.ts';
+import { checkPorts } from './ports.ts';
+
+const DEFAULT_NODES = 3;
+
+/** A directory that is ready for its nodes. */
+export interface Prepared {
+  readonly layout: Layout;
+  /** False if the directory goes on with what an earlier start made. */
+  readonly made: boolean;
+  /** The cluster that an earlier start has seen born there, or null. */
+  readonly cluster: string | null;
+  /** What `--fresh` found that it had not made, and left. */
+  readonly kept: readonly string[];
+  /** Lets another start have the directory. Called once no node is left. */
+  release(): Promise<void>;
+}
+
+/**
+ * Checks everything, then makes what is missing. Nothing is changed before all is checked.
+ *
+ * @throws SmaltiError `STORAGE_*`, `ADDRESS_IN_USE`, `BAD_OPTION`.
+ */
+export async function prepare(settings: StartSettings): Promise<Prepared> {
+  const { data, basePort, fresh } = settings;
+  await checkDirectory(data);
+  const marker = await readMarker(data);
+  const nodes = settings.nodes ?? (fresh ? null : marker?.nodes) ?? DEFAULT_NODES;
+  const layout = layoutOf(data, nodes, basePort);
+  if (!fresh) await checkMarker(marker, layout, nodes);
+  await checkPorts(layout, basePort);
+
+  await makeDirectory(data);
+  // Two starts never share a directory, and none is removed under running nodes.
+  const release = await lockDirectory(data, layout.lock, 'another start');
+  try {
+    const kept = fresh && marker !== null ? await removeMade(data, marker) : [];
+    const made = fresh || marker === null;
+    const cluster = made ? null : (marker?.cluster ?? null);
+    // Commands look there where the nodes are.
+    if (made || marker?.basePort !== basePort) await writeMarker(data, { nodes, cluster, basePort });
+    for (const file of [layout.keyFile, layout.tokenFile]) if (!(await isWritten(file))) await makeKey(file);
+    return { layout, made, cluster, kept, release };
+  } catch (error) {
+    await release();
+    throw error;
+  }
+}
+
+async function checkMarker(marker: Marker | null, layout: Layout, nodes: number): Promise<void> {
+  if (marker === null) return;
+  if (marker.nodes !== nodes) {
+    throw new UsageError(
+      '--nodes',
+      nodes,
+      `${layout.directory} holds a group of ${marker.nodes}; start it with --nodes ${marker.nodes}, ` +
+        'begin anew with --fresh, or name another --data',
+    );
+  }
+  if (await isWritten(layout.keyFile)) return;
+  for (const node of layout.nodes) {
+    if ((await contentOf(node.data).catch(() => [])).length === 0) continue;
+    throw new SmaltiError(
+      'STORAGE_FOREIGN',
+      `--data ${layout.directory}: ${layout.keyFile} is missing or empty, and there is data of ${node.id}; ` +
+        'put the key back, or begin anew with --fresh',
+      { details: { file: layout.keyFile } },
+    );
+  }
+}
+
+async function makeKey(path: string): Promise<void> {
+  // Nothing that is there is written over, whatever was seen of it before.
+  const file = await open(path, 'a', 0o600);
+  try {
+    if ((await file.stat()).size > 0) return;
+    // Where somebody has made an empty one.
+    await file.chmod(0o600);
+    await file.writeFile(`${randomBytes(32).toString('hex')}\n`);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}

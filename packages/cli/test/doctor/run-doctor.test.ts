@@ -1,0 +1,281 @@
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { partsOf, writeArchive } from '@smalti/backup';
+import {
+  type Entry,
+  EntryKind,
+  encodeGenesis,
+  encodeMachineVersion,
+  Framer,
+  type GroupLog,
+  type HardState,
+  type Index,
+  silentLogger,
+  type Term,
+  toGroupId,
+  toIncarnation,
+  toPeerId,
+} from '@smalti/core';
+import { called, machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
+import { giveUp, openCheckpoints } from '@smalti/node/internal';
+import { nodePlatform, openDisk } from '@smalti/platform-node';
+import { openWal } from '@smalti/storage-wal';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { runDoctor } from '../../src/doctor/index.ts';
+import { writeMarker } from '../../src/start/marker.ts';
+
+const GROUP = toGroupId('a1'.repeat(32));
+const SECTOR = 512;
+const platform = nodePlatform({ logger: silentLogger });
+/** What a node of three has: 20 entries, and the agreed checkpoint at entry 12. Tests get copies. */
+let made: string;
+let dir: string;
+let data: string;
+
+beforeAll(async () => {
+  made = mkdtempSync(join(tmpdir(), 'smalti-doctor-'));
+  const voters = ['n1', 'n2', 'n3'].map((id, i) => ({
+    id: toPeerId(id),
+    incarnation: toIncarnation(`${i + 1}`.repeat(32)),
+    address: `127.0.0.1:900${i + 1}`,
+    preference: 'normal' as const,
+  }));
+  const configuration = { voters, outgoing: [], learners: [] };
+  const genesis = encodeGenesis({ cluster: OLD_CLUSTER, group: GROUP, configuration, machineVersion: 1 });
+  const framer = new Framer(OLD_CLUSTER, platform.hasher);
+  const seal = (kind: EntryKind, index: number, payload: Uint8Array = new Uint8Array(0)): Entry =>
+    framer.seal(
+      [{ kind, payload }],
+      index as Index,
+      (index === 1 ? 1 : 3) as Term,
+      1_700_000_000_000 + index,
+    )[0] as Entry;
+  const wal = await openWal({ ...platform, disk: await openDisk(made), node: toPeerId('n3') });
+  const log = await called<GroupLog>((done) => wal.openGroup(GROUP, done));
+  const hardState: HardState = { term: 6 as Term, vote: null, commit: 17 as Index, doubt: false };
+  await called((done) => log.write({ entries: [seal(EntryKind.genesis, 1, genesis)], hardState }, done));
+  const version = seal(EntryKind.version, 2, encodeMachineVersion(3));
+  await called((done) => log.write({ entries: [version] }, done));
+  for (let index = 3; index <= 20; index++)
+    await called((done) => log.write({ entries: [seal(EntryKind.empty, index)] }, done));
+  const checkpoints = await openCheckpoints(made, wal.identity, GROUP, platform);
+  await new TestCheckpoints().keep(machineOf(300), 12, true, checkpoints);
+  await called((done) => checkpoints.close(done));
+  await called((done) => log.close(done));
+  await called((done) => wal.close(done));
+});
+afterAll(() => rmSync(made, { recursive: true }));
+
+beforeEach(() => {
+  dir = mkdtempSync(join(tmpdir(), 'smalti doctor '));
+  data = join(dir, 'n3');
+  cpSync(made, data, { recursive: true });
+});
+afterEach(() => rmSync(dir, { recursive: true }));
+
+async function doctor(path = data, json = true) {
+  const said = { out: '', error: '' };
+  const output = {
+    out: (text: string) => (said.out += text),
+    error: (text: string) => (said.error += text),
+  };
+  const code = await runDoctor({ path, json }, output);
+  return { code, ...said, report: json ? JSON.parse(said.out) : null };
+}
+
+/** All files with what is in them, and when they were changed. */
+function files(folder = dir): unknown {
+  return readdirSync(folder, { recursive: true, withFileTypes: true })
+    .map((each) => join(each.parentPath, each.name))
+    .sort()
+    .map((path) => {
+      const { mtimeMs } = statSync(path);
+      return [path, mtimeMs, statSync(path).isFile() ? readFileSync(path, 'base64') : null];
+    });
+}
+
+function flip(file: string, at: number): void {
+  const path = join(data, file);
+  const bytes = readFileSync(path);
+  bytes[at] = (bytes[at] as number) ^ 1;
+  writeFileSync(path, bytes);
+}
+
+/** Where what was written last begins. */
+function lastSector(file: string): number {
+  const bytes = readFileSync(join(data, file));
+  return Math.floor(bytes.findLastIndex((byte) => byte !== 0) / SECTOR) * SECTOR;
+}
+
+describe('smalti doctor', () => {
+  it('says what a node has, and changes nothing', async () => {
+    const before = files();
+    const { code, error, report } = await doctor();
+    expect({ code, error }).toEqual({ code: 0, error: '' });
+    expect(report).toMatchObject({
+      path: data,
+      whole: true,
+      verdict: 'whole',
+      nodes: [
+        {
+          node: 'n3',
+          usedBy: null,
+          groups: [
+            {
+              group: GROUP,
+              cluster: OLD_CLUSTER,
+              members: [{ id: 'n1', address: '127.0.0.1:9001', votes: true }, { id: 'n2' }, { id: 'n3' }],
+              first: 1,
+              last: { index: 20, term: 3, time: 1_700_000_000_020 },
+              committed: 17,
+              term: 6,
+              machine: { signature: 'smalti/kv/2', version: 3 },
+            },
+          ],
+          checkpoints: [{ index: 12, agreed: true, missing: 0 }],
+          findings: [],
+        },
+      ],
+    });
+    const { out } = await doctor(data, false);
+    expect(out).toMatch(/n3: node n3\n {2}cluster +c3c3/);
+    expect(out).toMatch(/formats +log 1, checkpoints 1, state machine 3: for releases after 0\.1\.0\n/);
+    expect(out.endsWith(`${data}: whole\n`)).toBe(true);
+    expect(files()).toEqual(before);
+  });
+
+  it('looks at a directory that is used, and says by whom', async () => {
+    const wal = await openWal({ ...platform, disk: await openDisk(data), node: toPeerId('n3') });
+    const { code, report } = await doctor();
+    expect(code).toBe(0);
+    expect(report.verdict).toBe('whole, as far as can be told while it is used');
+    expect(report.nodes[0].usedBy).toMatch(new RegExp(`^process ${process.pid} on `));
+    await called((done) => wal.close(done));
+  });
+
+  it('finds a wrong bit in the log, and says where, and what to do', async () => {
+    flip('wal-0000000001.log', 3 * SECTOR + 100);
+    const { code, report } = await doctor();
+    expect(code).toBe(1);
+    const [finding] = report.nodes[0].findings;
+    expect(finding).toMatchObject({ weight: 'damage', code: 'STORAGE_CORRUPT' });
+    expect(finding.message).toMatch(/wal-0000000001\.log, byte 1536: .*remove the directory/);
+    expect(report.nodes[0].checkpoints).toMatchObject([{ index: 12, missing: 0 }]);
+    expect((await doctor(data, false)).out).toMatch(/: damaged: one thing is wrong, see above\n$/);
+  });
+
+  it('tells a write that was not finished from one that may have been acknowledged', async () => {
+    flip('wal-0000000001.log', lastSector('wal-0000000001.log') + 100);
+    const { code, report } = await doctor();
+    expect(code).toBe(1);
+    const messages = report.nodes[0].findings.map(({ message }: { message: string }) => message);
+    expect(messages[0]).toMatch(
+      /the end of the log is damaged, and what was there may have been acknowledged/,
+    );
+    expect(report.nodes[0].groups[0].last.index).toBe(19);
+  });
+
+  it('counts the parts of a checkpoint that are missing or damaged', async () => {
+    const [pack = ''] = readdirSync(join(data, 'checkpoints')).filter((name) => name.startsWith('pack-'));
+    flip(join('checkpoints', pack), Math.floor(lastSector(join('checkpoints', pack)) / 2));
+    const { code, report } = await doctor();
+    expect(code).toBe(1);
+    expect(report.nodes[0].checkpoints[0].missing).toBeGreaterThan(0);
+    const damages = report.nodes[0].findings.filter(({ weight }: { weight: string }) => weight === 'damage');
+    expect(damages).toMatchObject([
+      { message: expect.stringMatching(/at index 12 \d+ of \d+ parts are missing/) },
+    ]);
+  });
+
+  it('says what became of a directory that was given up, or not made to the end', async () => {
+    await giveUp(data, { cluster: 'd4'.repeat(16), data: '/elsewhere' });
+    const { code, report } = await doctor();
+    expect(code).toBe(0);
+    expect(report.nodes[0].findings[0].message).toMatch(/its cluster was given up: .* in \/elsewhere/);
+    rmSync(data, { recursive: true });
+    mkdirSync(join(data, 'restore-unfinished'), { recursive: true });
+    const half = await doctor();
+    expect(half.code).toBe(1);
+    expect(half.report.nodes[0].findings[0].message).toMatch(/run the same smalti restore again/);
+  });
+
+  it('looks at several nodes, and at all backups of a folder', async () => {
+    cpSync(made, join(dir, 'n10'), { recursive: true });
+    expect((await doctor(dir)).report.nodes).toMatchObject([
+      { directory: join(dir, 'n3') },
+      { directory: join(dir, 'n10') },
+    ]);
+    rmSync(data, { recursive: true });
+    rmSync(join(dir, 'n10'), { recursive: true });
+    const checkpoints = new TestCheckpoints();
+    const manifest = await checkpoints.keep(machineOf(30), 42);
+    const { hasher } = platform;
+    const pieces: Uint8Array[] = [];
+    for await (const piece of writeArchive({ manifest, parts: partsOf(checkpoints.inner), hasher }))
+      pieces.push(piece);
+    const bytes = Buffer.concat(pieces);
+    writeFileSync(join(dir, 'a backup'), bytes);
+    writeFileSync(join(dir, 'notes.txt'), 'mine');
+    expect(await doctor(dir)).toMatchObject({ code: 0, report: { backups: [{ index: 42 }] } });
+    expect(await doctor(join(dir, 'a backup'))).toMatchObject({
+      code: 0,
+      report: { backups: [{ index: 42 }] },
+    });
+    writeFileSync(join(dir, 'half'), bytes.subarray(0, 2_000));
+    const { code, report } = await doctor(dir);
+    expect(code).toBe(1);
+    expect(report.findings).toMatchObject([
+      { code: 'STORAGE_CORRUPT', message: expect.stringContaining('half') },
+    ]);
+  });
+
+  it('says what is no data of Smalti', async () => {
+    const others = join(dir, 'others');
+    mkdirSync(others);
+    const cases: [string, RegExp][] = [
+      [join(dir, 'nowhere'), /is not there; name a data directory, or a backup/],
+      [others, /is empty: a node that starts there is a new one/],
+      [join(data, 'hard-state'), /is one of the files of a node; name its directory/],
+      [join(data, 'checkpoints'), /has the checkpoints of a node alone/],
+    ];
+    for (const [path, message] of cases)
+      await expect(doctor(path)).rejects.toMatchObject({ code: 'BAD_OPTION', message });
+    writeFileSync(join(others, 'notes.txt'), 'mine');
+    await expect(doctor(others)).rejects.toThrow(/has nothing of Smalti: it has notes.txt/);
+    await expect(doctor(join(others, 'notes.txt'))).rejects.toThrow(
+      /is no backup of Smalti, and no data directory/,
+    );
+  });
+
+  it('tells a directory of a start whose key is gone, or was never written', async () => {
+    await writeMarker(dir, { nodes: 3, cluster: null, basePort: 7000 });
+    const key = join(dir, 'group.key');
+    const findings = async () => (await doctor(dir)).report.findings;
+    const lacking = [{ message: expect.stringMatching(/group\.key is missing or empty.*put the key back/) }];
+    expect(await findings()).toMatchObject(lacking);
+    writeFileSync(key, '');
+    expect(await findings()).toMatchObject(lacking);
+    writeFileSync(key, `${'ab'.repeat(32)}\n`);
+    expect(await findings()).toEqual([]);
+  });
+
+  it('tells a directory whose log or checkpoints are gone', async () => {
+    renameSync(join(data, 'identity'), join(data, 'identity.old'));
+    const { code, report } = await doctor();
+    expect(code).toBe(1);
+    expect(report.nodes[0].findings[0].message).toMatch(
+      /identity, byte 0: the file is missing, and there is a log/,
+    );
+  });
+});

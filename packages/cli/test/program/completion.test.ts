@@ -1,0 +1,79 @@
+import { execFileSync } from 'node:child_process';
+import { checks } from '@smalti/node/internal';
+import { describe, expect, it } from 'vitest';
+import { CHOICES } from '../../src/program/completion/command-shape.ts';
+import { type Actions, runProgram } from '../../src/program/index.ts';
+
+const NOTHING = new Proxy({} as Actions, { get: () => async () => 0 });
+
+async function scriptFor(shell: string) {
+  const said = { out: '', error: '' };
+  const output = {
+    out: (text: string) => (said.out += text),
+    error: (text: string) => (said.error += text),
+  };
+  return { code: await runProgram(['completion', shell], NOTHING, output), ...said };
+}
+
+/** What bash offers after these words, as it parts them; `files` or `directories` where it is to look for some itself. */
+async function offered(...words: string[]): Promise<string[]> {
+  const { out } = await scriptFor('bash');
+  const program = `${out}
+    compopt() { [[ $1 == +o ]] || printf '%s\\n' "$2"; }
+    COMP_WORDS=("$@") COMP_CWORD=$(($# - 1))
+    _smalti
+    printf '%s\\n' "\${COMPREPLY[@]}"`;
+  const text = execFileSync('bash', ['-c', program, 'bash', 'smalti', ...words], { encoding: 'utf8' });
+  const names: Record<string, string> = { default: 'files', dirnames: 'directories' };
+  return text
+    .split('\n')
+    .filter((word) => word !== '')
+    .map((word) => names[word] ?? word);
+}
+
+describe('smalti completion', () => {
+  it('has bash complete commands and flags', async () => {
+    expect((await offered('st')).sort()).toEqual(['start', 'status']);
+    expect(await offered('')).toEqual(
+      expect.arrayContaining(['node', 'backup', 'doctor', 'bench', '--version']),
+    );
+    expect(await offered('node', '--tls-c')).toEqual(['--tls-cert-file']);
+    expect(await offered('status', '--j')).toEqual(['--json']);
+    expect(await offered('verify', '--force')).toEqual([]);
+  });
+
+  it('has it complete what stands behind a flag, also after =', async () => {
+    expect(await offered('node', '--log-level', 'de')).toEqual(['debug']);
+    expect(await offered('node', '--log-level', '=')).toEqual(['debug', 'info', 'warn', 'error', 'silent']);
+    expect(await offered('node', '--log-level', '=', 'w')).toEqual(['warn']);
+    expect(await offered('node', '--key-file', '')).toEqual(['files']);
+    expect(await offered('start', '--data', '/t')).toEqual(['directories']);
+    expect(await offered('node', '--id', '')).toEqual([]);
+  });
+
+  it('has it complete files and folders where a command wants one, and nowhere else', async () => {
+    expect(await offered('verify', '')).toEqual(['files']);
+    expect(await offered('doctor', 'a')).toEqual(['files']);
+    expect(await offered('recover', '')).toEqual(['directories']);
+    expect(await offered('completion', 'z')).toEqual(['zsh']);
+    expect(await offered('nonsense', '')).toEqual([]);
+  });
+
+  it('knows the words that the program takes', () => {
+    for (const word of CHOICES['log-level'] ?? []) expect(checks.logLevel(word)).toBe(word);
+    for (const word of CHOICES.preference ?? []) expect(checks.preference(word)).toBe(word);
+  });
+
+  it('writes scripts for zsh and fish, and says what else there is', async () => {
+    expect((await scriptFor('zsh')).out).toMatch(/^#compdef smalti\n/);
+    expect((await scriptFor('zsh')).out).toContain(
+      "'--data=[the directory of this node, made if it is not there]:directory:_files -/'",
+    );
+    expect((await scriptFor('fish')).out).toContain(
+      "complete -c smalti -n '__fish_seen_subcommand_from verify' -F\n",
+    );
+    const { code, error } = await scriptFor('tcsh');
+    expect(code).toBe(2);
+    expect(error).toBe('smalti: BAD_OPTION SHELL "tcsh": must be one of bash, zsh, fish\n');
+  });
+});

@@ -1,0 +1,100 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { NodeSettings } from '@smalti/node/internal';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse, parseAllDocuments } from 'yaml';
+import { runProgram } from '../../src/program/index.ts';
+
+const FOLDER = new URL('../../../../apps/node-cluster/deploy/', import.meta.url);
+const read = (name: string): string => readFileSync(new URL(name, FOLDER), 'utf8');
+let place: string;
+
+beforeAll(() => {
+  place = mkdtempSync(join(tmpdir(), 'smalti-deploy-'));
+  for (const name of ['group.key', 'admin.token']) writeFileSync(join(place, name), 'k'.repeat(32));
+});
+
+afterAll(() => rmSync(place, { recursive: true, force: true }));
+
+/** What a shell gives the program, whose key and token are in a folder of this test. */
+function wordsOf(script: string, env: Readonly<Record<string, string>>): string[] {
+  const own = script.replaceAll('/key/', `${place}/`).replace('exec smalti', 'smalti');
+  const shell = `smalti() { printf '%s\\n' "$@"; }; ${own}`;
+  const { stdout, stderr } = spawnSync('sh', ['-c', shell], { encoding: 'utf8', env });
+  expect(stderr).toBe('');
+  return stdout.trim().split('\n');
+}
+
+/** What the program makes of its words. */
+async function settingsOf(words: readonly string[]): Promise<NodeSettings> {
+  let found: NodeSettings | undefined;
+  const never = (): never => {
+    throw new Error('it is no node');
+  };
+  const others = {
+    start: never,
+    client: never,
+    backup: never,
+    verify: never,
+    restore: never,
+    recover: never,
+    bench: never,
+    doctor: never,
+  };
+  const said: string[] = [];
+  const node = async (settings: NodeSettings): Promise<number> => {
+    found = settings;
+    return 0;
+  };
+  const output = { out: (text: string) => said.push(text), error: (text: string) => said.push(text) };
+  await runProgram(words, { node, ...others }, output);
+  if (found === undefined) throw new Error(said.join(''));
+  return found;
+}
+
+const PORTS = { listen: '0.0.0.0:9001', resp: '0.0.0.0:7001', http: '0.0.0.0:8001', data: '/data' };
+
+describe('the files to deploy with', () => {
+  it('have Kubernetes start three nodes that found a group, and more that join it', async () => {
+    const documents = parseAllDocuments(read('kubernetes.yaml')).map((each) => each.toJS());
+    const [container] = documents.find(({ kind }) => kind === 'StatefulSet').spec.template.spec.containers;
+    const settings = (id: string) => settingsOf(wordsOf(container.args[0], { POD: id }));
+    const peers = Object.fromEntries([0, 1, 2].map((i) => [`smalti-${i}`, `smalti-${i}.smalti:9001`]));
+    expect(await settings('smalti-1')).toMatchObject({ id: 'smalti-1', peers, join: [], ...PORTS });
+    const more = {
+      id: 'smalti-10',
+      peers: {},
+      join: Object.values(peers),
+      advertise: 'smalti-10.smalti:9001',
+    };
+    expect(await settings('smalti-10')).toMatchObject(more);
+  });
+
+  it('have Docker start three nodes that found a group', async () => {
+    const { services } = parse(read('compose.yaml'), { merge: true });
+    const nodes = Object.entries<{ hostname: string; entrypoint: string[] }>(services).slice(1);
+    const peers = Object.fromEntries(nodes.map(([name]) => [name, `${name}:9001`]));
+    for (const [name, { hostname, entrypoint }] of nodes) {
+      const script = entrypoint[2]?.replaceAll('$$', '$') ?? '';
+      expect(await settingsOf(wordsOf(script, { HOSTNAME: hostname }))).toMatchObject({
+        id: name,
+        peers,
+        ...PORTS,
+      });
+    }
+    expect(nodes).toHaveLength(3);
+  });
+
+  it('have systemd start a node with the configuration that they show', async () => {
+    const unit = read('smalti.service');
+    const config = join(place, 'node.json');
+    writeFileSync(config, /^# {3}(\{.*?^# {3}\})$/ms.exec(unit)?.[1]?.replaceAll(/^#/gm, '') ?? '');
+    const command = /^ExecStart=smalti (.*?[^\\])$/ms.exec(unit)?.[1] ?? '';
+    const line = command.replaceAll('\\\n', '').replaceAll('/etc/smalti', place);
+    const settings = await settingsOf(line.split(/\s+/));
+    expect(settings).toMatchObject({ id: 'n1', listen: '10.0.0.1:9001', data: '/var/lib/smalti' });
+    expect(Object.keys(settings.peers)).toEqual(['n1', 'n2', 'n3']);
+  });
+});

@@ -1,0 +1,157 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { adminToken, readConfig, readKeyFile } from '@smalti/node/internal';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Actions, runProgram } from '../../src/program/index.ts';
+
+const BOM = '\ufeff';
+let dir: string;
+
+beforeAll(() => {
+  dir = mkdtempSync(join(tmpdir(), 'smalti-typed-'));
+});
+afterAll(() => rmSync(dir, { recursive: true }));
+
+const utf8 = (text: string): Buffer => Buffer.from(text, 'utf8');
+const utf16le = (text: string): Buffer => Buffer.from(text, 'utf16le');
+const utf16be = (text: string): Buffer => utf16le(text).swap16();
+
+/** How the same text is saved. */
+const SAVED: readonly (readonly [string, (text: string) => Buffer])[] = [
+  ['with a byte order mark', (text) => utf8(BOM + text)],
+  ['with the line ends of Windows', (text) => utf8(text.replaceAll('\n', '\r\n'))],
+  ['in UTF-16, as by Windows PowerShell', (text) => utf16le(BOM + text.replaceAll('\n', '\r\n'))],
+  ['in UTF-16, big end first', (text) => utf16be(BOM + text)],
+  ['in UTF-16 without a mark', utf16le],
+];
+
+function file(content: Uint8Array): string {
+  const path = join(dir, 'file');
+  writeFileSync(path, content);
+  return path;
+}
+
+describe('a file means the same however it is saved', () => {
+  it.each(SAVED)('%s', (_, save) => {
+    expect(readConfig(file(save('{\n  "data": "Bücher"\n}\n')))).toEqual({ data: 'Bücher' });
+    expect(adminToken('--token-file', file(save(`${'t'.repeat(20)}\n`)))).toBe('t'.repeat(20));
+  });
+});
+
+describe('a file of one token', () => {
+  it.each([
+    ['', /is empty/],
+    [`${'t'.repeat(20)}\n${'u'.repeat(20)}\n`, /more than one line/],
+    [`the ${'t'.repeat(20)}`, /a blank within it/],
+    ['tttt', /holds one of 4 characters/],
+  ])('%j is told why it is none', (text, why) => {
+    expect(() => adminToken('--token-file', file(utf8(text)))).toThrow(why);
+  });
+});
+
+describe('a configuration that is no JSON', () => {
+  it.each([
+    ['{\n  // the first\n  "id": "n1"\n}', /JSON has no comments, see line 2/],
+    ['# the first\n{ "id": "n1" }', /JSON has no comments, see line 1/],
+    ['{\n  "id": "http://x",\n}', /no comma before a closing bracket, see line 2/],
+    ['{\n  “id”: “n1”\n}', /straight double quotes, see line 2/],
+    ["{ 'id': 'n1' }", /straight double quotes, see line 1/],
+    ['{ id: "n1" }', /names are in double quotes, see line 1/],
+    ['{\n  "max-voters": NaN\n}', /Unexpected token 'N'/],
+    ['\n', /it is empty/],
+  ])('%j is told why', (text, why) => {
+    expect(() => readConfig(file(utf8(text)))).toThrow(why);
+  });
+});
+
+describe('a key file', () => {
+  const key = 'k'.repeat(32);
+  const bytesOf = (content: Uint8Array) => readKeyFile(file(content)).keys.map((each) => Buffer.from(each));
+
+  it('holds the bytes that it held for the first release, by which groups are known', () => {
+    expect(bytesOf(utf8(`${key}\r\n`))).toEqual([utf8(key)]);
+    expect(bytesOf(utf8(`${BOM}${key}\r\n`))).toEqual([utf8(BOM + key)]);
+    expect(bytesOf(utf16le(BOM + key))).toEqual([utf16le(BOM + key)]);
+    expect(bytesOf(utf8('Schlüssel der Gruppe'))).toEqual([utf8('Schlüssel der Gruppe')]);
+  });
+
+  it.each([
+    ['with a byte order mark', utf8(`${BOM}${key}\r\n`), /a byte order mark, .* another group/],
+    ['in UTF-16', utf16le(BOM + key), /UTF-16, .* another group/],
+    [
+      'with letters that are saved in several ways',
+      utf8('Schlüssel der Gruppe'),
+      /other than those of ASCII/,
+    ],
+    ['with the line ends of old Macs', utf8(`${key}\r${'l'.repeat(32)}\r`), /CR alone, which part no keys/],
+  ])('says if another that looks the same is another key: %s', (_, content, doubt) => {
+    expect(readKeyFile(file(content)).doubt).toMatch(doubt);
+    expect(readKeyFile(file(utf8(`${key}\r\n`))).doubt).toBe(null);
+  });
+
+  it('is refused with the reason where it never held a key', () => {
+    expect(() => readKeyFile(file(utf16le(`${BOM}${key}\r\n`)))).toThrow(
+      /is text in UTF-16: save it as plain ASCII/,
+    );
+  });
+});
+
+describe('a word on the command line', () => {
+  const none = async () => 0;
+  const actions: Actions = {
+    node: none,
+    start: none,
+    client: none,
+    backup: none,
+    verify: none,
+    restore: none,
+    recover: none,
+    bench: none,
+    doctor: none,
+  };
+
+  async function refusal(...args: string[]): Promise<string> {
+    let error = '';
+    const code = await runProgram(args, actions, { out: () => {}, error: (text) => (error += text) });
+    expect(code).toBe(2);
+    expect(error.match(/\n/g)).toHaveLength(1);
+    return error;
+  }
+
+  it.each([
+    [['start', '--nodes=3\r'], /--nodes "3\\r": must be a whole number.*LF, not CR LF/],
+    [['start', '--fresh\r'], /unknown option '--fresh'.*LF, not CR LF/],
+    [['start', '--data', 'somewhere\r'], /--data "somewhere\\r": is not there, and it ends with a line end/],
+    [['start', '--data', "'some where'"], /its quotation marks are taken as a part of it/],
+    [['start', '–-fresh'], /begins with a long dash/],
+    [['start', '--data=~/smalti'], /~\/smalti": is not there, and a shell replaces ~ only at the beginning/],
+    [['start', '--data=$HOME/smalti'], /variables are not replaced in it/],
+    [['start', '--nodes\u00a03'], /a character that nobody sees/],
+    [['transfer', '--token', 'the token'], /--token: must be a token, and holds a blank within it/],
+  ])('%j is told what nobody sees', async (args, why) => {
+    expect(await refusal(...args)).toMatch(why);
+  });
+
+  it('is not shown where it may be secret', async () => {
+    expect(await refusal('transfer', '--token', 'hidden\r', '--oops')).not.toContain('hidden');
+    expect(await refusal('transfer', '--token=hidden\r', '--oops')).not.toContain('hidden');
+  });
+
+  it('is found there again if something was made under that name', async () => {
+    writeFileSync(join(dir, 'made\r'), '');
+    expect(
+      await runProgram(['start', '--data', join(dir, 'made\r')], actions, { out() {}, error() {} }),
+    ).toBe(0);
+  });
+
+  it('is a token, whatever the line that it was taken from ends with', async () => {
+    let token: string | null = null;
+    const client: Actions['client'] = async (settings) => {
+      ({ token } = settings);
+      return 0;
+    };
+    await runProgram(['transfer', '--token', 'secret\r\n'], { ...actions, client }, { out() {}, error() {} });
+    expect(token).toBe('secret');
+  });
+});

@@ -1,0 +1,29 @@
+export { adaptMeter, adaptTracer } from './embedded/adapt-telemetry.ts';
+export type { MemberOptions } from './embedded/member-options.ts';
+export { type Member, openMember } from './embedded/open-member.ts';
+export {
+  type HeldGroup,
+  type LoggedServers,
+  type OpenServers,
+  openServers,
+} from './embedded/open-servers.ts';
+export type { ServerOptions, TlsOptions } from './embedded/server-options.ts';
+export { KvCapture, KvMachine } from './machine/index.ts';
+export { type MetricWords, metricWords } from './metrics/metric-words.ts';
+export {
+  KvNode,
+  type LoadProtocols,
+  type NodeEvents,
+  type NodeParts,
+  type ProtocolDeps,
+  type ProtocolServer,
+  type Protocols,
+} from './node/index.ts';
+export type { KvGroup, KvHandle, KvService, KvTracer } from './service/index.ts';
+export type { MemberSettings, NodeSettings, ServerLimits } from './settings/index.ts';
+export type {
+  OpenTelemetryAttributes,
+  OpenTelemetryMeter,
+  OpenTelemetrySpan,
+  OpenTelemetryTracer,
+} from './telemetry/index.ts';

@@ -1,0 +1,25 @@
+export { checkDirectory, makeDirectory } from './data-directory.ts';
+export { GIVEN_UP, giveUp, type Successor, successorOf } from './given-up-directory.ts';
+export { KvNode, type NodeEvents } from './kv-node.ts';
+export { contentOf, lockDirectory, NODE_LOCK, type Release } from './locked-directory.ts';
+export { NodeServers } from './node-servers.ts';
+export { OnlineTracker } from './online-tracker.ts';
+export { openCheckpoints } from './open-checkpoints.ts';
+export { type GroupNaming, type GroupsNamed, groupsNamed, groupsOf } from './open-node.ts';
+export type {
+  LoadProtocols,
+  NodeParts,
+  ProtocolDeps,
+  ProtocolServer,
+  Protocols,
+  ServedSettings,
+} from './protocols.ts';
+export {
+  beginRestore,
+  CHECKPOINTS,
+  finishRestore,
+  refuseUnfinished,
+  refuseUsed,
+} from './restored-directory.ts';
+export { type StartStage, startStage } from './start-stage.ts';
+export { tellAll } from './tell-all.ts';

@@ -1,0 +1,303 @@
+import type { Logger, SmaltiError } from '@smalti/core';
+import { NodeScheduler, nodePlatform } from '@smalti/platform-node';
+import type { Order, Platform } from '@smalti/raft';
+import type { WsTransport } from '@smalti/transport-ws';
+import { AuditLog } from '../audit/index.ts';
+import { KvMachine } from '../machine/index.ts';
+import { NodeMemory, processHeap } from '../memory/index.ts';
+import { NodeMetrics } from '../metrics/index.ts';
+import { ClusterOverview } from '../overview/cluster-overview.ts';
+import { CommandTimes } from '../overview/command-times.ts';
+import type { KvGroup, KvRehearsal, KvService, KvTracer, KvTraffic } from '../service/index.ts';
+import type { MemberSettings } from '../settings/index.ts';
+import {
+  CommandTracer,
+  type OpenTelemetryMeter,
+  type OpenTelemetryTracer,
+  openTelemetryApi,
+  reportMetrics,
+} from '../telemetry/index.ts';
+import { VERSION } from '../version.ts';
+import { awaitedPeers } from './awaited-peers.ts';
+import { checkDirectory, makeDirectory } from './data-directory.ts';
+import { refuseGivenUp } from './given-up-directory.ts';
+import { joinOptions } from './join-options.ts';
+import { NodeServers } from './node-servers.ts';
+import { OnlineTracker } from './online-tracker.ts';
+import { openNode, openTransport } from './open-node.ts';
+import type { NodeParts } from './protocols.ts';
+import { refuseItself } from './refuse-itself.ts';
+import { refuseUnreachable } from './refuse-unreachable.ts';
+import { refuseUnfinished } from './restored-directory.ts';
+import { servedCheckpoints } from './served-checkpoints.ts';
+import { tellAll } from './tell-all.ts';
+import { WatchedLeases } from './watched-leases.ts';
+import { type InRoom, whenRoom } from './when-room.ts';
+import { whyWaiting } from './why-waiting.ts';
+
+/** How long another node may take to lead before this one stops, in milliseconds. */
+const HAND_OVER_MS = 2_000;
+/** How long what is under way may take to be answered then, in milliseconds. */
+const DRAIN_MS = 1_000;
+/** Who has a node hand over when it stops. */
+const ITSELF = 'the node itself, which stops';
+/** How long a command waits for the log to be open, in milliseconds: as long as one waits for a leader. */
+const OPENING_MS = 10_000;
+
+/** What a node tells while it runs. */
+export interface NodeEvents {
+  /** It became, or is no longer, online. */
+  online(node: KvNode, online: boolean): void;
+  /** So many bytes of its log are read, while it starts. */
+  reading?(done: number, all: number): void;
+}
+
+/** Objects of `@opentelemetry/api`. */
+export interface Telemetry {
+  readonly meter?: OpenTelemetryMeter | null | undefined;
+  readonly tracer?: OpenTelemetryTracer | null | undefined;
+}
+
+/** A member of a group of the key-value server, with its servers, if it has any: all of a node but its process. */
+export class KvNode implements KvService {
+  node: KvService['node'];
+  readonly machine = new KvMachine();
+  group: KvGroup | null = null;
+  readonly scheduler = new NodeScheduler();
+  checkpoints: KvService['checkpoints'] = null;
+  memory: NodeMemory | null = null;
+  readonly overview = new ClusterOverview(this);
+  readonly times = new CommandTimes();
+  readonly metrics = new NodeMetrics(this);
+  rehearsal: KvRehearsal | null = null;
+  tracer: KvTracer | null = null;
+  audit: AuditLog | null = null;
+  /** Resolves when the node stopped because of a final fault; never if it is closed before. */
+  failed: Promise<SmaltiError> = new Promise(() => {});
+  /** Resolves when the group has removed this node: it serves nothing any more, and can be closed. */
+  removed: Promise<SmaltiError> = new Promise(() => {});
+  readonly #parts: NodeParts;
+  #online: OnlineTracker | null = null;
+  #servers: NodeServers | null = null;
+  #transport: WsTransport | null = null;
+  /** Since its log is open. */
+  #aliveMs = (): number => 0;
+  /** Ends what is made last first. */
+  readonly #closers: (() => Promise<void>)[] = [];
+  #closed: Promise<void> | null = null;
+  /** Those who wait for the log to be open. */
+  readonly #early = new Set<() => void>();
+
+  protected constructor({ id, listen, resp, http }: MemberSettings, parts: NodeParts) {
+    this.#parts = parts;
+    this.node = { id, version: VERSION, listen, resp: resp ?? '', http: http ?? '' };
+  }
+
+  get online(): boolean {
+    return this.#online?.online ?? false;
+  }
+
+  get exposed(): string | null {
+    return this.#servers?.exposed ?? null;
+  }
+
+  get tls(): NonNullable<KvService['tls']> | null {
+    const tls = this.#servers?.tls ?? null;
+    return tls === null ? null : { until: tls.certificate.until, optional: tls.optional };
+  }
+
+  get traffic(): KvTraffic | null {
+    return this.#servers?.traffic ?? null;
+  }
+
+  get awaitedPeers(): string | null {
+    return this.group === null ? null : awaitedPeers(this.group.status(), this.#aliveMs());
+  }
+
+  /** Why it is not online, as far as it knows. */
+  get waitsFor(): string {
+    return whyWaiting(this.group?.status() ?? null);
+  }
+
+  /**
+   * Starts a node. The ports are taken before anything in the directory is touched. Resolves when its log is open;
+   * it may still wait for others.
+   *
+   * @param signal ends the wait for room on a full disk.
+   * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`, `STORAGE_*`, `ABORTED`. Nothing is left running then.
+   */
+  static async start(
+    settings: MemberSettings,
+    keys: readonly Uint8Array[],
+    logger: Logger,
+    events: NodeEvents,
+    signal?: AbortSignal,
+    parts: NodeParts = {},
+  ): Promise<KvNode> {
+    const node = new KvNode(settings, parts);
+    try {
+      await node.#start(settings, keys, logger, events, signal);
+      return node;
+    } catch (error) {
+      await node.close().catch(() => {});
+      throw error;
+    }
+  }
+
+  opened(): Promise<void> {
+    if (this.group !== null) return Promise.resolve();
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => done(), OPENING_MS).unref();
+      const done = (): void => {
+        clearTimeout(timer);
+        this.#early.delete(done);
+        resolve();
+      };
+      this.#early.add(done);
+    });
+  }
+
+  /**
+   * Lets another node lead, answers what clients ask until they are let go, leaves the group, and lets go of everything.
+   * Idempotent.
+   */
+  close(): Promise<void> {
+    this.#closed ??= this.#close();
+    return this.#closed;
+  }
+
+  async #close(): Promise<void> {
+    for (const done of this.#early) done();
+    await this.#handOver();
+    await this.#servers?.drain(DRAIN_MS);
+    const failures: unknown[] = [];
+    for (let close = this.#closers.pop(); close !== undefined; close = this.#closers.pop()) {
+      await close().catch((error: unknown) => failures.push(error));
+    }
+    if (failures.length > 0) throw failures[0];
+  }
+
+  /** True if it has files that it reads again while it runs. */
+  get hasLiveFiles(): boolean {
+    return this.#servers?.hasLiveFiles ?? false;
+  }
+
+  /** Reads them now; it does so by itself, too, some seconds after they have changed. Never rejects. */
+  async readFilesAgain(): Promise<void> {
+    await this.#servers?.readFilesAgain();
+  }
+
+  /** Tells OpenTelemetry the metrics of this node, until it closes, and has commands traced. */
+  reportTo({ meter, tracer }: Telemetry): void {
+    if (meter != null) {
+      const attributes = { node: this.node.id };
+      const stop = reportMetrics(meter, () => [{ attributes, measured: this.metrics.read() }]);
+      this.#closers.push(async () => stop());
+    }
+    if (tracer != null) this.tracer = new CommandTracer(tracer, openTelemetryApi(), this.node.id);
+  }
+
+  /** Keeps it from all other nodes until it is called with false, to see what becomes of them and of it. */
+  cutOff(isCutOff: boolean): void {
+    this.#transport?.cutOff(isCutOff);
+  }
+
+  /** While clients are still served: what they ask is given to the next leader. */
+  async #handOver(): Promise<void> {
+    if (this.group?.status().role !== 'leader') return;
+    // Where nobody else can lead, nobody waits for it either.
+    const options = { timeoutMs: HAND_OVER_MS, by: ITSELF };
+    await this.group.members.transfer(undefined, options).catch(() => {});
+  }
+
+  async #start(
+    settings: MemberSettings,
+    keys: readonly Uint8Array[],
+    logger: Logger,
+    events: NodeEvents,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    await checkDirectory(settings.data);
+    await refuseUnfinished(settings.data);
+    await refuseGivenUp(settings.data);
+    await refuseUnreachable(settings, logger);
+    await refuseItself(settings, logger);
+    const servers = await this.#serve(settings, logger);
+    const { scheduler } = this;
+    const platform = { ...nodePlatform({ logger, meter: this.metrics.meter }), scheduler };
+    const transport = await openTransport(settings, platform, servers.tls);
+    this.#transport = transport;
+    this.#closers.push(() => transport.close());
+    const room: InRoom = (work) => whenRoom(work, platform, signal);
+    await room(() => makeDirectory(settings.data));
+    const { node, checkpoints: store } = await openNode(
+      settings,
+      keys,
+      transport,
+      platform,
+      room,
+      (done, all) => events.reading?.(done, all),
+    );
+    const checkpoints = new WatchedLeases(store, platform.clock);
+    // The node closes the transport that it was given.
+    this.#closers.pop();
+    const audit = await AuditLog.open(settings.data, settings.id, platform);
+    this.audit = audit;
+    // After the node, of which orders that were under way then end.
+    this.#closers.push(() => audit.close());
+    this.#closers.push(() => node.close());
+    this.failed = node.failed;
+    this.memory = this.#watchMemory(settings, platform);
+    const ordered = (order: Order): void => this.#ordered(order);
+    try {
+      // Again: only now nobody else can have the directory.
+      await refuseGivenUp(settings.data);
+      const group = await room(() =>
+        node.join(joinOptions(settings, keys, this.machine, checkpoints, ordered)),
+      );
+      this.#serveGroup(group, checkpoints, platform, events);
+    } catch (error) {
+      // Whoever opened it still has it, since there is no group to close it.
+      await new Promise<void>((resolve) => checkpoints.close(() => resolve()));
+      throw error;
+    }
+  }
+
+  /** Servers end after the node does: it tells who still waits what became of it. */
+  async #serve(settings: MemberSettings, logger: Logger): Promise<NodeServers> {
+    const servers = await NodeServers.open(this, settings, logger, this.#parts.loadProtocols);
+    this.#closers.push(() => servers.close());
+    this.#servers = servers;
+    this.node = { ...this.node, resp: servers.resp ?? '', http: servers.http ?? '' };
+    return servers;
+  }
+
+  #ordered({ error, ...order }: Order): void {
+    // A node that stops where nobody else can lead is no news.
+    if (order.by === ITSELF && error !== null) return;
+    const outcome = error === null ? 'done' : `${error.code} ${error.message}`;
+    const entry = this.audit?.record({ ...order, outcome });
+    if (entry !== undefined) this.overview.ordered(entry);
+  }
+
+  #watchMemory({ maxMemoryBytes }: MemberSettings, { clock, logger }: Platform): NodeMemory {
+    const limit = maxMemoryBytes ?? null;
+    const memory = new NodeMemory({ heap: processHeap, state: this.machine, clock, logger, limit });
+    this.#closers.push(async () => memory.close());
+    return memory;
+  }
+
+  #serveGroup(group: KvGroup, store: WatchedLeases, platform: Platform, events: NodeEvents): void {
+    const { clock } = platform;
+    const since = clock.now();
+    this.#aliveMs = () => clock.now() - since;
+    this.group = group;
+    this.memory?.serve(group);
+    this.overview.serve(group);
+    void tellAll(group.events(), [this.overview, this.metrics]);
+    this.checkpoints = servedCheckpoints(group, store, platform);
+    for (const done of this.#early) done();
+    this.#online = new OnlineTracker(group, (online) => events.online(this, online));
+    this.removed = this.#online.removed;
+  }
+}

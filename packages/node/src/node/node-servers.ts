@@ -1,0 +1,142 @@
+import { type Logger, SmaltiError } from '@smalti/core';
+import { Access, type KvService, type KvTraffic, NodeTls } from '../service/index.ts';
+import { certificateOf, passwordsOf } from '../settings/index.ts';
+import { type ClientPort, exposureOf } from './exposure.ts';
+import { LiveFiles } from './live-files.ts';
+import type { LoadProtocols, ProtocolServer, ServedSettings } from './protocols.ts';
+
+const NOTHING = Buffer.alloc(0);
+
+/** The servers of a node, and who may use them. What they speak is loaded only where it is served. */
+export class NodeServers {
+  /** Where they listen, with the ports that they were given; null for what is not served. */
+  resp: string | null = null;
+  http: string | null = null;
+  /** Also for the port at which other nodes come. */
+  tls: NodeTls | null = null;
+  /** Which ports serve whoever can reach them, and what to do; null if none does. */
+  exposed: string | null = null;
+  readonly #files: LiveFiles;
+  readonly #servers: ProtocolServer[] = [];
+  readonly #serverOf: { redis: ProtocolServer | null; http: ProtocolServer | null } = {
+    redis: null,
+    http: null,
+  };
+  readonly #ports: ClientPort[] = [];
+
+  private constructor(logger: Logger) {
+    this.#files = new LiveFiles(logger);
+  }
+
+  /** @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. Nothing is left open then. */
+  static async open(
+    service: KvService,
+    settings: ServedSettings,
+    logger: Logger,
+    load?: LoadProtocols,
+  ): Promise<NodeServers> {
+    const servers = new NodeServers(logger);
+    try {
+      await servers.#open(service, settings, logger, load ?? missingProtocols);
+      return servers;
+    } catch (error) {
+      await servers.close();
+      throw error;
+    }
+  }
+
+  /** What they have to do. */
+  get traffic(): KvTraffic {
+    const { redis, http } = this.#serverOf;
+    return { redis: redis?.counts ?? null, http: http?.counts ?? null };
+  }
+
+  /** True if there are files that are read again while they run. */
+  get hasLiveFiles(): boolean {
+    return !this.#files.isEmpty;
+  }
+
+  /** Reads them now; that happens by itself, too, some seconds after they have changed. Never rejects. */
+  async readFilesAgain(): Promise<void> {
+    await this.#files.look(true);
+  }
+
+  /** Answers what clients ask until they are let go, for so long at most, and takes no new ones. */
+  async drain(mostMs: number): Promise<void> {
+    await Promise.all(this.#servers.map((server) => server.drain(mostMs)));
+  }
+
+  async close(): Promise<void> {
+    this.#files.close();
+    await Promise.all(this.#servers.map((server) => server.close()));
+  }
+
+  async #open(
+    service: KvService,
+    settings: ServedSettings,
+    logger: Logger,
+    load: LoadProtocols,
+  ): Promise<void> {
+    const access = await accessOf(settings, this.#files);
+    this.tls = await tlsOf(settings, this.#files, logger);
+    const deps = { service, settings, logger, access, tls: this.tls };
+    if (settings.resp !== null) {
+      const resp = await (await load()).resp(deps);
+      this.resp = await this.#listen(resp, '--resp', settings.resp);
+      this.#serverOf.redis = resp;
+    }
+    if (settings.http !== null) {
+      const http = await (await load()).http(deps);
+      this.http = await this.#listen(http, '--http', settings.http);
+      this.#serverOf.http = http;
+    }
+    this.exposed = exposureOf(this.#ports, access);
+    if (this.exposed !== null) logger.warn(this.exposed);
+  }
+
+  async #listen(server: ProtocolServer, flag: string, given: string): Promise<string> {
+    const port = await server.listen(given);
+    this.#servers.push(server);
+    this.#ports.push({ flag, given, boundTo: server.boundTo });
+    return `${given.slice(0, given.lastIndexOf(':'))}:${port}`;
+  }
+}
+
+function missingProtocols(): never {
+  throw new SmaltiError(
+    'BAD_OPTION',
+    'cannot open a Redis or HTTP port without protocol servers: pass loadProtocols, or use @smalti/server',
+  );
+}
+
+async function accessOf(settings: ServedSettings, files: LiveFiles): Promise<Access> {
+  const { passwords = [], passwordFile: file = null, protectedMode = false } = settings;
+  const access = new Access(passwords, protectedMode);
+  if (file !== null) {
+    await files.add([{ flag: '--password-file', file }], ([bytes = NOTHING]) => {
+      access.accept(passwordsOf(file, bytes));
+    });
+  }
+  return access;
+}
+
+async function tlsOf(settings: ServedSettings, files: LiveFiles, logger: Logger): Promise<NodeTls | null> {
+  const { tls: named = null } = settings;
+  if (named === null) return null;
+  const { certFile, keyFile, optional } = named;
+  const made: NodeTls[] = [];
+  const both = [
+    { flag: '--tls-cert-file', file: certFile },
+    { flag: '--tls-key-file', file: keyFile },
+  ];
+  await files.add(both, ([cert = NOTHING, key = NOTHING]) => {
+    const certificate = certificateOf(named, cert, key);
+    const until = certificate.until.toISOString();
+    if (certificate.until.getTime() < Date.now())
+      logger.warn('the certificate has expired: clients refuse it', { certFile, until });
+    const [tls] = made;
+    if (tls === undefined) made.push(new NodeTls(certificate, optional));
+    else tls.renew(certificate);
+  });
+  return made[0] ?? null;
+}

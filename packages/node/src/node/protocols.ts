@@ -1,0 +1,50 @@
+import type { Logger } from '@smalti/core';
+import type { Access, KvService, NodeTls, ServerCounts } from '../service/index.ts';
+import type { MemberSettings } from '../settings/index.ts';
+
+/** The settings that protocol servers read: addresses, credentials and limits. */
+export type ServedSettings = Pick<
+  MemberSettings,
+  | 'resp'
+  | 'http'
+  | 'adminToken'
+  | 'passwords'
+  | 'passwordFile'
+  | 'protectedMode'
+  | 'tls'
+  | 'limits'
+  | 'servers'
+>;
+
+/** A server for one client protocol. The node opens, drains and closes it. */
+export interface ProtocolServer {
+  readonly counts: ServerCounts;
+  readonly boundTo: string;
+  listen(address: string): Promise<number>;
+  drain(timeoutMs: number): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** The node passes these dependencies to each protocol server. */
+export interface ProtocolDeps {
+  readonly service: KvService;
+  readonly settings: ServedSettings;
+  readonly logger: Logger;
+  readonly access: Access;
+  readonly tls: NodeTls | null;
+}
+
+/** Creates a server for each client protocol. `@smalti/server` exports the implementation as `protocols`. */
+export interface Protocols {
+  resp(deps: ProtocolDeps): Promise<ProtocolServer>;
+  http(deps: ProtocolDeps): Promise<ProtocolServer>;
+}
+
+/** Loads the protocol servers. The node calls it only when it opens a client port. */
+export type LoadProtocols = () => Promise<Protocols>;
+
+/** The program that starts a node supplies these parts. */
+export interface NodeParts {
+  /** Required if the node opens a Redis or HTTP port. */
+  readonly loadProtocols?: LoadProtocols;
+}

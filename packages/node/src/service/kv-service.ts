@@ -1,0 +1,62 @@
+import type { Scheduler } from '@smalti/core';
+import type { KvCommand, KvQuery, KvResult } from '@smalti/keyspace';
+import type { Group, GroupHandle } from '@smalti/raft';
+import type { KvMachine } from '../machine/index.ts';
+import type { CommandTimes } from '../overview/command-times.ts';
+import type { KvAudit } from './kv-audit.ts';
+import type { KvCheckpoints } from './kv-checkpoints.ts';
+import type { KvMemory } from './kv-memory.ts';
+import type { KvMetrics } from './kv-metrics.ts';
+import type { KvOverview } from './kv-overview.ts';
+import type { KvRehearsal } from './kv-rehearsal.ts';
+import type { KvTracer } from './kv-tracer.ts';
+import type { KvTraffic } from './kv-traffic.ts';
+
+export type KvGroup = Group<KvCommand, KvQuery, KvResult>;
+export type KvHandle = GroupHandle<KvCommand, KvQuery, KvResult>;
+
+/** What the servers of a node stand on. */
+export interface KvService {
+  /** The node's id, its version, and its addresses, for people and programs that ask. */
+  readonly node: {
+    readonly id: string;
+    readonly version: string;
+    readonly listen: string;
+    readonly resp: string;
+    readonly http: string;
+  };
+  /** The group's machine. Read without asking the group, it tells only what this node has. */
+  readonly machine: KvMachine;
+  /** Null while the log is being opened, and again when the node stops. */
+  readonly group: KvGroup | null;
+  /** Of the group, whose turns its servers share; absent where they have turns of their own. */
+  readonly scheduler?: Scheduler;
+  /** Resolves when there is a group, or when a client has waited for that as long as for a leader. */
+  opened(): Promise<void>;
+  /** Null while there is no group, and where none are kept. */
+  readonly checkpoints: KvCheckpoints | null;
+  /** True while this node leads or follows a leader, once it has applied what was committed before. */
+  readonly online: boolean;
+  /** Why this node passes for ready though it is not online: others wait for that, and it for them. Else null. */
+  readonly awaitedPeers: string | null;
+  /** Which ports serve whoever can reach them, be it from other machines, and what to do; null or absent if none does. */
+  readonly exposed?: string | null;
+  /** Null or absent where nobody looks at it, and then nothing is refused for want of it. */
+  readonly memory?: KvMemory | null;
+  /** Until when its certificate is good, and whether clients may come without TLS; null or absent if it has none. */
+  readonly tls?: { readonly until: Date; readonly optional: boolean } | null;
+  /** What is known of the whole cluster; null or absent where nobody looks at it. */
+  readonly overview?: KvOverview | null;
+  /** How long commands of clients take; null or absent where nobody wants to know. */
+  readonly times?: CommandTimes | null;
+  /** What can be measured of the node; null or absent where nobody measures. */
+  readonly metrics?: KvMetrics | null;
+  /** What its servers have to do; null or absent where that is not known. */
+  readonly traffic?: KvTraffic | null;
+  /** Null while there is no log yet; null or absent where none is kept. */
+  readonly audit?: KvAudit | null;
+  /** Null or absent where nobody traces. */
+  readonly tracer?: KvTracer | null;
+  /** Null or absent unless `smalti start` runs this node. */
+  readonly rehearsal?: KvRehearsal | null;
+}

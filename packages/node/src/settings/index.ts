@@ -1,0 +1,16 @@
+export { type ClientTls, certificateOf } from './certificates.ts';
+export type { LogLevel } from './checks.ts';
+export { type GroupKeys, readKeyFile } from './key-file.ts';
+export { nodeSettings } from './node-settings.ts';
+export { passwordsOf } from './passwords.ts';
+export type {
+  MemberSettings,
+  NodeSettings,
+  ServerLimits,
+  StartSettings,
+  SyncChoice,
+  TlsFiles,
+} from './settings.ts';
+export type { Flags } from './settings-source.ts';
+export { oddWordIn } from './typing-hints.ts';
+export { UsageError } from './usage-error.ts';

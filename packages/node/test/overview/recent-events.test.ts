@@ -1,0 +1,134 @@
+import { cursor, toIndex, toPeerId } from '@smalti/core';
+import type { GroupNews } from '@smalti/raft';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { CommandTimes } from '../../src/overview/index.ts';
+import { RecentEvents } from '../../src/overview/recent-events.ts';
+
+const n2 = toPeerId('n2');
+let now: number;
+let sources: Record<string, number>;
+let events: RecentEvents;
+
+const happens = (news: GroupNews) => events.heard({ ...news, time: now });
+
+beforeEach(() => {
+  now = 1_000;
+  sources = {};
+  events = new RecentEvents(
+    'n1',
+    () => sources,
+    () => now,
+  );
+});
+
+describe('recent events', () => {
+  it('are told in words, and those for programs are not', () => {
+    happens({ type: 'role', role: 'follower', term: 3 as never });
+    happens({ type: 'leader', leader: n2, term: 3 as never });
+    happens({ type: 'online', online: false });
+    happens({ type: 'disk', full: true });
+    happens({ type: 'checkpoint', stage: 'agreed', marker: cursor(3, 12_345), root: 'ab' as never });
+    expect(events.told.map(({ tone, text }) => `${tone}: ${text}`)).toEqual([
+      'good: n2 leads, in term 3',
+      'bad: n1 is offline',
+      'bad: the disk of n1 is full',
+      'plain: a checkpoint was taken at entry 12,345',
+    ]);
+  });
+
+  it('are the newest, and short', () => {
+    for (let at = 0; at < 100; at++)
+      happens({ type: 'note', level: 'warn', text: `${at} ${'long '.repeat(100)}` });
+    expect(events.told).toHaveLength(40);
+    expect(events.told.at(-1)?.text).toMatch(/^n1: 99 long/);
+    expect(events.told.at(-1)?.text).toHaveLength(301);
+  });
+
+  it('tell that a node is back, and not that it was found first', () => {
+    const peer = { peer: n2, incarnation: 'ab' as never };
+    happens({ type: 'bonded', ...peer, address: '' });
+    happens({ type: 'unbonded', ...peer, code: 'LINK_LOST', reason: 'gone' });
+    happens({ type: 'bonded', ...peer, address: '' });
+    expect(events.told.map(({ text }) => text)).toEqual([
+      'n2 cannot be reached any more',
+      'n2 can be reached',
+    ]);
+  });
+
+  it('say for how long somebody has led', () => {
+    expect(events.ledMs(n2)).toBeNull();
+    happens({ type: 'leader', leader: n2, term: 3 as never });
+    now += 5_000;
+    expect(events.ledMs(n2)).toBe(5_000);
+    expect(events.ledMs('n3')).toBeNull();
+  });
+});
+
+describe('a session that catches up', () => {
+  const progress = {
+    phase: 'fetching',
+    bytesDone: 10,
+    bytesTotal: 40,
+    partsReused: 0,
+    peers: [n2],
+    sources: new Map([[n2, 3]]),
+    remainingMs: 900,
+  };
+
+  it('is shown as it goes on, and for a while with what has become of it', () => {
+    expect(events.catchUp(null)).toBeNull();
+    sources = { n2: 100 };
+    happens({
+      type: 'catch-up',
+      stage: 'opened',
+      strategy: 'replay',
+      position: cursor(1, 5),
+      ceiling: toIndex(9),
+    });
+    happens({ type: 'catch-up', stage: 'progress', strategy: 'replay', progress });
+    now += 500;
+    expect(events.catchUp({ ...progress, bytesDone: 20 })).toMatchObject({
+      bytesDone: 20,
+      leftMs: 900,
+      tookMs: 500,
+      outcome: null,
+    });
+    sources = { n2: 107, n3: 4 };
+    happens({ type: 'catch-up', stage: 'done', strategy: 'replay' });
+    now += 10_000;
+    const over = {
+      bytesDone: 40,
+      sources: { n2: 7, n3: 4 },
+      peers: [],
+      leftMs: null,
+      tookMs: 500,
+      outcome: 'done',
+    };
+    expect(events.catchUp(null)).toMatchObject(over);
+    now += 10_000;
+    expect(events.catchUp(null)).toBeNull();
+  });
+
+  it.each([
+    ['as done if the leader has sent the rest', [], { outcome: 'done', bytesDone: 40 }],
+    ['as ended if the disk is full', [true], { outcome: 'ended', bytesDone: 10 }],
+    ['as done if the disk was full once', [true, false], { outcome: 'done', bytesDone: 40 }],
+  ])('and is not needed any more is shown %s', (_, fills, shown) => {
+    const strategy = 'replay';
+    happens({ type: 'catch-up', stage: 'opened', strategy, position: cursor(1, 5), ceiling: toIndex(9) });
+    happens({ type: 'catch-up', stage: 'progress', strategy, progress });
+    for (const full of fills) happens({ type: 'disk', full });
+    happens({ type: 'catch-up', stage: 'ended', strategy });
+    expect(events.catchUp(null)).toMatchObject(shown);
+  });
+});
+
+it('looks at some commands, and only while somebody wants to know', () => {
+  const times = new CommandTimes(() => now);
+  times.took(5, 1);
+  expect(times.report()).toBeNull();
+  for (let ms = 1; ms <= 100; ms++) times.took(ms, ms === 64 ? 37 : 1);
+  expect(times.report()).toEqual({ looked: 100, halfMs: 50, mostMs: 64 });
+  now += 20_000;
+  expect(times.report()).toBeNull();
+});

@@ -1,0 +1,90 @@
+import type { ClusterView, MemberView, RehearsedNode } from '@smalti/node/view';
+import { count, duration, list } from './figures.ts';
+
+/** How it stands with one node, in a word. */
+export type Condition =
+  | 'leads'
+  | 'follows'
+  | 'catches up'
+  | 'offline'
+  | 'unreachable'
+  | 'killed'
+  | 'paused'
+  | 'cut off'
+  | 'blank';
+
+/** How it stands with the cluster, for who looks for two seconds. */
+export interface Summary {
+  readonly isWell: boolean;
+  readonly title: string;
+  readonly more: string;
+}
+
+const STRUCK: Readonly<Record<RehearsedNode['state'], Condition | null>> = {
+  runs: null,
+  ended: 'killed',
+  paused: 'paused',
+  'cut-off': 'cut off',
+};
+
+export function conditionOf(view: ClusterView, { id, role, report }: MemberView): Condition {
+  const struck = view.rehearsal?.nodes.find((node) => node.id === id);
+  const why = struck === undefined ? null : STRUCK[struck.state];
+  if (why !== null) return why;
+  if (report === null) return 'unreachable';
+  if (role === 'blank') return 'blank';
+  if (report.catchUp !== null && report.catchUp.outcome === null) return 'catches up';
+  if (!report.online) return 'offline';
+  return report.role === 'leader' ? 'leads' : 'follows';
+}
+
+export function summaryOf(view: ClusterView): Summary {
+  const conditions = view.members.map((member) => [member, conditionOf(view, member)] as const);
+  const are = (...wanted: readonly Condition[]): string[] =>
+    conditions.filter(([, condition]) => wanted.includes(condition)).map(([{ id }]) => id);
+  const [own] = conditions.filter(([{ id }]) => id === view.by);
+  if (own?.[1] === 'blank') return blank(view);
+  if (own?.[1] === 'cut off') {
+    const more = 'It tells this page, and hears nobody: what the others do is seen on theirs.';
+    return { isWell: false, title: `${view.by} is cut off from the others`, more };
+  }
+  const [leader] = conditions.filter(([, condition]) => condition === 'leads');
+  const missing = are('offline', 'unreachable', 'killed', 'paused', 'cut off');
+  if (leader === undefined) return leaderless(view, missing);
+  const [{ id, report }] = leader;
+  const since = report?.ledMs == null ? '' : ` for ${duration(report.ledMs)}`;
+  const more = `${id} has led${since}, in term ${count(report?.term ?? view.term)}.`;
+  const learning = are('catches up');
+  if (missing.length > 0) {
+    return {
+      isWell: false,
+      title: `${list(missing)} ${missing.length === 1 ? 'is' : 'are'} missing, the others go on`,
+      more,
+    };
+  }
+  if (learning.length > 0) {
+    return {
+      isWell: true,
+      title: `${list(learning)} ${learning.length === 1 ? 'catches' : 'catch'} up with the others`,
+      more,
+    };
+  }
+  const all = conditions.length === 1 ? 'The only node is well' : `All ${conditions.length} nodes are well`;
+  return { isWell: true, title: all, more };
+}
+
+function leaderless({ members }: ClusterView, missing: readonly string[]): Summary {
+  const voters = members.filter(({ role }) => role === 'voter');
+  const there = voters.filter(({ id }) => !missing.includes(id)).length;
+  const needed = Math.floor(voters.length / 2) + 1;
+  const more =
+    there < needed
+      ? `Only ${there} of ${voters.length} voters are there, and ${needed} have to agree: nothing is written until more come back.`
+      : 'They elect one, which takes a second or two.';
+  return { isWell: false, title: 'Nobody leads', more };
+}
+
+function blank({ by }: ClusterView): Summary {
+  const more = 'It waits for the others with which it is to found one, or for a member to take it in.';
+  return { isWell: false, title: `${by} belongs to no cluster yet`, more };
+}

@@ -1,0 +1,175 @@
+import type { EntryView, KeyContent, KeyPage, KeySummary } from '@smalti/node/view';
+import { ask, knownToken } from './ask.ts';
+import { dumpOf, jsonOf, latin1Of, nameOf, percentOf, textOf } from './bytes.ts';
+import type { Deed } from './deeds.ts';
+import { button, byId, make, say } from './dom.ts';
+import { bytes, count, duration } from './figures.ts';
+import { showDeeds } from './node-row.ts';
+import { question } from './question.ts';
+
+const search = byId<HTMLFormElement>('search');
+const keys = byId('keys');
+const moreKeys = byId<HTMLButtonElement>('more-keys');
+const moreEntries = byId<HTMLButtonElement>('more-entries');
+/** What the buttons for more go on with. */
+let next: { keys: string | null; entries: string | null } = { keys: null, entries: null };
+let shown: string | null = null;
+
+search.addEventListener('submit', (event) => {
+  event.preventDefault();
+  void showKeys();
+});
+moreKeys.addEventListener('click', () => void addKeys(next.keys));
+moreEntries.addEventListener('click', () => {
+  if (shown !== null) void addEntries(shown, next.entries);
+});
+
+/** Looks for the keys anew, with what the fields say. */
+export async function showKeys(): Promise<void> {
+  keys.replaceChildren();
+  await addKeys(null);
+}
+
+async function addKeys(after: string | null): Promise<void> {
+  const fields = new FormData(search);
+  const prefix = percentOf(latin1Of(String(fields.get('prefix') ?? '')));
+  const rest = after === null ? '' : `&after=${percentOf(after)}`;
+  const found = await ask<KeyPage>(`page/keys?prefix=${prefix}&type=${fields.get('type')}${rest}`);
+  keys.append(...found.keys.map(lineOf));
+  next = { ...next, keys: found.next };
+  moreKeys.hidden = found.next === null;
+  const none =
+    keys.children.length === 0
+      ? found.next === null
+        ? ' None is like that.'
+        : ' None of the first is like that.'
+      : '';
+  say(
+    byId('data-state'),
+    `${count(found.total)} ${found.total === 1 ? 'key' : 'keys'}, as this node has them.${none}`,
+  );
+}
+
+function lineOf(summary: KeySummary): HTMLElement {
+  const { key, type } = summary;
+  const open = button('', () => void showContent(key));
+  open.append(
+    make('span', { class: 'key' }, nameOf(key) || '(empty)'),
+    make('span', { class: 'quiet' }, `${named(type)}, ${sizeOf(summary)}`),
+  );
+  return make('li', {}, open);
+}
+
+async function showContent(key: string): Promise<void> {
+  shown = key;
+  byId('content-value').replaceChildren();
+  byId('content').hidden = false;
+  say(byId('content-title'), nameOf(key) || '(empty)');
+  const content = await addEntries(key, null);
+  byId('content-title').focus();
+  showDeeds(byId('content-deeds'), knownToken() === null ? [] : deedsOf(content), nameOf(key));
+}
+
+async function addEntries(key: string, from: string | null): Promise<KeyContent> {
+  const rest = from === null ? '' : `&from=${percentOf(from)}`;
+  const content = await ask<KeyContent>(`page/key?key=${percentOf(key)}${rest}`);
+  const { type, value, entries, expiresMs } = content;
+  const expiry = expiresMs === null ? 'never expires' : `expires in ${duration(expiresMs)}`;
+  say(byId('content-facts'), `${named(type)}, ${sizeOf(content)}, ${expiry}`);
+  next = { ...next, entries: content.next };
+  moreEntries.hidden = content.next === null;
+  const place = byId('content-value');
+  if (value !== null) place.replaceChildren(shownValue(value, content.size));
+  else if (from === null) place.replaceChildren(tableOf(content));
+  else place.querySelector('tbody')?.append(...entries.map((entry) => rowOf(entry, type)));
+  return content;
+}
+
+/** A string, as what it seems to be; its bytes can always be seen. */
+function shownValue(value: string, size: number): HTMLElement {
+  const text = textOf(value);
+  const json = text === null || value.length < size ? null : jsonOf(text);
+  const rest = size > value.length ? `\n… and ${bytes(size - value.length)} more` : '';
+  const forms = new Map([
+    ...(json === null ? [] : [['JSON', json] as const]),
+    ...(text === null ? [] : [['Text', text + rest] as const]),
+    ['Bytes', dumpOf(value.slice(0, 4_096)) + (value.length > 4_096 ? '\n…' : '')] as const,
+  ]);
+  const [[first = '', content = ''] = []] = [...forms];
+  const shownAs = make('pre', { tabindex: '0', 'aria-label': 'Value' }, content);
+  const choices = [...forms.keys()].map((form) => {
+    const choice = button(form, () => {
+      say(shownAs, forms.get(form) ?? '');
+      for (const each of choices) each.setAttribute('aria-pressed', String(each === choice));
+    });
+    choice.setAttribute('aria-pressed', String(form === first));
+    return choice;
+  });
+  return make(
+    'div',
+    {},
+    make('p', { class: 'forms', role: 'group', 'aria-label': 'Show the value as' }, ...choices),
+    shownAs,
+  );
+}
+
+function tableOf({ type, entries }: KeyContent): HTMLElement {
+  const names: Readonly<Record<string, readonly string[]>> = {
+    hash: ['Field', 'Value'],
+    list: ['Place', 'Value'],
+    set: ['Member'],
+    zset: ['Score', 'Member'],
+  };
+  const head = (names[type] ?? []).map((name) => make('th', { scope: 'col' }, name));
+  const rows = entries.map((entry) => rowOf(entry, type));
+  return make('table', {}, make('thead', {}, make('tr', {}, ...head)), make('tbody', {}, ...rows));
+}
+
+function rowOf({ name, value, bytes: size, score }: EntryView, type: string): HTMLElement {
+  const rest = value !== null && size > value.length ? ` … ${bytes(size - value.length)} more` : '';
+  const texts =
+    type === 'zset'
+      ? [String(score), nameOf(name)]
+      : [nameOf(name), ...(value === null ? [] : [nameOf(value) + rest])];
+  return make('tr', {}, ...texts.map((text) => make('td', {}, text)));
+}
+
+function deedsOf({ key, type, value, size, expiresMs }: KeyContent): Deed[] {
+  const name = nameOf(key) || '(empty)';
+  const path = `kv/${percentOf(key)}`;
+  const text = value === null || value.length < size ? null : textOf(value);
+  const remove = {
+    title: `Delete ${name}?`,
+    text:
+      type === 'string'
+        ? 'The key and its value are gone then, on all nodes.'
+        : `All ${count(size)} entries are gone then, on all nodes.`,
+    deed: 'Delete it',
+    act: async () => {
+      await ask(path, { method: 'DELETE' });
+      byId('content').hidden = true;
+      await showKeys();
+    },
+  };
+  const write = {
+    title: `Change ${name}?`,
+    text: expiresMs === null ? 'On all nodes.' : 'On all nodes. It does not expire any more then.',
+    deed: 'Write it',
+    fields: [{ label: 'Value', kind: 'text', value: text ?? '' } as const],
+    act: async ([given = '']: readonly string[]) => {
+      await ask(path, { method: 'PUT', body: new TextEncoder().encode(given) });
+      await showContent(key);
+    },
+  };
+  const deeds = [{ label: 'Delete', act: () => question(remove) }];
+  return text === null ? deeds : [{ label: 'Change', act: () => question(write) }, ...deeds];
+}
+
+function named(type: string): string {
+  return type === 'zset' ? 'sorted set' : type;
+}
+
+function sizeOf({ type, size }: KeySummary): string {
+  if (type === 'string') return bytes(size);
+  return `${count(size)} ${size === 1 ? 'entry' : 'entries'}`;
+}

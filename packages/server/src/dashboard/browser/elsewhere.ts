@@ -1,0 +1,40 @@
+import type { ClusterView } from '@smalti/node/view';
+
+/** Where another node serves this page. */
+export interface Place {
+  readonly id: string;
+  readonly url: string;
+}
+
+/**
+ * The pages of the other nodes that run, as far as they are reached as this one was: at its own port, and without a prefix.
+ *
+ * @param here `location` of this page.
+ */
+export function elsewhere(view: ClusterView, here: Pick<URL, 'protocol' | 'port' | 'pathname'>): Place[] {
+  if (view.rehearsal !== null) {
+    const running = view.rehearsal.nodes.filter(({ id, state }) => id !== view.by && state === 'runs');
+    return running.map(({ id, http }) => ({ id, url: `${here.protocol}//${http}/` }));
+  }
+  const own = view.members.find(({ id }) => id === view.by)?.report;
+  if (own == null || here.pathname !== '/' || portOf(own.http) !== here.port) return [];
+  return view.members.flatMap(({ id, address, report }) => {
+    // Some serve no page, and some only those on their own machine.
+    if (id === view.by || report === null || report.http === '') return [];
+    if (isLocal(report.http) && !isLocal(address)) return [];
+    const url = `${report.isSecure ? 'https' : 'http'}://${hostOf(address)}:${portOf(report.http)}/`;
+    return URL.canParse(url) ? [{ id, url }] : [];
+  });
+}
+
+function hostOf(address: string): string {
+  return address.slice(0, address.lastIndexOf(':'));
+}
+
+function portOf(address: string): string {
+  return address.slice(address.lastIndexOf(':') + 1);
+}
+
+function isLocal(address: string): boolean {
+  return /^(?:127\.|\[::1\]|localhost:)/.test(address);
+}

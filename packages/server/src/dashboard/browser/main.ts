@@ -1,0 +1,171 @@
+import type { ClusterView } from '@smalti/node/view';
+import { ask, keepToken, knownToken, takeTokenFromAddress } from './ask.ts';
+import { summaryOf } from './condition.ts';
+import { showKeys } from './data-view.ts';
+import { deedsOfAll } from './deeds.ts';
+import { arrange, byId, make, say } from './dom.ts';
+import { elsewhere, type Place } from './elsewhere.ts';
+import { NodeRow, showDeeds } from './node-row.ts';
+import { showCheckpoints, showDistances, showEvents } from './panels.ts';
+import { question } from './question.ts';
+import { showTraffic } from './traffic.ts';
+
+const EVERY_MS = 1_000;
+/** After so many questions without an answer the page says so. */
+const PATIENCE = 2;
+
+/** How long it stays to be read that something went wrong. */
+const READ_MS = 8_000;
+
+const rows = new Map<string, NodeRow>();
+let view: ClusterView | null = null;
+let rate = 0;
+
+function show(seen: ClusterView): void {
+  view = seen;
+  const { title, more, isWell } = summaryOf(seen);
+  say(byId('state'), title);
+  say(byId('state-more'), more);
+  byId('state').dataset.tone = isWell ? 'good' : 'bad';
+  document.title = `${title} – Smalti`;
+  rate = showTraffic(seen);
+  showNodes(seen);
+  showEvents(seen);
+  showDistances(seen);
+  showCheckpoints(seen);
+  showOrigin(seen);
+}
+
+function showNodes(seen: ClusterView): void {
+  const shown = seen.members.map((member) => {
+    const key = `${member.id}@${member.incarnation}`;
+    const row = rows.get(key) ?? new NodeRow();
+    rows.set(key, row);
+    row.show(seen, member, rate, () => leave(seen));
+    return row;
+  });
+  for (const [key, row] of rows) if (!shown.includes(row)) rows.delete(key);
+  arrange(
+    byId('nodes'),
+    shown.map(({ element }) => element),
+  );
+  const isKnown = knownToken() !== null;
+  byId('deeds').hidden = !isKnown;
+  showDeeds(byId('deeds'), isKnown ? deedsOfAll(seen) : [], '');
+  say(byId('lock'), isKnown ? 'Lock changes' : 'Unlock changes');
+}
+
+/** Which node tells all this, and where else it can be seen. */
+function showOrigin(seen: ClusterView): void {
+  const version = seen.members.find(({ id }) => id === seen.by)?.report?.version ?? '';
+  const words = `As ${seen.by} knows it. Smalti ${version}${seen.cluster === null ? '' : `, cluster ${seen.cluster.slice(0, 8)}`}`;
+  const places = elsewhere(seen, location);
+  const by = byId('by');
+  const shown = JSON.stringify([words, places, knownToken()]);
+  if (by.dataset.shown === shown) return;
+  by.dataset.shown = shown;
+  by.replaceChildren(`${words}. `, ...linksTo(seen, places));
+}
+
+function linksTo(seen: ClusterView, places: readonly Place[]): (Node | string)[] {
+  const links = places.map((place) => make('a', { href: addressOf(seen, place) }, place.id));
+  return links.flatMap((link, at) => [at === 0 ? 'See it from ' : ' or ', link]);
+}
+
+/** The nodes of `smalti start` have the same token. */
+function addressOf({ rehearsal }: ClusterView, { url }: Place): string {
+  const token = rehearsal === null ? null : knownToken();
+  return token === null ? url : `${url}#token=${encodeURIComponent(token)}`;
+}
+
+/** The node that serves this page is struck: it goes on with another. */
+function leave(seen: ClusterView): void {
+  const [place] = elsewhere(seen, location);
+  if (place !== undefined) location.assign(addressOf(seen, place));
+}
+
+/** A page that nobody sees asks nothing. */
+async function untilSeen(): Promise<void> {
+  while (document.hidden || byId('cluster-view').hidden) {
+    const heard = new AbortController();
+    await new Promise((resolve) => {
+      document.addEventListener('visibilitychange', resolve, { signal: heard.signal });
+      addEventListener('hashchange', resolve, { signal: heard.signal });
+    });
+    heard.abort();
+  }
+}
+
+async function watch(): Promise<never> {
+  for (let failures = 0; ; ) {
+    await untilSeen();
+    const next = new Promise((resolve) => setTimeout(resolve, EVERY_MS));
+    const answer = await ask<ClusterView>('page/cluster', { token: false }).catch((error: Error) => error);
+    if (answer instanceof Error) {
+      failures++;
+      const links = view === null ? [] : linksTo(view, elsewhere(view, location));
+      if (failures >= PATIENCE) notice(`${answer.message} What is shown is from before. `, ...links);
+    } else {
+      if (failures >= PATIENCE) notice();
+      failures = 0;
+      show(answer);
+    }
+    await next;
+  }
+}
+
+function notice(...words: readonly (Node | string)[]): void {
+  const place = byId('notice');
+  place.hidden = words.length === 0;
+  if (
+    place.textContent !== words.map((each) => (typeof each === 'string' ? each : each.textContent)).join('')
+  ) {
+    place.replaceChildren(...words);
+  }
+}
+
+function route(): void {
+  const isData = location.hash === '#data';
+  byId('cluster-view').hidden = isData;
+  byId('data-view').hidden = !isData;
+  for (const link of document.querySelectorAll('nav a')) {
+    const isHere = (link.getAttribute('href') === '#data') === isData;
+    if (isHere) link.setAttribute('aria-current', 'page');
+    else link.removeAttribute('aria-current');
+  }
+  if (isData) void showKeys();
+}
+
+function unlock(): void {
+  question({
+    title: 'Unlock changes?',
+    text: 'With the token of the operator this page can change the group and its data. smalti start keeps it in .smalti/admin.token.',
+    deed: 'Unlock',
+    fields: [{ label: 'Token', kind: 'secret' }],
+    act: async ([given = '']) => {
+      keepToken(given.trim());
+      try {
+        await ask('page/token');
+      } catch (error) {
+        keepToken(null);
+        throw error;
+      }
+      if (view !== null) showNodes(view);
+    },
+  });
+}
+
+byId('lock').addEventListener('click', () => {
+  if (knownToken() === null) return unlock();
+  keepToken(null);
+  if (view !== null) showNodes(view);
+});
+addEventListener('hashchange', route);
+// What a button did that has no dialog.
+addEventListener('unhandledrejection', ({ reason }) => {
+  notice((reason as Error).message);
+  setTimeout(() => notice(), READ_MS);
+});
+takeTokenFromAddress();
+route();
+void watch();

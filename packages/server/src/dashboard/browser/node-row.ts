@@ -1,0 +1,153 @@
+import type { CatchUpReport, ClusterView, MemberView } from '@smalti/node/view';
+import { knownToken } from './ask.ts';
+import { type Condition, conditionOf } from './condition.ts';
+import { type Deed, deedsOf } from './deeds.ts';
+import { arrange, button, make, say } from './dom.ts';
+import { bytes, count, duration, list, milliseconds } from './figures.ts';
+
+/** Entries that a node may lack because the nodes were asked one after the other. */
+const EVEN = 50;
+/** What has room beside the buttons. */
+const MOST_FACTS = 3;
+/** How far the strip of a log moves in a second at most, in pixels. */
+const FASTEST = 90;
+
+/** One node: who it is, how far its log is, and what can be done to it. */
+export class NodeRow {
+  readonly #name = make('h3');
+  readonly #does = make('span', { class: 'does' });
+  readonly #laid = make('span', { class: 'laid' });
+  readonly #strip = make('span', { class: 'strip', 'aria-hidden': 'true' }, this.#laid);
+  readonly #position = make('span', { class: 'position' });
+  readonly #facts = make('p', { class: 'facts quiet' });
+  readonly #bar = make('progress', { max: '1' });
+  readonly #progress = make('p');
+  readonly #catchUp = make('div', { class: 'catch-up', hidden: '' }, this.#bar, this.#progress);
+  readonly #trouble = make('p', { class: 'problem', hidden: '' });
+  readonly #deeds = make('p', { class: 'deeds' });
+  readonly element = make(
+    'li',
+    {},
+    make(
+      'div',
+      { class: 'who' },
+      make('span', { class: 'tile', 'aria-hidden': 'true' }),
+      this.#name,
+      this.#does,
+    ),
+    make(
+      'div',
+      {},
+      make('div', { class: 'log' }, this.#strip, this.#position),
+      make('div', { class: 'below' }, this.#facts, this.#deeds),
+      this.#catchUp,
+      this.#trouble,
+    ),
+  );
+  #moved = 0;
+  #end: number | null = null;
+
+  /**
+   * @param rate what is written in a second: nodes are not asked at the same moment, and may seem to lack that.
+   * @param left called when the node that serves this page does so no more.
+   */
+  show(view: ClusterView, member: MemberView, rate: number, left: () => void): void {
+    const condition = conditionOf(view, member);
+    const { id, role, report } = member;
+    this.element.dataset.condition = condition;
+    say(this.#name, id);
+    say(this.#does, role === 'learner' ? `${condition}, does not vote` : condition);
+    const end = endOf(view, member);
+    const newest = Math.max(...view.members.map(({ report }) => report?.committed ?? 0));
+    const lacks = end === null || newest - end <= Math.max(EVEN, rate) ? 0 : newest - end;
+    this.#showLog(end, lacks);
+    const behind = lacks === 0 ? [] : [`${count(lacks)} entries behind`];
+    say(this.#facts, [...behind, ...factsOf(view, member, condition)].slice(0, MOST_FACTS).join(' · '));
+    this.#showCatchUp(id, condition === 'killed' ? null : (report?.catchUp ?? null));
+    this.#trouble.hidden = report?.trouble == null;
+    say(this.#trouble, report?.trouble ?? '');
+    showDeeds(this.#deeds, knownToken() === null ? [] : deedsOf(view, member, condition, left), id);
+  }
+
+  #showLog(end: number | null, lacks: number): void {
+    // A hundred entries show, and so do ten million.
+    const gap = lacks === 0 ? 0 : Math.min(0.8, Math.log10(lacks) / 9);
+    this.#laid.style.width = `${Math.round((1 - gap) * 1_000) / 10}%`;
+    const grown = this.#end === null || end === null ? 0 : Math.max(0, end - this.#end);
+    this.#end = end;
+    this.#moved += Math.min(FASTEST, Math.round(12 * Math.log2(1 + grown)));
+    this.#laid.style.backgroundPositionX = `${-this.#moved}px`;
+    say(this.#position, end === null ? '' : `entry ${count(end)}`);
+  }
+
+  #showCatchUp(id: string, session: CatchUpReport | null): void {
+    this.#catchUp.hidden = session === null;
+    if (session === null) return;
+    const { bytesDone, bytesTotal, outcome } = session;
+    this.#bar.setAttribute('aria-label', `${id} catches up`);
+    if (outcome === 'done') this.#bar.value = 1;
+    else if (bytesTotal === null || bytesTotal === 0) this.#bar.removeAttribute('value');
+    else this.#bar.value = Math.min(1, bytesDone / bytesTotal);
+    say(this.#progress, progressOf(session));
+  }
+}
+
+/** Buttons stay as they are while they say the same: one of them may have the focus. */
+export function showDeeds(place: HTMLElement, deeds: readonly Deed[], about: string): void {
+  const words = deeds.map(({ label }) => label).join('|');
+  const acts = new Map(deeds.map(({ label, act }) => [label, act]));
+  latest.set(place, acts);
+  if (place.dataset.words === words) return;
+  place.dataset.words = words;
+  const act = (label: string) => (): void => latest.get(place)?.get(label)?.();
+  arrange(
+    place,
+    deeds.map(({ label }) => button(label, act(label), { 'aria-label': `${label} ${about}`.trim() })),
+  );
+}
+
+/** What the buttons of a place do: of the newest view. */
+const latest = new WeakMap<HTMLElement, ReadonlyMap<string, () => void>>();
+
+/** Where the log of a node ends; of one that does not answer as its leader knows. */
+function endOf({ members }: ClusterView, { id, incarnation, report }: MemberView): number | null {
+  if (report !== null) return Math.max(report.log.last, report.applied);
+  const known = members.flatMap(({ report }) => report?.followers ?? []);
+  return known.find((each) => each.id === id && each.incarnation === incarnation)?.match ?? null;
+}
+
+function factsOf(view: ClusterView, { id, incarnation, report }: MemberView, condition: Condition): string[] {
+  if (report === null) {
+    const known = view.members.flatMap((member) => member.report?.followers ?? []);
+    const heardMs = known.find((each) => each.id === id && each.incarnation === incarnation)?.heardMs ?? null;
+    return heardMs === null ? [] : [`not heard for ${duration(heardMs)}`];
+  }
+  const { ledMs, memory, keys } = report;
+  const leader = view.members.find((member) => member.report?.role === 'leader')?.report;
+  const away = leader?.roundTrips[id];
+  const first =
+    condition === 'leads' && ledMs !== null
+      ? [`for ${duration(ledMs)}`]
+      : away === undefined
+        ? []
+        : [`${milliseconds(away)} ms from the leader`];
+  const used = memory === null ? [] : [`${bytes(memory.used)} of memory`];
+  return [...first, `${count(keys)} keys`, ...used];
+}
+
+function progressOf(session: CatchUpReport): string {
+  const { phase, bytesDone, bytesTotal, partsReused, peers, sources, leftMs, tookMs, outcome } = session;
+  const from = Object.entries(sources).map(([peer, parts]) => `${count(parts)} from ${peer}`);
+  const had = from.length === 0 ? '' : `: ${list(from)}`;
+  if (outcome === 'done') return `caught up in ${duration(tookMs)}${had}`;
+  if (outcome !== null) return `${outcome} after ${duration(tookMs)}${had}`;
+  const of = bytesTotal === null ? '' : ` of ${bytes(bytesTotal)}`;
+  const parts = [
+    `${phase}, ${bytes(bytesDone)}${of}`,
+    ...(peers.length === 0 ? [] : [`asking ${list(peers)}`]),
+    ...(from.length === 0 ? [] : [list(from)]),
+    ...(partsReused === 0 ? [] : [`${count(partsReused)} parts were there already`]),
+    ...(leftMs === null ? [] : [`${duration(leftMs)} left`]),
+  ];
+  return parts.join(' · ');
+}

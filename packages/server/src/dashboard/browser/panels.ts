@@ -1,0 +1,59 @@
+import type { CheckpointReport, ClusterView } from '@smalti/node/view';
+import { arrange, byId, make, say } from './dom.ts';
+import { bytes, count, milliseconds } from './figures.ts';
+import { eventsOf } from './history.ts';
+
+/** With more nodes a table of all ways between them is no help. */
+const MOST_NODES = 9;
+
+/** How long a message from each node to each other one and back takes. */
+export function showDistances({ members, leader }: ClusterView): void {
+  const from = members.length <= MOST_NODES ? members : members.filter(({ id }) => id === leader);
+  // The corner says nothing, and a heading would have to.
+  const head = [make('td'), ...members.map(({ id }) => make('th', { scope: 'col' }, id))];
+  const rows = from.map(({ id, report }) => {
+    const cells = members.map((to) => {
+      const ms = report?.roundTrips[to.id];
+      return make('td', {}, to.id === id ? '·' : ms === undefined ? '–' : milliseconds(ms));
+    });
+    return make('tr', {}, make('th', { scope: 'row' }, id), ...cells);
+  });
+  byId('distances').replaceChildren(make('table', {}, make('tr', {}, ...head), ...rows));
+}
+
+export function showCheckpoints({ members, by }: ClusterView): void {
+  const known = members.find(({ id }) => id === by)?.report?.checkpoints ?? null;
+  say(byId('checkpoints'), known === null ? `${by} keeps none.` : checkpointsIn(known));
+}
+
+function checkpointsIn({ newest, kept, cutting }: CheckpointReport): string {
+  const now = cutting === null ? '' : ` One is being written, ${bytes(cutting)} so far.`;
+  const last =
+    newest === null
+      ? 'None yet: the whole log is there.'
+      : `The newest is of entry ${count(newest.marker)}, with ${bytes(newest.bytes)}; ${kept} ${kept === 1 ? 'is' : 'are'} kept.`;
+  return last + now;
+}
+
+const lines = new Map<string, HTMLElement>();
+
+export function showEvents(view: ClusterView): void {
+  const events = eventsOf(view);
+  const shown = events.map(({ time, key, tone, text }) => {
+    const name = `${time} ${key}`;
+    const at = new Date(time);
+    const clock = at.toLocaleTimeString('en-GB');
+    const line =
+      lines.get(name) ??
+      make(
+        'li',
+        { 'data-tone': tone },
+        make('time', { datetime: at.toISOString() }, clock),
+        make('span', {}, text),
+      );
+    lines.set(name, line);
+    return line;
+  });
+  for (const [name, line] of lines) if (!shown.includes(line)) lines.delete(name);
+  arrange(byId('events'), shown);
+}

@@ -1,0 +1,39 @@
+import type { ClusterView } from '@smalti/node/view';
+import { arrange, byId, make, say } from './dom.ts';
+import { count, milliseconds } from './figures.ts';
+import { Rates } from './history.ts';
+
+/** Seconds that are shown, and how many tiles the busiest is high. */
+const SECONDS = 60;
+const TILES = 8;
+const TILE_PX = 7;
+
+const rates = new Rates(SECONDS);
+const bars = Array.from({ length: SECONDS }, () => make('span'));
+
+/** What is written in the whole cluster: a column of tiles for each second. Gives how much it is in a second now. */
+export function showTraffic(view: ClusterView): number {
+  rates.see(view);
+  const { all, newest } = rates;
+  const place = byId('bars');
+  arrange(place, bars);
+  const most = Math.max(10, ...all);
+  for (const [at, bar] of bars.entries()) {
+    const rate = all[at - (SECONDS - all.length)] ?? 0;
+    bar.style.height = `${Math.ceil((rate / most) * TILES) * TILE_PX}px`;
+  }
+  say(byId('rate'), newest === null ? '…' : `${count(newest)} a second`);
+  place.setAttribute('aria-label', `Writes in each of the last ${SECONDS} seconds, at most ${count(most)}`);
+  say(byId('latency'), latencyOf(view));
+  return newest ?? 0;
+}
+
+/** Of the node with the most that were looked at. */
+function latencyOf({ members }: ClusterView): string {
+  const [busiest] = members
+    .flatMap(({ report }) => report?.commands ?? [])
+    .sort((a, b) => b.looked - a.looked);
+  if (busiest === undefined) return 'No client has written in the last seconds.';
+  const { halfMs, mostMs } = busiest;
+  return `Half of them are answered within ${milliseconds(halfMs)} ms, 99 of 100 within ${milliseconds(mostMs)} ms.`;
+}

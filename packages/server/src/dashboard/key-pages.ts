@@ -1,0 +1,71 @@
+import type { KvQuery, KvResult } from '@smalti/keyspace';
+import type { KvMachine } from '@smalti/node/internal';
+import type { KeyPage, KeySummary, KeyType } from '@smalti/node/view';
+
+/** Keys of a page. */
+const KEYS = 50;
+/** Keys that are looked at for one page, at most: it holds the event loop meanwhile. */
+const LOOKED = 2_000;
+/** Of these at a time. */
+const AT_ONCE = 100;
+
+const TYPES: readonly string[] = ['string', 'hash', 'list', 'set', 'zset'] satisfies KeyType[];
+
+export interface KeyQuestion {
+  readonly prefix: string;
+  /** What the page before ended with; null for the first. */
+  readonly after: string | null;
+  /** Null for any. */
+  readonly type: KeyType | null;
+}
+
+export function isKeyType(text: string): text is KeyType {
+  return TYPES.includes(text);
+}
+
+/** Keys in byte order, with what they are. A page may be short, or empty, and yet have a next one. */
+export function keyPage(machine: KvMachine, now: number, { prefix, after, type }: KeyQuestion): KeyPage {
+  const keys: KeySummary[] = [];
+  let last = after;
+  let looked = 0;
+  const page = (next: string | null): KeyPage => ({ keys, next, total: machine.size });
+  const look = (key: string): void => {
+    const found = summaryOf(machine, now, key);
+    if (found !== null && (type === null || found.type === type)) keys.push(found);
+    last = key;
+    looked++;
+  };
+  if (after === null && prefix !== '') look(prefix);
+  while (looked < LOOKED) {
+    const found = machine.query({ op: 'scan', after: last, count: AT_ONCE });
+    if (found.kind !== 'page') return page(null);
+    for (const key of found.keys) {
+      if (!key.startsWith(prefix)) return page(null);
+      look(key);
+      if (keys.length === KEYS) return page(key);
+    }
+    if (found.next === null) return page(null);
+    last = found.next;
+  }
+  return page(last);
+}
+
+/** Null if there is nothing. */
+export function summaryOf(machine: KvMachine, now: number, key: string): KeySummary | null {
+  const type = textIn(machine.query({ op: 'type', key }));
+  if (type === null || !isKeyType(type)) return null;
+  const size = type === 'string' ? ({ op: 'strlen', key } as const) : ({ op: 'size', key, type } as const);
+  const expiry = machine.query({ op: 'expiry', key });
+  const expiresMs =
+    expiry.kind === 'expiry' && expiry.at !== null ? Math.max(0, Number(expiry.at) - now) : null;
+  return { key, type, size: numberOf(machine, size), expiresMs };
+}
+
+function numberOf(machine: KvMachine, query: KvQuery): number {
+  const found = machine.query(query);
+  return found.kind === 'integer' ? Number(found.value) : 0;
+}
+
+function textIn(result: KvResult): string | null {
+  return result.kind === 'value' ? result.value : null;
+}

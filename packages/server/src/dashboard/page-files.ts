@@ -1,0 +1,46 @@
+import { createHash } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { PACKAGE_FOLDER } from '../package-folder.ts';
+
+/** A file of the page, as it is served. */
+export interface PageFile {
+  readonly type: string;
+  readonly bytes: Uint8Array<ArrayBuffer>;
+  readonly tag: string;
+}
+
+const TYPES: ReadonlyMap<string, string> = new Map([
+  ['html', 'text/html; charset=utf-8'],
+  ['css', 'text/css; charset=utf-8'],
+  ['js', 'text/javascript; charset=utf-8'],
+  ['svg', 'image/svg+xml'],
+]);
+/** What is compiled is here, and what is not, too, where the package was made of a clone; else that is with the sources. */
+const PLACES = ['dist/dashboard/browser/', 'src/dashboard/browser/'].map(
+  (folder) => new URL(folder, PACKAGE_FOLDER),
+);
+
+const files = new Map<string, Promise<PageFile | null>>();
+
+/** Read once, when it is asked for the first time. Null if the page has no such file. */
+export async function pageFile(name: string): Promise<PageFile | null> {
+  const [, kind = ''] = /^[a-z]+(?:-[a-z]+)*\.([a-z]+)$/.exec(name) ?? [];
+  const type = TYPES.get(kind);
+  if (type === undefined) return null;
+  const known = files.get(name);
+  if (known !== undefined) return await known;
+  const found = read(name, type);
+  files.set(name, found);
+  const file = await found;
+  // Whoever asks for names that are none fills no memory.
+  if (file === null) files.delete(name);
+  return file;
+}
+
+async function read(name: string, type: string): Promise<PageFile | null> {
+  const found = await Promise.all(PLACES.map((place) => readFile(new URL(name, place)).catch(() => null)));
+  const content = found.find((each) => each !== null);
+  if (content === undefined) return null;
+  const bytes = new Uint8Array(content);
+  return { type, bytes, tag: `"${createHash('sha256').update(bytes).digest('hex').slice(0, 16)}"` };
+}

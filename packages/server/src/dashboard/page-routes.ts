@@ -1,0 +1,149 @@
+import { type Access, type KvRehearsal, type KvService, timeOf } from '@smalti/node/internal';
+import type { Misfortune } from '@smalti/node/view';
+import { type Context, Hono } from 'hono';
+import { checkToken } from '../http/admin-token.ts';
+import { handleOf } from '../http/connection-handles.ts';
+import { HttpError, noSuchPath, pageForBrowsers } from '../http/http-error.ts';
+import { openGroup } from '../http/kv-routes.ts';
+import { decodeKey, type HttpEnv, rawPath } from '../http/raw-path.ts';
+import { keyContent } from './key-content.ts';
+import { isKeyType, keyPage } from './key-pages.ts';
+import { pageFile } from './page-files.ts';
+import { knownReaderOnly, ownPageOnly } from './page-guard.ts';
+
+const MISFORTUNES: readonly string[] = ['kill', 'pause', 'cut-off', 'heal'] satisfies Misfortune[];
+
+/** Nothing but what this server has itself, and in no other page's frame. */
+const POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self'",
+  "connect-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+].join('; ');
+
+/** The page for people, at `/`, and under `/page/` what it asks. */
+export function pageRoutes(service: KvService, access: Access, token: string | null): Hono<HttpEnv> {
+  const app = new Hono<HttpEnv>({ getPath: rawPath });
+
+  app.get('/', (context) => {
+    // Programs were always told here which paths there are.
+    if (!(context.req.header('accept') ?? '').includes('text/html')) throw pageForBrowsers();
+    return file(context, 'index.html');
+  });
+
+  app.use('/page/*', ownPageOnly);
+
+  app.get('/page/cluster', async (context) => {
+    const view = service.overview?.look() ?? null;
+    if (view === null) throw new HttpError(503, 'NOT_READY', 'this node is opening its log, or stops');
+    return json(context, await view);
+  });
+
+  app.get('/page/token', (context) => {
+    checkToken(context, token);
+    return context.body(null, 204);
+  });
+
+  app.use('/page/keys', knownReaderOnly(access, token));
+  app.use('/page/key', knownReaderOnly(access, token));
+
+  app.get('/page/keys', async (context) => {
+    await mayAnswer(context, service);
+    const type = context.req.query('type') ?? '';
+    const question = {
+      prefix: bytesOf(context, 'prefix') ?? '',
+      after: bytesOf(context, 'after'),
+      type: isKeyType(type) ? type : null,
+    };
+    return json(context, JSON.stringify(keyPage(service.machine, timeOf(service), question)));
+  });
+
+  app.get('/page/key', async (context) => {
+    await mayAnswer(context, service);
+    // Not in the path: browsers take .. for a way up.
+    const key = bytesOf(context, 'key') ?? '';
+    const content = keyContent(service.machine, timeOf(service), key, bytesOf(context, 'from'));
+    if (content === null) throw new HttpError(404, 'KEY_NOT_FOUND', 'there is nothing at this key');
+    return json(context, JSON.stringify(content));
+  });
+
+  app.post('/page/nodes/:node/:misfortune', (context) => {
+    const rehearsal = rehearsalOf(context, service, token);
+    const { node, misfortune } = context.req.param();
+    if (!MISFORTUNES.includes(misfortune)) throw noSuchPath();
+    refuseLast(rehearsal, node, misfortune as Misfortune);
+    return answerFirst(context, () => rehearsal.strike(node, misfortune as Misfortune));
+  });
+
+  app.post('/page/writes/:wanted', (context) => {
+    const rehearsal = rehearsalOf(context, service, token);
+    const { wanted } = context.req.param();
+    return answerFirst(context, () => rehearsal.write(wanted === 'on'));
+  });
+
+  app.get('/page/:file', (context) => file(context, context.req.param('file')));
+  return app;
+}
+
+async function file(context: Context<HttpEnv>, name: string): Promise<Response> {
+  const found = await pageFile(name);
+  if (found === null) throw noSuchPath();
+  const { type, bytes, tag } = found;
+  context.header('content-security-policy', POLICY);
+  context.header('x-content-type-options', 'nosniff');
+  context.header('referrer-policy', 'no-referrer');
+  context.header('cache-control', 'no-cache');
+  context.header('etag', tag);
+  if (context.req.header('if-none-match') === tag) return context.body(null, 304);
+  context.header('content-type', type);
+  return context.body(bytes);
+}
+
+function json(context: Context<HttpEnv>, text: string): Response {
+  context.header('cache-control', 'no-store');
+  context.header('content-type', 'application/json');
+  return context.body(text);
+}
+
+/** What this node has is read without asking the others, if it may answer at all. */
+async function mayAnswer(context: Context<HttpEnv>, service: KvService): Promise<void> {
+  await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'weak');
+}
+
+/** A parameter of any bytes, as a latin1 string. */
+function bytesOf(context: Context<HttpEnv>, name: string): string | null {
+  const query = context.env.incoming.url?.split('?')[1] ?? '';
+  const found = query.split('&').find((each) => each.startsWith(`${name}=`));
+  return found === undefined ? null : decodeKey(found.slice(name.length + 1));
+}
+
+function rehearsalOf(context: Context<HttpEnv>, service: KvService, token: string | null): KvRehearsal {
+  checkToken(context, token);
+  const { rehearsal = null } = service;
+  if (rehearsal !== null && rehearsal.view !== null) return rehearsal;
+  const why = 'only nodes that smalti start runs on one machine can be struck by a page';
+  throw new HttpError(409, 'BAD_REQUEST', why, 'not-applied');
+}
+
+/** Without any node there is no page either, and nobody could heal them. */
+function refuseLast(rehearsal: KvRehearsal, node: string, misfortune: Misfortune): void {
+  const nodes = rehearsal.view?.nodes ?? [];
+  if (!nodes.some(({ id }) => id === node)) {
+    throw new HttpError(404, 'NOT_FOUND', `smalti start runs no node ${node}`, 'not-applied');
+  }
+  const answers = ({ id, state }: (typeof nodes)[number]): boolean =>
+    id !== node && (state === 'runs' || state === 'cut-off');
+  if (misfortune === 'heal' || misfortune === 'cut-off' || nodes.some(answers)) return;
+  const why = `${node} is the last node that runs: heal another one first`;
+  throw new HttpError(409, 'BAD_REQUEST', why, 'not-applied');
+}
+
+/** The node that answers may be the one that is struck. */
+function answerFirst(context: Context<HttpEnv>, then: () => void): Response {
+  context.env.outgoing.once('finish', then);
+  return context.body(null, 202);
+}

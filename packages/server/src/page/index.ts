@@ -1,4 +1,0 @@
-export { ClusterOverview } from './cluster-overview.ts';
-export { CommandTimes } from './command-times.ts';
-export { pageRoutes } from './page-routes.ts';
-export type { Misfortune, RehearsalView, RehearsedNode } from './view.ts';

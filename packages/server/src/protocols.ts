@@ -1,0 +1,47 @@
+import type { Protocols } from '@smalti/node';
+import { processHeap, type ServedSettings } from '@smalti/node/internal';
+import type { HttpLimits } from './http/http-server.ts';
+import { DEFAULT_RESP_LIMITS, type RespLimits } from './resp/limits.ts';
+
+const DEFAULT_COMMAND_BYTES = 4 * 1024 * 1024;
+const DEFAULT_HANDLE_PENDING = 1_024;
+const DEFAULT_HANDLE_BYTES = 16 * 1024 * 1024;
+/** The part of the heap that is for clients of the Redis protocol: half of what no state is given. */
+const CLIENT_SHARE = 1 / 8;
+
+/** Creates the Redis and HTTP servers of a node. Each protocol's code is loaded when its port is opened. */
+export const protocols: Protocols = {
+  async resp({ service, settings, logger, access, tls }) {
+    const { RespServer } = await import('./resp/index.ts');
+    return new RespServer(service, logger, respLimits(settings), access, tls);
+  },
+  async http({ service, settings, logger, access, tls }) {
+    const { HttpServer } = await import('./http/index.ts');
+    return new HttpServer(service, logger, httpLimits(settings), access, tls);
+  },
+};
+
+function respLimits({ limits, servers }: ServedSettings): Partial<RespLimits> {
+  const { maxCommandBytes = DEFAULT_COMMAND_BYTES } = limits;
+  const { maxHandlePending = DEFAULT_HANDLE_PENDING, maxHandleBytes = DEFAULT_HANDLE_BYTES } = limits;
+  const { maxRespConnections, maxClientBytes = Math.floor(processHeap.limit * CLIENT_SHARE) } = servers;
+  const { maxOutstanding, maxOutstandingBytes } = { ...DEFAULT_RESP_LIMITS, ...servers };
+  return {
+    // A connection that has used its handle's credit is not read from: it waits, and is not refused.
+    maxOutstanding: Math.min(maxOutstanding, maxHandlePending),
+    maxOutstandingBytes: Math.min(maxOutstandingBytes, Math.ceil(maxHandleBytes / 2)),
+    maxBulkBytes: maxCommandBytes,
+    maxClientBytes,
+    ...(maxRespConnections === undefined ? {} : { maxConnections: maxRespConnections }),
+  };
+}
+
+function httpLimits({ limits, servers, adminToken }: ServedSettings): Partial<HttpLimits> {
+  const { maxCommandBytes = DEFAULT_COMMAND_BYTES } = limits;
+  const { maxHttpConnections } = servers;
+  return {
+    maxValueBytes: maxCommandBytes,
+    adminToken,
+    ...(maxHttpConnections === undefined ? {} : { maxConnections: maxHttpConnections }),
+  };
+}

@@ -1,0 +1,117 @@
+import { type BenchSettings, Latencies, runBench } from '@smalti/cli/internal';
+import { silentLogger } from '@smalti/core';
+import { freePort } from '@smalti/vitest-config/free-port';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { HttpServer } from '../../src/http/index.ts';
+import { RespServer } from '../../src/resp/index.ts';
+import { FakeGroup, fakeService } from '../support/fake-group.ts';
+
+let group: FakeGroup;
+let resp: RespServer;
+let http: HttpServer;
+let settings: BenchSettings;
+
+beforeEach(async () => {
+  group = new FakeGroup();
+  const service = fakeService(group);
+  resp = new RespServer(service, silentLogger);
+  const port = await resp.listen('127.0.0.1:0');
+  service.node = { ...service.node, resp: `0.0.0.0:${port}` };
+  http = new HttpServer(service, silentLogger);
+  settings = {
+    http: [`127.0.0.1:${await http.listen('127.0.0.1:0')}`],
+    resp: null,
+    timeoutMs: 1_000,
+    json: true,
+    connections: [3],
+    sizes: [100],
+    pipelines: [1, 7],
+    keys: 250,
+    seconds: 0.02,
+  };
+  group.machine.apply(
+    { op: 'set', key: 'mine', value: 'kept', when: 'always', expiry: 'never', get: false },
+    { time: 1_000 },
+  );
+});
+
+afterEach(async () => {
+  await http.close(10);
+  await resp.close(10);
+});
+
+async function run(changes: Partial<BenchSettings> = {}, signal = new AbortController().signal) {
+  const said = { out: '', error: '' };
+  const output = {
+    out: (text: string) => (said.out += text),
+    error: (text: string) => (said.error += text),
+  };
+  const code = await runBench({ ...settings, ...changes }, output, signal);
+  return { code, ...said };
+}
+
+/** How many keys there are. */
+function keys(): number {
+  const size = group.machine.query({ op: 'dbsize' });
+  return size.kind === 'integer' ? Number(size.value) : Number.NaN;
+}
+
+describe('smalti bench', () => {
+  it('measures writes, strong reads and both, and leaves nothing behind', async () => {
+    const { code, out, error } = await run({ sizes: [100, 70_000] });
+    expect({ code, error }).toEqual({ code: 0, error: '' });
+    const { measured, prefix } = JSON.parse(out);
+    expect(prefix).toMatch(/^smalti-bench:[0-9a-f]{12}:$/);
+    expect(measured).toHaveLength(12);
+    for (const each of measured) {
+      expect(each).toMatchObject({ connections: 3, errors: {} });
+      expect(each.done).toBeGreaterThan(0);
+      expect(each.p50).toBeLessThanOrEqual(each.p99);
+    }
+    expect(keys()).toBe(1);
+  });
+
+  it('says what it does to whom, and what came of it', async () => {
+    const { code, out, error } = await run({ json: false });
+    expect(code).toBe(0);
+    expect(error).toMatch(
+      /There are 1 keys, which stay as they are.* 250 keys under smalti-bench:.* removed in the end/,
+    );
+    expect(out).toMatch(
+      /^WORK +CLIENTS +BYTES +PIPELINE +PER SECOND +P50 MS +P99 MS +NOT DONE\nwrites +3 +100 +1 +[\d,]+ /,
+    );
+    expect(out).toMatch(/\nhalf of each +3 +100 +7 .* 0\n$/);
+  });
+
+  it('removes its keys when it is told to stop', async () => {
+    const end = new AbortController();
+    const running = run({ seconds: 100 }, end.signal);
+    while (keys() === 1) await new Promise((resolve) => setImmediate(resolve));
+    end.abort();
+    expect(await running).toMatchObject({ code: 0 });
+    expect(keys()).toBe(1);
+  });
+
+  it('says how to have a group if there is none', async () => {
+    const { code, error } = await run({ http: [`127.0.0.1:${await freePort()}`] });
+    expect(code).toBe(1);
+    expect(error).toMatch(/^smalti: UNREACHABLE .* To have a group on this machine: smalti start\n$/);
+  });
+});
+
+describe('latencies', () => {
+  it('are told a little too long, and never too short', () => {
+    const latencies = new Latencies();
+    expect(latencies.quantile(0.5)).toBeNull();
+    for (let ms = 1; ms <= 1_000; ms++) latencies.note(ms);
+    for (const [share, ms] of [
+      [0.5, 500],
+      [0.99, 990],
+      [1, 1_000],
+    ] as const) {
+      const told = latencies.quantile(share) as number;
+      expect(told).toBeGreaterThanOrEqual(ms);
+      expect(told).toBeLessThanOrEqual(ms * 1.021);
+    }
+  });
+});

@@ -1,0 +1,153 @@
+import type { ClusterView, MemberView, NodeReport, RehearsedNode } from '@smalti/node/view';
+import { describe, expect, it } from 'vitest';
+import { dumpOf, jsonOf, latin1Of, nameOf, percentOf, textOf } from '../../src/dashboard/browser/bytes.ts';
+import { summaryOf } from '../../src/dashboard/browser/condition.ts';
+import { elsewhere } from '../../src/dashboard/browser/elsewhere.ts';
+import { bytes, duration, milliseconds } from '../../src/dashboard/browser/figures.ts';
+import { eventsOf, Rates } from '../../src/dashboard/browser/history.ts';
+
+const report = (id: string, more: Partial<NodeReport> = {}): NodeReport =>
+  ({
+    id,
+    role: 'follower',
+    online: true,
+    term: 4,
+    http: '127.0.0.1:8001',
+    events: [],
+    catchUp: null,
+    committed: 0,
+    ...more,
+  }) as NodeReport;
+const member = (id: string, more: Partial<NodeReport> | null = {}): MemberView => ({
+  id,
+  incarnation: 'ab',
+  role: 'voter',
+  preference: 'normal',
+  address: `10.0.0.${id.slice(1)}:9001`,
+  report: more === null ? null : report(id, more),
+});
+const leader = member('n1', { role: 'leader', ledMs: 65_000 });
+const viewOf = (members: readonly MemberView[], more: Partial<ClusterView> = {}): ClusterView => {
+  return {
+    by: 'n1',
+    cluster: 'c',
+    time: 0,
+    leader: 'n1',
+    term: 4,
+    members,
+    strangers: [],
+    rehearsal: null,
+    ...more,
+  };
+};
+const rehearsalOf = (...states: RehearsedNode['state'][]) => ({
+  writes: false,
+  nodes: states.map((state, at) => ({ id: `n${at + 1}`, http: `127.0.0.1:800${at + 1}`, state })),
+});
+
+describe('what the page says of a cluster', () => {
+  const goes = { outcome: null } as never;
+  it.each([
+    ['All 3 nodes are well', viewOf([leader, member('n2'), member('n3')])],
+    ['The only node is well', viewOf([leader])],
+    ['n3 is missing, the others go on', viewOf([leader, member('n2'), member('n3', null)])],
+    ['n2 and n3 are missing, the others go on', viewOf([leader, member('n2', null), member('n3', null)])],
+    [
+      'n3 catches up with the others',
+      viewOf([leader, member('n2'), member('n3', { online: false, catchUp: goes })]),
+    ],
+    ['Nobody leads', viewOf([member('n1'), member('n2'), member('n3', null)])],
+    [
+      'n1 is cut off from the others',
+      viewOf([leader, member('n2')], { rehearsal: rehearsalOf('cut-off', 'runs') }),
+    ],
+    [
+      'n2 is missing, the others go on',
+      viewOf([leader, member('n2')], { rehearsal: rehearsalOf('runs', 'paused') }),
+    ],
+  ])('%s', (title, view) => {
+    expect(summaryOf(view).title).toBe(title);
+  });
+
+  it('tells for how long who has led, and what is missing for somebody to', () => {
+    expect(summaryOf(viewOf([leader])).more).toBe('n1 has led for 1 min, in term 4.');
+    expect(summaryOf(viewOf([member('n1'), member('n2', null), member('n3', null)])).more).toMatch(
+      /^Only 1 of 3 voters/,
+    );
+  });
+
+  it('has an event once that several nodes have seen, and again when it happens again', () => {
+    const event = (time: number, key: string) =>
+      ({ time, key, tone: 'plain', text: `${key} ${time}` }) as const;
+    const view = viewOf([
+      member('n1', { events: [event(10, 'a'), event(9_000, 'a')] }),
+      member('n2', { events: [event(15, 'a'), event(20, 'b')] }),
+    ]);
+    expect(eventsOf(view).map(({ text }) => text)).toEqual(['a 9000', 'b 20', 'a 10']);
+  });
+
+  it('counts what is committed in a second, whoever leads', () => {
+    const rates = new Rates(2);
+    const see = (time: number, committed: number) =>
+      rates.see(viewOf([member('n1', { committed })], { time }));
+    see(0, 100);
+    see(1_000, 300);
+    // The same view again.
+    see(1_000, 300);
+    see(3_000, 200);
+    see(4_000, 1_300);
+    expect(rates.all).toEqual([0, 1_000]);
+  });
+});
+
+describe('the pages of other nodes', () => {
+  const own = new URL('http://10.0.0.1:8001/');
+  it('are where the group finds them, at their own ports', () => {
+    const far = { http: '0.0.0.0:8001' };
+    const view = viewOf([
+      member('n1', far),
+      member('n2', { http: '0.0.0.0:8005' }),
+      member('n3', null),
+      member('n4'),
+    ]);
+    expect(elsewhere(view, own)).toEqual([{ id: 'n2', url: 'http://10.0.0.2:8005/' }]);
+    expect(elsewhere(view, new URL('http://proxy/smalti/'))).toEqual([]);
+  });
+
+  it('are those of smalti start that run', () => {
+    const view = viewOf([leader], { rehearsal: rehearsalOf('runs', 'ended', 'runs') });
+    expect(elsewhere(view, own)).toEqual([{ id: 'n3', url: 'http://127.0.0.1:8003/' }]);
+  });
+});
+
+describe('keys and values', () => {
+  it('are text where they are, and bytes else', () => {
+    expect(textOf(latin1Of('grüße\n'))).toBe('grüße\n');
+    expect(textOf('\xff')).toBeNull();
+    expect(textOf('a\0b')).toBeNull();
+    expect(nameOf(latin1Of('a\tß'))).toBe('a\\tß');
+    expect(nameOf('a\xff')).toBe('a\\xff');
+    expect(percentOf('../\xff a')).toBe('%2e%2e%2f%ff%20a');
+    expect(dumpOf('smalti\0!')).toMatch(/^000000 {2}73 6d 61 6c 74 69 00 21 +smalti\.!$/);
+  });
+
+  it('are shown as JSON where nothing is lost by that', () => {
+    expect(jsonOf('{"a":[1]}')).toBe('{\n  "a": [\n    1\n  ]\n}');
+    expect(jsonOf('{"a":12345678901234567890}')).toBeNull();
+    expect(jsonOf('12')).toBeNull();
+    expect(jsonOf('[1')).toBeNull();
+  });
+});
+
+it('says numbers as people do', () => {
+  expect([0, 999, 1_500, 25_000_000].map(bytes)).toEqual(['0 bytes', '999 bytes', '1.5 KB', '25 MB']);
+  expect([400, 59_000, 61_000, 7_200_000, 90_000_000, 900_000_000].map(duration)).toEqual([
+    '0.4 s',
+    '59 s',
+    '1 min',
+    '2 h',
+    '1 day',
+    '10 days',
+  ]);
+  expect([0.234, 5.67, 1_234].map(milliseconds)).toEqual(['0.23', '5.7', '1,234']);
+});

@@ -1,0 +1,102 @@
+import type { KvPlainCommand } from '@smalti/keyspace';
+import { KvMachine } from '@smalti/node/internal';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { keyContent } from '../../src/dashboard/key-content.ts';
+import { keyPage } from '../../src/dashboard/key-pages.ts';
+
+const NOW = 1_000;
+const ANY = { prefix: '', after: null, type: null } as const;
+const ALWAYS = { nx: false, xx: false, gt: false, lt: false };
+let machine: KvMachine;
+
+const apply = (command: KvPlainCommand) => machine.apply(command, { time: NOW });
+const put = (key: string, value = 'x', expiry: number | 'never' = 'never') =>
+  apply({ op: 'set', key, value, when: 'always', expiry, get: false });
+const namesOf = (question: Parameters<typeof keyPage>[2]) =>
+  keyPage(machine, NOW, question).keys.map(({ key }) => key);
+
+beforeEach(() => {
+  machine = new KvMachine();
+});
+
+describe('a page of keys', () => {
+  it('has those that begin with a prefix, the prefix itself among them', () => {
+    for (const key of ['a', 'user', 'user:1', 'user:2', 'uset', 'z']) put(key);
+    expect(namesOf({ ...ANY, prefix: 'user' })).toEqual(['user', 'user:1', 'user:2']);
+    expect(namesOf({ ...ANY, prefix: 'user:' })).toEqual(['user:1', 'user:2']);
+    expect(namesOf({ ...ANY, prefix: '{' })).toEqual([]);
+  });
+
+  it('goes on where the one before ended, and gives each key once', () => {
+    const all = Array.from({ length: 230 }, (_, at) => `k${String(at).padStart(4, '0')}`);
+    for (const key of all) put(key);
+    const found: string[] = [];
+    for (let after: string | null = null; ; ) {
+      const { keys, next, total } = keyPage(machine, NOW, { ...ANY, after });
+      expect(total).toBe(230);
+      found.push(...keys.map(({ key }) => key));
+      if (next === null) break;
+      after = next;
+    }
+    expect(found).toEqual(all);
+  });
+
+  it('may be empty where few of many are wanted, and then has a next one', () => {
+    for (let at = 0; at < 2_500; at++) put(`k${String(at).padStart(4, '0')}`);
+    apply({ op: 'sadd', key: 'zebra', members: ['a'] });
+    const first = keyPage(machine, NOW, { ...ANY, type: 'set' });
+    expect(first).toMatchObject({ keys: [], next: 'k1999' });
+    expect(keyPage(machine, NOW, { ...ANY, type: 'set', after: first.next })).toEqual({
+      keys: [{ key: 'zebra', type: 'set', size: 1, expiresMs: null }],
+      next: null,
+      total: 2_501,
+    });
+  });
+});
+
+describe('what a key holds', () => {
+  const look = (key: string, from: string | null = null) => keyContent(machine, NOW, key, from);
+
+  it('is nothing where there is none', () => {
+    expect(look('a')).toBeNull();
+  });
+
+  it('is the begin of a string, with its length and when it expires', () => {
+    put('a', 'x'.repeat(100_000), 5_000);
+    expect(look('a')).toMatchObject({ type: 'string', size: 100_000, expiresMs: 5_000, next: null });
+    expect(look('a')?.value).toHaveLength(65_536);
+  });
+
+  it('is told entry by entry of collections, a page at a time', () => {
+    const names = Array.from({ length: 60 }, (_, at) => `m${String(at).padStart(2, '0')}`);
+    const items = names.map((name) => [name, `of ${name}`] as const);
+    apply({ op: 'hset', key: 'hash', when: 'always', expiry: 'never', items });
+    apply({ op: 'sadd', key: 'set', members: names });
+    apply({ op: 'push', key: 'list', side: 'right', when: 'always', values: names });
+    const scored = names.map((name, at) => [100 - at, name, null] as const);
+    apply({ op: 'zadd', key: 'zset', when: ALWAYS, options: { changed: false, keep: false }, items: scored });
+    const pages = (key: string) => {
+      const first = look(key);
+      return [first, look(key, first?.next ?? null)].map((page) => page?.entries ?? []);
+    };
+    for (const key of ['hash', 'set', 'list', 'zset']) {
+      expect(
+        pages(key).map((page) => page.length),
+        key,
+      ).toEqual([50, 10]);
+      expect(look(key, look(key)?.next ?? null)?.next, key).toBeNull();
+    }
+    expect(pages('hash')[1]?.[0]).toEqual({ name: 'm50', value: 'of m50', bytes: 6, score: null });
+    expect(pages('set')[1]?.[0]).toEqual({ name: 'm50', value: null, bytes: 0, score: null });
+    expect(pages('list')[1]?.[0]).toEqual({ name: '50', value: 'm50', bytes: 3, score: null });
+    expect(pages('zset')[0]?.[0]).toMatchObject({ name: 'm59', score: 41 });
+  });
+
+  it('is cut where a value in a collection is long', () => {
+    const items = [['long', 'y'.repeat(5_000)]] as const;
+    apply({ op: 'hset', key: 'hash', when: 'always', expiry: 'never', items });
+    expect(look('hash')?.entries).toEqual([
+      { name: 'long', value: 'y'.repeat(1_024), bytes: 5_000, score: null },
+    ]);
+  });
+});

@@ -1,0 +1,135 @@
+import { cursor } from '@smalti/core';
+import {
+  allMetrics,
+  CommandTimes,
+  keptDistributions,
+  measure,
+  NodeMetrics,
+  Recorder,
+} from '@smalti/node/internal';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { FakeGroup, fakeService } from '../support/fake-group.ts';
+
+let group: FakeGroup;
+let service: ReturnType<typeof fakeService>;
+let metrics: NodeMetrics;
+let now: number;
+
+beforeEach(() => {
+  now = 1_000;
+  group = new FakeGroup();
+  service = fakeService(group);
+  metrics = new NodeMetrics(service, () => now);
+});
+
+/** The lines of one metric, without what each has. */
+async function lines(name: string): Promise<string[]> {
+  const text = await metrics.text();
+  return text
+    .split('\n')
+    .filter((line) => line.startsWith(name) && /[{ ]/.test(line[name.length] ?? ''))
+    .map((line) => line.slice(name.length).replace(/,?node="n1"/, ''));
+}
+
+describe('the metrics of a node', () => {
+  it('tell who leads, and what members lack', async () => {
+    const member = { incarnation: 'b2'.repeat(16), address: '10.0.0.2:9001', role: 'voter', bonded: true };
+    group.says.members.push(
+      { ...member, id: 'n1', lag: 0, heardMs: null },
+      { ...member, id: 'n2', lag: 7, heardMs: 250 },
+    );
+    expect(await lines('smalti_node_leading')).toEqual(['{} 1']);
+    expect(await lines('smalti_term')).toEqual(['{} 2']);
+    expect(await lines('smalti_members')).toEqual([
+      '{role="voter"} 2',
+      '{role="learner"} 0',
+      '{role="outgoing"} 0',
+    ]);
+    expect(await lines('smalti_member_lag')).toEqual(['{member="n2"} 7']);
+    expect(await lines('smalti_member_silence_seconds')).toEqual(['{member="n2"} 0.25']);
+  });
+
+  it('add up what parts of the node tell, in seconds', async () => {
+    const { meter } = metrics;
+    meter.count('group.commands', 3, { outcome: 'applied' });
+    meter.count('group.commands', 2, { outcome: 'applied' });
+    meter.count('group.commands', 1, { outcome: 'unknown' });
+    meter.observeMany?.('group.command_ms', 2.5, 4);
+    meter.observeMany?.('group.command_ms', 20_000, 1);
+    meter.observe('nobody knows', 1);
+    expect(await lines('smalti_commands_total')).toEqual(['{outcome="applied"} 5', '{outcome="unknown"} 1']);
+    const buckets = await lines('smalti_command_duration_seconds_bucket');
+    expect(buckets).toContain('{le="0.001"} 0');
+    expect(buckets).toContain('{le="0.0025"} 4');
+    expect(buckets.slice(-2)).toEqual(['{le="10"} 4', '{le="+Inf"} 5']);
+    expect(await lines('smalti_command_duration_seconds_sum')).toEqual(['{} 20.01']);
+    expect(await lines('smalti_command_duration_seconds_count')).toEqual(['{} 5']);
+  });
+
+  it('count what happens in the group', async () => {
+    metrics.heard({ type: 'role', role: 'candidate', term: 3 as never, time: 0 });
+    metrics.heard({ type: 'role', role: 'leader', term: 3 as never, time: 0 });
+    metrics.heard({ type: 'leader', leader: 'n1' as never, term: 3 as never, time: 0 });
+    metrics.heard({ type: 'leader', leader: null, term: 3 as never, time: 0 });
+    expect(await lines('smalti_elections_total')).toEqual(['{} 1']);
+    expect(await lines('smalti_leader_changes_total')).toEqual(['{} 1']);
+  });
+
+  it('say how old the newest checkpoint is, and how large', async () => {
+    expect(await lines('smalti_checkpoint_age_seconds')).toEqual([]);
+    const kept = [{ anchor: cursor(1, 5), root: 'ab', format: 1, bytes: 4_096, agreed: true }];
+    group.kept = { kept } as never;
+    group.applied = 12;
+    now += 60_000;
+    expect(await lines('smalti_checkpoint_age_seconds')).toEqual(['{} 60']);
+    metrics.heard({
+      type: 'checkpoint',
+      stage: 'agreed',
+      marker: cursor(1, 5),
+      root: 'ab' as never,
+      time: 0,
+    });
+    now += 5_000;
+    expect(await lines('smalti_checkpoint_age_seconds')).toEqual(['{} 5']);
+    expect(await lines('smalti_checkpoint_size_bytes')).toEqual(['{} 4096']);
+    expect(await lines('smalti_checkpoint_distance')).toEqual(['{} 7']);
+  });
+
+  it('are marked as of a group if they tell its status', () => {
+    group.kept = {
+      kept: [{ anchor: cursor(1, 5), root: 'ab', format: 1, bytes: 4_096, agreed: true }],
+    } as never;
+    const from = { service, told: new Recorder(keptDistributions), now };
+    const ofNode = allMetrics.filter(({ isOfGroup }) => !isOfGroup);
+    expect(measure(ofNode, { ...from, status: group.status() })).toEqual(
+      measure(ofNode, { ...from, status: null }),
+    );
+  });
+
+  it('are there while the log is opened, and tell of the process', async () => {
+    service.group = null;
+    expect(await lines('smalti_node_online')).toEqual(['{} 1']);
+    expect(await lines('smalti_term')).toEqual([]);
+    expect(await metrics.text()).toMatch(/^process_cpu_seconds_total \d/m);
+  });
+
+  it('have no more series than a list can have, whatever a part names', async () => {
+    for (let i = 0; i < 1_000; i++) metrics.meter.count('http.errors', 1, { code: `CODE_${i}` });
+    expect(await lines('smalti_http_errors_total')).toHaveLength(200);
+  });
+
+  it('escape what comes from outside', async () => {
+    const member = { incarnation: 'b2'.repeat(16), address: '', role: 'voter', bonded: true, heardMs: 0 };
+    group.says.members.push({ ...member, id: 'a"b\\c\nd', lag: 1 });
+    expect(await lines('smalti_member_lag')).toEqual(['{member="a\\"b\\\\c\\nd"} 1']);
+  });
+
+  it('let the page know how long commands take, while somebody looks', () => {
+    const times = new CommandTimes(() => now);
+    service.times = times;
+    times.report();
+    metrics.meter.observeMany?.('group.command_ms', 3, 10);
+    metrics.meter.observe('wal.sync_ms', 9);
+    expect(times.report()).toEqual({ looked: 10, halfMs: 3, mostMs: 3 });
+  });
+});

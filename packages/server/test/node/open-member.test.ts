@@ -1,0 +1,107 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Logger, silentLogger } from '@smalti/core';
+import { memberSettings } from '@smalti/node/internal';
+import type { WsTransportOptions } from '@smalti/transport-ws';
+import { freePort } from '@smalti/vitest-config/free-port';
+import { Redis } from 'ioredis';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { KvNode, type Member, type MemberOptions, openMember } from '../../src/index.ts';
+
+// A node alone listens for as long as others may pause between two dials before it founds a group.
+vi.mock('@smalti/transport-ws', async (load) => {
+  const { wsTransport, ...more } = await load<typeof import('@smalti/transport-ws')>();
+  const limits = { redialMaxMs: 50 };
+  return { ...more, wsTransport: (options: WsTransportOptions) => wsTransport({ ...options, limits }) };
+});
+
+const running: Member[] = [];
+let dir: string;
+
+beforeEach(() => {
+  dir = mkdtempSync(join(tmpdir(), 'smalti-member-'));
+});
+
+afterEach(async () => {
+  for (const member of running.splice(0)) await member.close();
+  rmSync(dir, { recursive: true, force: true });
+});
+
+async function open(options: Partial<MemberOptions> = {}): Promise<Member> {
+  const listen = `127.0.0.1:${await freePort()}`;
+  const data = join(dir, 'data');
+  const member = await openMember({ data, listen, key: 'k'.repeat(32), logger: silentLogger, ...options });
+  running.push(member);
+  return member;
+}
+
+it('serves clients on the process of a program, as long as it is a member', async () => {
+  const member = await open({ redis: '127.0.0.1:0', http: '127.0.0.1:0', password: 'secret' });
+  const { resp, http } = member.node;
+  const redis = new Redis({ host: '127.0.0.1', port: Number(resp.split(':')[1]), password: 'secret' });
+  expect(await redis.set('a', '1')).toBe('OK');
+  await redis.quit();
+  expect(member.machine.query({ op: 'get', key: 'a' })).toEqual({ kind: 'value', value: '1' });
+  const authorization = 'Bearer secret';
+  expect(await (await fetch(`http://${http}/kv/a`, { headers: { authorization } })).text()).toBe('1');
+  expect((await fetch(`http://${http}/kv/a`)).status).toBe(401);
+  await member.close();
+  await expect(fetch(`http://${http}/healthz`)).rejects.toThrow();
+});
+
+it('opens no port for clients that it is not to have', async () => {
+  const member = await open();
+  expect(member.node).toMatchObject({ resp: '', http: '' });
+  expect(member.online).toBe(true);
+});
+
+it('says what is wrong in words of its options', async () => {
+  const warnings: string[] = [];
+  const logger: Logger = { ...silentLogger, warn: (text) => warnings.push(text) };
+  const { listen, http } = (await open({ id: 'a', http: '0.0.0.0:0', logger })).node;
+  expect(warnings).toEqual([
+    expect.stringMatching(/^whoever can reach http .* a password with passwordFile/),
+  ]);
+  const taken = http.replace('0.0.0.0', '127.0.0.1');
+  await expect(open({ redis: taken, data: join(dir, 'other') })).rejects.toMatchObject({
+    code: 'ADDRESS_IN_USE',
+    message: `redis ${taken}: something listens there already; stop it, or choose another port`,
+  });
+  await expect(open({ listen, data: join(dir, 'other') })).rejects.toThrow(/^listen /);
+  await expect(open({ id: 'a' })).rejects.toMatchObject({
+    code: 'STORAGE_LOCKED',
+    message: expect.stringContaining('data is in use'),
+  });
+});
+
+it('has the key of a file read as text and as bytes, also in a group that was founded with the bytes', async () => {
+  const text = `${'k'.repeat(32)}\n`;
+  const bytes = Buffer.from(text);
+  const settings = memberSettings({
+    data: join(dir, 'data'),
+    listen: `127.0.0.1:${await freePort()}`,
+    key: bytes,
+  });
+  const { listen } = settings;
+  const before = await KvNode.start(settings, [bytes], silentLogger, { online: () => {} });
+  running.push(before as Member);
+  await before.group?.when.online();
+  const cluster = before.group?.status().cluster;
+  await before.close();
+
+  const member = await open({ listen, key: bytes });
+  expect(member.group.status().cluster).toBe(cluster);
+  const joined = await open({ data: join(dir, 'joined'), join: [listen], key: text });
+  expect(joined.group.status().cluster).toBe(cluster);
+});
+
+it('waits for its group until it is told not to', async () => {
+  const given = new AbortController();
+  const listen = `127.0.0.1:${await freePort()}`;
+  const opening = open({ listen, peers: ['127.0.0.1:1'], signal: given.signal });
+  given.abort();
+  await expect(opening).rejects.toMatchObject({ code: 'ABORTED' });
+  // Nothing was left open.
+  await open({ listen });
+});

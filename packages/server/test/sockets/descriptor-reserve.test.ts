@@ -1,0 +1,41 @@
+import type { Socket } from 'node:net';
+import { type Logger, silentLogger } from '@smalti/core';
+import { describe, expect, it } from 'vitest';
+import { type ClientKind, DescriptorReserve } from '../../src/sockets/descriptor-reserve.ts';
+
+const socket = (fd: number) => ({ _handle: { fd } }) as unknown as Socket;
+
+/** The lowest descriptor with which such a client is refused. */
+function firstRefused(reserve: DescriptorReserve, kind: ClientKind, limit: number): number {
+  return Array.from({ length: limit }, (_, fd) => fd).findIndex((fd) =>
+    reserve.isTouchedBy(socket(fd), kind),
+  );
+}
+
+describe('the reserve of descriptors', () => {
+  it.each([
+    [100, 75, 82, 88, 94],
+    [1_024, 896, 928, 960, 992],
+  ])(
+    'of %i is kept from clients: Redis from %i on, those that are refused from %i, HTTP from %i',
+    (limit, ...first) => {
+      const reserve = new DescriptorReserve(silentLogger, limit);
+      const kinds = ['redis', 'refused redis', 'http', 'nobody'] as const;
+      expect(kinds.map((kind) => firstRefused(reserve, kind, limit))).toEqual(first);
+    },
+  );
+
+  it('is no matter where the system has no limit, or no descriptors', () => {
+    expect(new DescriptorReserve(silentLogger, Infinity).isTouchedBy(socket(1e6), 'redis')).toBe(false);
+    expect(new DescriptorReserve(silentLogger, 100).isTouchedBy({} as Socket, 'redis')).toBe(false);
+  });
+
+  it('says so now and then, and not to each client', () => {
+    const said: unknown[] = [];
+    const logger: Logger = { ...silentLogger, warn: (message) => said.push(message) };
+    let now = 0;
+    const reserve = new DescriptorReserve(logger, 100, () => now);
+    for (; now < 90_000; now += 1_000) reserve.isTouchedBy(socket(90), 'redis');
+    expect(said).toEqual([expect.stringContaining('ulimit -n'), expect.stringContaining('ulimit -n')]);
+  });
+});
