@@ -16,7 +16,7 @@ import {
 } from '../../src/index.ts';
 import type { StringCondition } from '../../src/machine/types.ts';
 import { digestOf } from './digest-of.ts';
-import { KvModel } from './model.ts';
+import { KvModel, type StringQuery } from './model.ts';
 
 const text = fc.uint8Array({ maxLength: 12 }).map((bytes) => Buffer.from(bytes).toString('latin1'));
 const key = fc.oneof(fc.constantFrom('a', 'b', 'c', ''), text);
