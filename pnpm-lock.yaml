@@ -1394,6 +1394,9 @@ importers:
       '@smalti/backup':
         specifier: workspace:^
         version: link:../../packages/backup
+      '@smalti/collections':
+        specifier: workspace:^
+        version: link:../../packages/collections
       '@smalti/compliance':
         specifier: workspace:^
         version: link:../../packages/compliance
@@ -1412,6 +1415,9 @@ importers:
       '@smalti/raft':
         specifier: workspace:^
         version: link:../../packages/raft
+      '@smalti/server':
+        specifier: workspace:^
+        version: link:../../packages/server
       '@smalti/simulator':
         specifier: workspace:^
         version: link:../../packages/simulator
@@ -1424,6 +1430,9 @@ importers:
       '@smalti/storage-memory':
         specifier: workspace:^
         version: link:../../packages/storage-memory
+      '@smalti/storage-sqlite':
+        specifier: workspace:^
+        version: link:../../packages/storage-sqlite
       '@smalti/storage-wal':
         specifier: workspace:^
         version: link:../../packages/storage-wal
@@ -1448,6 +1457,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      smalti:
+        specifier: workspace:^
+        version: link:../../packages/smalti
       typescript:
         specifier: 'catalog:'
         version: 7.0.2

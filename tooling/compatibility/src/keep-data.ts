@@ -10,7 +10,7 @@ import {
   until,
 } from '@smalti/cluster-tests/processes';
 import { ALL_BYTES, asClient, call, readContent, type StoredFacts } from './content.ts';
-import { keptFile, pack, releasedProgram } from './released.ts';
+import { keptFile, pack, type Release, releasedProgram } from './released.ts';
 
 const YEARS_MS = 100 * 365 * 86_400_000;
 /** Longer than it takes to keep all this: whoever opens it later finds that it has expired meanwhile. */
@@ -22,7 +22,7 @@ const CHECKPOINTS = { everyBytes: 8_192, keepBytes: 0 };
  * Has the kept program of the release make the directories of a group of three, and a backup, and keeps them with what is
  * in them.
  */
-export async function keepData(): Promise<void> {
+export async function keepData(release: Release): Promise<void> {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-release-'));
   const cluster = await Cluster.plan({
     joining: true,
@@ -32,8 +32,8 @@ export async function keepData(): Promise<void> {
   try {
     const folder = join(scratch, 'data');
     mkdirSync(folder);
-    await makeData(cluster, releasedProgram(scratch), folder);
-    pack(folder, keptFile('data.tar.gz'));
+    await makeData(cluster, releasedProgram(release, scratch), folder);
+    pack(folder, keptFile(release, 'data.tar.gz'));
   } finally {
     await cluster[Symbol.asyncDispose]();
     rmSync(scratch, { recursive: true });

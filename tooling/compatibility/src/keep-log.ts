@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Entry, EntryKind, GroupLog, HardState, Index, LogStore, LogWrite, Term } from '@smalti/core';
 import { readLogs, told } from './log-content.ts';
-import { keptFile, pack } from './released.ts';
+import { keptFile, pack, type Release } from './released.ts';
 
 /** The smallest there is: a log of some kilobytes is in several. */
 export const SEGMENT_BYTES = 8_192;
@@ -13,7 +13,7 @@ export const SEGMENT_BYTES = 8_192;
  * Has the storage of the release write a log in which everything happens that can happen to one, and keeps its directory
  * with what it read there: several segments and groups, entries that were cut, pruned, and copied to a new segment.
  */
-export async function keepLog(source: string): Promise<void> {
+export async function keepLog(release: Release, source: string): Promise<void> {
   const load = (name: string) =>
     import(pathToFileURL(join(source, 'packages', name, 'dist', 'index.js')).href);
   const [core, node, wal] = await Promise.all(['core', 'platform-node', 'storage-wal'].map(load));
@@ -41,7 +41,7 @@ export async function keepLog(source: string): Promise<void> {
   writeFileSync(join(folder, 'content.json'), JSON.stringify(contents.map(([, content]) => content)));
   for (const [each] of contents) await told((done) => each.close(done));
   await told((done) => store.close(done));
-  pack(folder, keptFile('log.tar.gz'));
+  pack(folder, keptFile(release, 'log.tar.gz'));
   rmSync(folder, { recursive: true });
 }
 

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { GROUP_MESSAGES, HANDSHAKES } from './message-samples.ts';
-import { keptFile } from './released.ts';
+import { keptFile, type Release } from './released.ts';
 
 /** A message, and the bytes in hex that the release sent for it. */
 export interface KeptMessage {
@@ -28,7 +28,7 @@ export function withBytes(value: unknown): unknown {
 }
 
 /** Keeps what the release sends for a message of each kind. */
-export async function keepMessages(source: string): Promise<void> {
+export async function keepMessages(release: Release, source: string): Promise<void> {
   const load = (name: string) =>
     import(pathToFileURL(join(source, 'packages', name, 'dist', 'index.js')).href);
   const { encodeGroupMessage } = await load('wire');
@@ -39,5 +39,5 @@ export async function keepMessages(source: string): Promise<void> {
     group: keep(GROUP_MESSAGES, (message) => encodeGroupMessage(CLUSTER, message)),
     handshake: keep(HANDSHAKES, encodeHandshake),
   };
-  writeFileSync(keptFile('messages.json'), `${JSON.stringify(kept, null, 2)}\n`);
+  writeFileSync(keptFile(release, 'messages.json'), `${JSON.stringify(kept, null, 2)}\n`);
 }

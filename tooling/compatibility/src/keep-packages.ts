@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { publishedPackages, readRepository } from '@smalti/checks';
 import { publicManifest } from '@smalti/scripts/release';
-import { keptFile, pack } from './released.ts';
+import { keptFile, pack, type Release } from './released.ts';
 
 /** Keeps all packages as they were published, without the sources and what leads to them. */
-export async function keepPackages(source: string): Promise<void> {
+export async function keepPackages(release: Release, source: string): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'smalti-packages-'));
   const repository = readRepository(source);
   const isNeeded = (path: string): boolean => !path.endsWith('.map');
@@ -18,6 +18,6 @@ export async function keepPackages(source: string): Promise<void> {
     }
     writeFileSync(join(to, 'package.json'), `${JSON.stringify(publicManifest(repository, each), null, 2)}\n`);
   }
-  pack(folder, keptFile('packages.tar.gz'));
+  pack(folder, keptFile(release, 'packages.tar.gz'));
   rmSync(folder, { recursive: true });
 }

@@ -2,13 +2,13 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { rolldown } from 'rolldown';
-import { keptFile, pack } from './released.ts';
+import { keptFile, pack, type Release } from './released.ts';
 
 /** It is loaded with `require` of a name that a bundler does not follow. */
 const REQUIRED = 'sorted-btree';
 
 /** Keeps `smalti`, with all its libraries and their licenses, as one small program. */
-export async function keepProgram(source: string): Promise<void> {
+export async function keepProgram(release: Release, source: string): Promise<void> {
   const program = mkdtempSync(join(tmpdir(), 'smalti-program-'));
   const app = join(source, 'apps', 'node-cluster');
   const made = await rolldown({ input: join(app, 'dist', 'main.js'), platform: 'node' });
@@ -24,7 +24,7 @@ export async function keepProgram(source: string): Promise<void> {
   cpSync(join(app, 'node_modules', REQUIRED), required, { recursive: true, dereference: true, filter: runs });
   const modules = output.flatMap((each) => (each.type === 'chunk' ? each.moduleIds : []));
   for (const folder of new Set(modules.flatMap(libraryOf))) keepLicense(folder, join(program, 'licenses'));
-  pack(program, keptFile('program.tar.gz'));
+  pack(program, keptFile(release, 'program.tar.gz'));
   rmSync(program, { recursive: true });
 }
 

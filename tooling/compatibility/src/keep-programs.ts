@@ -1,13 +1,13 @@
 import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { keptFile } from './released.ts';
+import { keptFile, type Release } from './released.ts';
 
 /** Plugins that need nothing but the contracts: storages of log and checkpoints, a transport, and the ports of a platform. */
 const PLUGINS = ['storage-memory', 'transport-memory', 'platform-node'];
 
 /** Keeps programs that were written against the release: its own plugins, and whatever its guides show. */
-export async function keepPrograms(source: string): Promise<void> {
-  const folder = keptFile('programs');
+export async function keepPrograms(release: Release, source: string): Promise<void> {
+  const folder = keptFile(release, 'programs');
   rmSync(folder, { recursive: true, force: true });
   for (const name of PLUGINS) {
     cpSync(join(source, 'packages', name, 'src'), join(folder, name), { recursive: true });

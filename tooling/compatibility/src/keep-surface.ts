@@ -2,15 +2,18 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startKeptGroup } from './kept-group.ts';
-import { keptFile, releasedProgram } from './released.ts';
+import { keptFile, type Release, releasedProgram } from './released.ts';
 import { seeSurface } from './surface/see.ts';
 
 /** Keeps what programs and operators see of the release. */
-export async function keepSurface(): Promise<void> {
+export async function keepSurface(release: Release): Promise<void> {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-surface-'));
   try {
-    await using cluster = await startKeptGroup(releasedProgram(scratch));
-    writeFileSync(keptFile('surface.json'), `${JSON.stringify(await seeSurface(cluster), null, 2)}\n`);
+    await using cluster = await startKeptGroup(release, releasedProgram(release, scratch));
+    writeFileSync(
+      keptFile(release, 'surface.json'),
+      `${JSON.stringify(await seeSurface(cluster), null, 2)}\n`,
+    );
   } finally {
     rmSync(scratch, { recursive: true });
   }

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@smalti/cluster-tests/processes';
 import type { StoredFacts } from './content.ts';
-import { keptFile, unpack } from './released.ts';
+import { keptFile, type Release, unpack } from './released.ts';
 
 /** The token of its operator. */
 export const TOKEN = 'token-of-the-operator';
@@ -51,10 +51,10 @@ const CONFIGURATION = {
 };
 
 /** Starts a program on the directories that are kept, configured in every way there is, and waits until all are ready. */
-export async function startKeptGroup(program: string): Promise<Cluster> {
+export async function startKeptGroup(release: Release, program: string): Promise<Cluster> {
   const cluster = await Cluster.plan({ env: () => ({ SMALTI_TOKEN: TOKEN }) });
   try {
-    unpack(keptFile('data.tar.gz'), cluster.directory);
+    unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
     writeFileSync(cluster.config, JSON.stringify(CONFIGURATION));
     for (const node of cluster.nodes) node.program = program;
     cluster.launch();

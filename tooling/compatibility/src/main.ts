@@ -1,8 +1,13 @@
 /**
- * Keeps what today's programs are held to, from the commit of the release.
+ * Records the files of a release that the tests use, from the release's commit.
  *
- * Usage: pnpm --filter @smalti/compatibility keep [program] [packages] [messages] [exports] [programs] [log] [data] [surface]
+ * Usage: pnpm --filter @smalti/compatibility keep VERSION [--source DIR] [program] [packages] [messages] [exports] [programs] [log]
+ *        [data] [surface]
+ *
+ * `--source` names a checkout of the commit that is already built.
  */
+import { mkdirSync } from 'node:fs';
+import { parseArgs } from 'node:util';
 import { keepData } from './keep-data.ts';
 import { keepExports } from './keep-exports.ts';
 import { keepLog } from './keep-log.ts';
@@ -12,9 +17,10 @@ import { keepProgram } from './keep-program.ts';
 import { keepPrograms } from './keep-programs.ts';
 import { keepSurface } from './keep-surface.ts';
 import { withReleaseSource } from './release-source.ts';
+import { findRelease, keptFile, type Release } from './released.ts';
 
-/** What is taken from a build of the release. */
-const BUILT: Readonly<Record<string, (source: string) => Promise<void>>> = {
+/** These steps read a build of the release. */
+const BUILT: Readonly<Record<string, (release: Release, source: string) => Promise<void>>> = {
   program: keepProgram,
   packages: keepPackages,
   messages: keepMessages,
@@ -22,23 +28,31 @@ const BUILT: Readonly<Record<string, (source: string) => Promise<void>>> = {
   programs: keepPrograms,
   log: keepLog,
 };
-/** What the kept program makes when it is run. */
-const RUN: Readonly<Record<string, () => Promise<void>>> = { data: keepData, surface: keepSurface };
+/** These steps run the recorded program. */
+const RUN: Readonly<Record<string, (release: Release) => Promise<void>>> = {
+  data: keepData,
+  surface: keepSurface,
+};
 
+const { values, positionals } = parseArgs({
+  options: { source: { type: 'string' } },
+  allowPositionals: true,
+});
+const [version = '(none given)', ...given] = positionals;
+const release = findRelease(version);
 const known = [...Object.keys(BUILT), ...Object.keys(RUN)];
-const given = process.argv.slice(2);
 const unknown = given.find((name) => !known.includes(name));
 if (unknown !== undefined) {
-  console.error(`nothing is kept that is called ${unknown}: there are ${known.join(', ')}`);
+  console.error(`unknown step ${unknown}: use ${known.join(', ')}`);
   process.exit(2);
 }
 const wanted = (all: Readonly<Record<string, unknown>>): string[] =>
   Object.keys(all).filter((name) => given.length === 0 || given.includes(name));
 
-const built = wanted(BUILT);
-if (built.length > 0) {
-  await withReleaseSource(async (source) => {
-    for (const name of built) await BUILT[name]?.(source);
-  });
-}
-for (const name of wanted(RUN)) await RUN[name]?.();
+mkdirSync(keptFile(release, '.'), { recursive: true });
+const keepBuilt = async (source: string): Promise<void> => {
+  for (const name of wanted(BUILT)) await BUILT[name]?.(release, source);
+};
+if (values.source !== undefined) await keepBuilt(values.source);
+else if (wanted(BUILT).length > 0) await withReleaseSource(release, keepBuilt);
+for (const name of wanted(RUN)) await RUN[name]?.(release);

@@ -10,7 +10,7 @@ import {
 import { readContent } from './content.ts';
 import { expectContent } from './expect-content.ts';
 import { factsIn, PATIENCE_MS } from './kept-group.ts';
-import { keptFile, unpack } from './released.ts';
+import { keptFile, type Release, unpack } from './released.ts';
 import { run } from './surface/run.ts';
 
 /** A group with the directories that are kept, of whose nodes the first three are members, and its clients. */
@@ -30,13 +30,14 @@ export class MixedGroup implements AsyncDisposable {
 
   /** @param released the program of the release, by which the group is operated. */
   static async plan(
+    release: Release,
     released: string,
     nodes: number,
     clients: number,
     timing: Readonly<Record<string, number>> = QUICK,
   ): Promise<MixedGroup> {
     const cluster = await Cluster.plan({ nodes, timing, flags: ['--policy', 'none'] });
-    unpack(keptFile('data.tar.gz'), cluster.directory);
+    unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
     return new MixedGroup(cluster, released, clients);
   }
 

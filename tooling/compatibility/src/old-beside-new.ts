@@ -25,7 +25,7 @@ import {
   withPath,
 } from '@smalti/scripts/release';
 import { MixedGroup } from './mixed-group.ts';
-import { RELEASE } from './released.ts';
+import { findRelease } from './released.ts';
 import { installOldPlugins, unpackPackages } from './released-packages.ts';
 
 /** So long that no busy machine passes for a dead leader. Nobody waits for it: who stops hands over. */
@@ -43,10 +43,11 @@ const { values } = parseArgs({
   options: { clients: { type: 'string', default: '8' }, rounds: { type: 'string', default: '2' } },
 });
 
+const release = findRelease('0.1.0');
 using machine = new Machine('old-beside-new');
 try {
   const packages = join(machine.place, 'packages');
-  const old = unpackPackages(packages);
+  const old = unpackPackages(release, packages);
   const staged = stagePackages(repositoryRoot, readRepository(), join(machine.place, 'today'));
   for (const folder of staged.filter((each) => nameIn(each) === CREATE))
     cpSync(folder, join(packages, CREATE), { recursive: true });
@@ -59,7 +60,7 @@ try {
   await Promise.all([
     tryOldPlugins('new'),
     tryOldPlugins('old', '--deliberate', DELIBERATE, ...OWN_CASES),
-    tryPlugins(machine, env, RELEASE.version),
+    tryPlugins(machine, env, release.version),
   ]);
 } catch (error) {
   machine.keep = true;
@@ -70,15 +71,15 @@ try {
 async function tryOldPlugins(suites: 'old' | 'new', ...args: readonly string[]): Promise<void> {
   const folder = join(machine.place, `plugins-${suites}`);
   mkdirSync(folder);
-  installOldPlugins(folder, suites);
+  installOldPlugins(release, folder, suites);
   copyFileSync(join(import.meta.dirname, 'old-plugins.ts'), join(folder, 'old-plugins.ts'));
   const said = await machine.run(process.execPath, ['old-plugins.ts', ...args], machine.env, folder);
   const whose = suites === 'new' ? "today's suites" : 'their own suites';
-  console.log(`plugins of ${RELEASE.version}, ${whose}:\n${said.replace(/^/gm, '  ')}`);
+  console.log(`plugins of ${release.version}, ${whose}:\n${said.replace(/^/gm, '  ')}`);
 }
 
 async function upgradeAndBack(released: string): Promise<void> {
-  await using group = await MixedGroup.plan(released, 3, Number(values.clients), TIMING);
+  await using group = await MixedGroup.plan(release, released, 3, Number(values.clients), TIMING);
   const nodes = group.nodes as unknown as readonly [ClusterNode, ClusterNode, ClusterNode];
   await Promise.all(nodes.map((node) => group.start(node, released)));
   await group.write();
@@ -86,7 +87,7 @@ async function upgradeAndBack(released: string): Promise<void> {
     await group.lead(node);
     await group.start(node, program);
     const waited = await group.write();
-    const version = program === released ? RELEASE.version : 'today';
+    const version = program === released ? release.version : 'today';
     console.log(`${node.id} led, and was restarted with ${version}: nobody waited longer than ${waited} ms`);
     if (waited > CHANGE_OF_LEADER_MS)
       throw new Error(`a client waited ${waited} ms, and a change of leader takes ${CHANGE_OF_LEADER_MS} ms`);

@@ -2,16 +2,19 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { RELEASE } from './released.ts';
+import type { Release } from './released.ts';
 
 /** Checks out the commit of the release beside this clone, builds it, and removes it when `use` is done with it. */
-export async function withReleaseSource(use: (source: string) => Promise<void>): Promise<void> {
+export async function withReleaseSource(
+  release: Release,
+  use: (source: string) => Promise<void>,
+): Promise<void> {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-release-'));
   const source = join(scratch, 'source');
   const git = (...args: string[]) =>
     execFileSync('git', args, { stdio: 'inherit', cwd: import.meta.dirname });
   try {
-    git('worktree', 'add', '--detach', source, RELEASE.commit);
+    git('worktree', 'add', '--detach', source, release.commit);
     build(source);
     await use(source);
   } finally {

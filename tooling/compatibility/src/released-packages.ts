@@ -1,6 +1,6 @@
 import { globSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { keptFile, unpack } from './released.ts';
+import { keptFile, type Release, unpack } from './released.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 
@@ -9,9 +9,9 @@ const HOSTS = ['core', 'platform-node', 'raft', 'simulator', 'wire'];
 const LIBRARIES = ['protobufjs', 'ws'];
 
 /** Unpacks the packages of the release into a new folder, and gives their folders. */
-export function unpackPackages(to: string): readonly string[] {
+export function unpackPackages(release: Release, to: string): readonly string[] {
   mkdirSync(to);
-  unpack(keptFile('packages.tar.gz'), to);
+  unpack(keptFile(release, 'packages.tar.gz'), to);
   return globSync('@smalti/*', { cwd: to })
     .sort()
     .map((name) => join(to, name));
@@ -22,9 +22,9 @@ export function unpackPackages(to: string): readonly string[] {
  *
  * @param suites whether their authors still have the suites of the release, or took today's.
  */
-export function installOldPlugins(folder: string, suites: 'old' | 'new'): void {
+export function installOldPlugins(release: Release, folder: string, suites: 'old' | 'new'): void {
   const modules = join(folder, 'node_modules');
-  unpackPackages(modules);
+  unpackPackages(release, modules);
   const link = (from: string, name: string): void => {
     const to = join(modules, name);
     rmSync(to, { recursive: true, force: true });

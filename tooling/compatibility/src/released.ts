@@ -1,21 +1,51 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 
-/** The release whose promises are kept. */
-export const RELEASE = Object.freeze({ version: '0.1.0', commit: '3411c57' });
+/** A release that today's code must stay compatible with. */
+export interface Release {
+  readonly version: string;
+  readonly commit: string;
+}
 
-/** What is kept of it. */
-const kept = join(import.meta.dirname, '..', 'released', RELEASE.version);
+/** All releases, oldest first. The files of each are in `released/<version>`. */
+export const RELEASES: readonly Release[] = [
+  { version: '0.1.0', commit: '3411c57' },
+  { version: '0.2.0', commit: 'b07655ea' },
+];
 
-export function keptFile(name: string): string {
-  return join(kept, name);
+/** @throws Error if there is no release with that version. */
+export function findRelease(version: string): Release {
+  const release = RELEASES.find((each) => each.version === version);
+  if (release !== undefined) return release;
+  throw new Error(
+    `release ${version} not found: use one of ${RELEASES.map((each) => each.version).join(', ')}`,
+  );
+}
+
+/** Returns whether `release` is the release `version` or a later one. */
+export function isAtLeast(release: Release, version: string): boolean {
+  return RELEASES.indexOf(release) >= RELEASES.indexOf(findRelease(version));
+}
+
+/** Returns whether the release has the `smalti` library, with collections, locks and queues. */
+export function hasLibrary(release: Release): boolean {
+  return isAtLeast(release, '0.2.0');
+}
+
+/** Returns the values of a table, keyed by the release that added each, that `release` has. */
+export function addedUpTo<T>(release: Release, table: Readonly<Record<string, T>>): T[] {
+  return Object.entries(table).flatMap(([version, value]) => (isAtLeast(release, version) ? [value] : []));
+}
+
+export function keptFile(release: Release, name: string): string {
+  return join(import.meta.dirname, '..', 'released', release.version, name);
 }
 
 /**
- * Packs a folder into one file. Zeros are left out as holes: log segments are allocated ahead, and consist of them. GNU
- * tar is needed; what it writes every tar unpacks, byte for byte.
+ * Packs a folder into an archive of the release, and records its checksum. Preallocated log segments are mostly zeros, which are
+ * stored as holes. Packing needs GNU tar; any tar can unpack the result.
  */
 export function pack(folder: string, file: string): void {
   const sparse = ['--sparse', '--hole-detection=raw', '--format=gnu'];
@@ -30,40 +60,45 @@ export function pack(folder: string, file: string): void {
     file,
     '.',
   ]);
-  const others = readSums().filter(([name]) => name !== basename(file));
-  const lines = [...others, [basename(file), sumOf(file)]].sort().map(([name, sum]) => `${sum}  ${name}\n`);
-  writeFileSync(keptFile(SUMS), lines.join(''));
+  const sums = readSums(dirname(file)).set(basename(file), sumOf(file));
+  const lines = [...sums].sort().map(([name, sum]) => `${sum}  ${name}\n`);
+  writeFileSync(join(dirname(file), SUMS), lines.join(''));
 }
 
-/** What `sha256sum --check` reads. */
+/** The file that `sha256sum --check` reads. */
 const SUMS = 'SHA256SUMS';
 
-function readSums(): readonly (readonly [name: string, sum: string])[] {
-  const lines = readFileSync(keptFile(SUMS), 'utf8').trimEnd().split('\n');
-  return lines.map((line) => [line.slice(66), line.slice(0, 64)]);
+function readSums(folder: string): Map<string, string> {
+  const file = join(folder, SUMS);
+  const lines = existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : [];
+  return new Map(lines.map((line) => [line.slice(66), line.slice(0, 64)]));
 }
 
 function sumOf(file: string): string {
   return createHash('sha256').update(readFileSync(file)).digest('hex');
 }
 
-/** Unpacks what is kept. @throws Error if that is not what was kept once. */
+/** Unpacks an archive of a release. @throws Error if its checksum differs from the recorded one. */
 export function unpack(file: string, folder: string): void {
-  const kept = new Map(readSums()).get(basename(file));
-  if (sumOf(file) !== kept)
-    throw new Error(`${file} has another checksum than ${SUMS}: get it from git again`);
+  if (sumOf(file) !== readSums(dirname(file)).get(basename(file)))
+    throw new Error(`${file} does not match its checksum in ${SUMS}: restore it from git`);
   execFileSync('tar', ['-C', folder, '-xzf', file]);
 }
 
 /**
- * Unpacks the program of the release into a folder of its own there, and gives the path that Node.js runs;
- * `SMALTI_RELEASED_PROGRAM` names another one instead, such as a build of any other commit.
+ * Unpacks the `smalti` package of a release into `scratch`, once, and returns its folder. If the release {@link hasLibrary}, a
+ * program that is copied into the folder gets that release from `import 'smalti'`.
  */
-export function releasedProgram(scratch: string): string {
-  const other = process.env.SMALTI_RELEASED_PROGRAM;
-  if (other !== undefined) return other;
-  const folder = join(scratch, 'program');
-  mkdirSync(folder);
-  unpack(keptFile('program.tar.gz'), folder);
-  return join(folder, 'dist', 'main.js');
+export function releasedPackage(release: Release, scratch: string): string {
+  const folder = join(scratch, `smalti-${release.version}`);
+  if (!existsSync(folder)) {
+    mkdirSync(folder);
+    unpack(keptFile(release, 'program.tar.gz'), folder);
+  }
+  return folder;
+}
+
+/** Returns the path of the release's `smalti` command, or the build that `SMALTI_RELEASED_PROGRAM` names. */
+export function releasedProgram(release: Release, scratch: string): string {
+  return process.env.SMALTI_RELEASED_PROGRAM ?? join(releasedPackage(release, scratch), 'dist', 'main.js');
 }

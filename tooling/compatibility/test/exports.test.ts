@@ -3,18 +3,28 @@ import { describe, expect, it } from 'vitest';
 import { breaksBetween } from '../src/exports/compare.ts';
 import { exportedBy, readKept } from '../src/exports/packages.ts';
 import { Surface } from '../src/exports/surface.ts';
-import { keptFile } from '../src/released.ts';
+import { findRelease, keptFile, RELEASES } from '../src/released.ts';
 import { deliberateChanges } from './deliberate-changes.ts';
 
-const folder = join(import.meta.dirname, '..');
-const released = readKept(keptFile('exports'));
-const surface = Surface.of(released);
+const today = Surface.of(exportedBy(join(import.meta.dirname, '..', '..', '..')));
+const breaks = RELEASES.map((release) => ({
+  version: release.version,
+  found: breaksBetween(Surface.of(readKept(keptFile(release, 'exports'))), today),
+}));
+const deliberate = deliberateChanges('exports');
 
-it('packages export what they exported at the release', () => {
-  const found = breaksBetween(surface, Surface.of(exportedBy(join(folder, '..', '..'))));
-  // Whatever is found here breaks programs: CONTRIBUTING.md says what to do.
-  expect(found).toEqual(deliberateChanges('exports'));
+it.each(breaks)('packages export everything that release $version exported', ({ found }) => {
+  // Each line here breaks programs. CONTRIBUTING.md explains what to do.
+  expect(found.filter((line) => !deliberate.includes(line))).toEqual([]);
 });
+
+it('every deliberate change of the exports is still a difference from some release', () => {
+  expect(deliberate.filter((line) => !breaks.some(({ found }) => found.includes(line)))).toEqual([]);
+});
+
+// The remaining tests check the comparison itself, on edited copies of one release's exports.
+const released = readKept(keptFile(findRelease('0.1.0'), 'exports'));
+const surface = Surface.of(released);
 
 /** What is found after changes of what the release exported. Each text has to be there once. */
 function after(changes: readonly (readonly [module: string, text: string, other: string])[]): string[] {
@@ -119,6 +129,41 @@ describe('a program is broken by', () => {
   it.each(BREAKS)('%s', (_, module, _text, _other, line) => {
     expect(found).toContain(`${module} ${line}`);
   });
+});
+
+it('a constructor is compared only if programs can call it', () => {
+  const module = (made: string, hidden: string) =>
+    Surface.of(
+      new Map([
+        [
+          'm',
+          `export { Made, Given, type Typed };
+          declare class Hidden { constructor(${hidden}); }
+          declare class Given { constructor(hidden: Hidden, ${hidden}); }
+          declare class Typed { constructor(${hidden}); }
+          declare class Made { constructor(${made}); }`,
+        ],
+      ]),
+    );
+  expect(breaksBetween(module('', ''), module('', 'more: string'))).toEqual([]);
+  expect(breaksBetween(module('', ''), module('more: string', ''))).toEqual([
+    'm Made.new(more): is new, and needed',
+  ]);
+});
+
+it('a recursive type that was renamed is compared by its structure', () => {
+  const module = (name: string, leaf: string) =>
+    Surface.of(
+      new Map([
+        [
+          'm',
+          `export { read }; declare function read(): ${name};
+          type ${name} = { kind: 'leaf'; value: ${leaf} } | { kind: 'node'; children: ${name}[] };`,
+        ],
+      ]),
+    );
+  expect(breaksBetween(module('Tree', 'string'), module('Forest', 'string'))).toEqual([]);
+  expect(breaksBetween(module('Tree', 'string'), module('Forest', 'number'))).toHaveLength(1);
 });
 
 /** What authors of plugins and platforms write. */

@@ -15,13 +15,15 @@ import { openWal } from '@smalti/storage-wal';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { SEGMENT_BYTES } from '../src/keep-log.ts';
 import { type LogContent, readLogs, told } from '../src/log-content.ts';
-import { keptFile, unpack } from '../src/released.ts';
+import { findRelease, keptFile, unpack } from '../src/released.ts';
+
+const release = findRelease('0.1.0');
 
 let folder: string;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'smalti-log-'));
-  unpack(keptFile('log.tar.gz'), folder);
+  unpack(keptFile(release, 'log.tar.gz'), folder);
 });
 
 afterEach(() => rmSync(folder, { recursive: true }));

@@ -3,9 +3,11 @@ import { decodeHandshake, encodeHandshake, type HandshakeMessage } from '@smalti
 import { decodeGroupMessage, encodeGroupMessage, type GroupBody } from '@smalti/wire';
 import { describe, expect, it } from 'vitest';
 import { CLUSTER, type KeptMessages, withBytes } from '../src/keep-messages.ts';
-import { keptFile } from '../src/released.ts';
+import { findRelease, keptFile } from '../src/released.ts';
 
-const kept = JSON.parse(readFileSync(keptFile('messages.json'), 'utf8')) as KeptMessages;
+const release = findRelease('0.1.0');
+
+const kept = JSON.parse(readFileSync(keptFile(release, 'messages.json'), 'utf8')) as KeptMessages;
 const bytesOf = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 

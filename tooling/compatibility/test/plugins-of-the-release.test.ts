@@ -3,14 +3,17 @@ import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { findRelease } from '../src/released.ts';
 import { installOldPlugins } from '../src/released-packages.ts';
+
+const release = findRelease('0.1.0');
 
 const SHORT = ['log-store/crash-completed', 'snapshot-store/commit', 'state-sync/gap', 'transport/bond'];
 
 it('plugins of the release run with the core and the host of today', () => {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-plugins-'));
   try {
-    installOldPlugins(scratch, 'old');
+    installOldPlugins(release, scratch, 'old');
     const suites = join(scratch, 'old-plugins.ts');
     copyFileSync(join(import.meta.dirname, '..', 'src', 'old-plugins.ts'), suites);
     const said = execFileSync(process.execPath, [suites, ...SHORT], { cwd: scratch, encoding: 'utf8' });

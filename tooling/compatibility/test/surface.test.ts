@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { keptFile } from '../src/released.ts';
+import { findRelease, keptFile } from '../src/released.ts';
 import { documentOf, goneFrom } from '../src/surface/form.ts';
 
-const text = readFileSync(keptFile('surface.json'), 'utf8');
+const release = findRelease('0.1.0');
+
+const text = readFileSync(keptFile(release, 'surface.json'), 'utf8');
 const then = JSON.parse(text);
 
 describe('a program is broken by', () => {

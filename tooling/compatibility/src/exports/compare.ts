@@ -4,7 +4,7 @@
  */
 import { type ObjectShape, type Reference, type Shape, type Signature, withArgs } from './shape.ts';
 import { isDerived, isLiteral, membersOf, objectOf, optionsOf, tellingOf, textOf } from './structure.ts';
-import type { Declaration, Surface } from './surface.ts';
+import { type Declaration, nameOf, type Surface } from './surface.ts';
 
 /** What programs do with values of a type: make them, as options and plugins, or take them, as results and events. */
 interface Role {
@@ -30,6 +30,8 @@ class Comparison {
   readonly #now: Surface;
   /** Pairs of declarations that were compared, by what programs do with them. */
   readonly #seen = new Set<string>();
+  /** The pairs of differently named types whose comparison is in progress. */
+  readonly #comparing = new Set<string>();
 
   constructor(then: Surface, now: Surface) {
     this.#then = then;
@@ -74,6 +76,7 @@ class Comparison {
     role: Role,
     args: readonly (readonly Shape[])[] = [[], []],
   ): void {
+    if (OPERATIONS.has(nameOf(then))) return;
     const key = keyOf(then.id, role);
     const full = [key, ...args.flat().map(textOf)].join(' ');
     if (this.#seen.has(full)) return;
@@ -84,13 +87,42 @@ class Comparison {
     // Programs do not make classes of ours, nor what plugins are given to work with: nothing new in it is theirs to add.
     const inner = now.isClass || CONTEXT.test(now.id) ? { ...role, made: false } : role;
     const [old = [], fresh = []] = args;
-    this.#shapes(withArgs(then.shape, old), withArgs(now.shape, fresh), inner, then.id);
+    this.#shapes(withArgs(this.#usableShape(then), old), withArgs(now.shape, fresh), inner, then.id);
+  }
+
+  /** Returns the shape of a declaration, without a constructor that programs could not call. */
+  #usableShape(then: Declaration): Shape {
+    const { shape } = then;
+    if (!then.isClass || shape.kind !== 'object') return shape;
+    const members = membersOf(this.#then, shape);
+    const make = members.get('new')?.shape;
+    if (make?.kind !== 'function') return shape;
+    const isInternal = (type: Shape): boolean => {
+      const found = type.kind === 'reference' ? this.#then.refersTo(type) : null;
+      return found !== null && (found.isClass ? !this.#then.exportsValue(found) : isInternal(found.shape));
+    };
+    const needsInternals = make.signatures.every(({ params }) =>
+      params.some((param) => !param.optional && isInternal(param.shape)),
+    );
+    if (this.#then.exportsValue(then) && !needsInternals) return shape;
+    return { kind: 'object', members: new Map([...members].filter(([name]) => name !== 'new')), bases: [] };
   }
 
   #shapes(then: Shape, now: Shape, role: Role, where: string): void {
-    if (then.kind === 'reference' && now.kind === 'reference') {
-      if (this.#references(then, now, role, where)) return;
+    if (then.kind !== 'reference' || now.kind !== 'reference') {
+      this.#structures(then, now, role, where);
+      return;
     }
+    if (this.#references(then, now, role, where)) return;
+    // The type was renamed or moved. If it is recursive, its comparison leads back here.
+    const pair = keyOf(`${then.module} ${textOf(then)} ${textOf(now)}`, role);
+    if (this.#comparing.has(pair)) return;
+    this.#comparing.add(pair);
+    this.#structures(then, now, role, where);
+    this.#comparing.delete(pair);
+  }
+
+  #structures(then: Shape, now: Shape, role: Role, where: string): void {
     const [thenOptions, nowOptions] = [optionsOf(this.#then, then), optionsOf(this.#now, now)];
     if (thenOptions.length > 1 || nowOptions.length > 1) {
       this.#unions(thenOptions, nowOptions, role, where);
@@ -192,13 +224,16 @@ class Comparison {
   }
 }
 
+/** The compiler derives these types from the table of operations, so the compiler compares them: see `operations.ts`. */
+const OPERATIONS = new Set(['KvCommand', 'KvPlainCommand', 'KvQuery', 'KvStep']);
+
 /** What the runtime hands to plugins, and nobody else makes. */
 const CONTEXT = /Context$/;
 
 /** An interface or a class is the same in another package, too. */
 function isSame(then: Declaration, now: Declaration): boolean {
-  const nameOf = ({ id }: Declaration): string => id.slice(id.indexOf(' ') + 1);
-  return then.id === now.id || (then.shape.kind === 'object' && nameOf(then) === nameOf(now));
+  const isNominal = then.shape.kind === 'object' || OPERATIONS.has(nameOf(then));
+  return then.id === now.id || (isNominal && nameOf(then) === nameOf(now));
 }
 
 function keyOf(id: string, { made, taken }: Role): string {

@@ -25,9 +25,9 @@ export function exportedBy(root: string): Map<string, string> {
 const SCOPE = '@smalti/';
 const SUFFIX = '.d.ts';
 
-/** The file of `@smalti/core/steps` is `core.steps.d.ts`. */
+/** The file of `@smalti/core/steps` is `core.steps.d.ts`. Packages without a scope have `smalti` in their name. */
 export function fileOf(module: string): string {
-  return module.slice(SCOPE.length).replaceAll('/', '.') + SUFFIX;
+  return module.replace(SCOPE, '').replaceAll('/', '.') + SUFFIX;
 }
 
 /** What is kept in a folder, by the same names. */
@@ -36,7 +36,7 @@ export function readKept(folder: string): Map<string, string> {
     globSync(`*${SUFFIX}`, { cwd: folder })
       .sort()
       .map((file) => [
-        SCOPE + basename(file, SUFFIX).replaceAll('.', '/'),
+        (file.includes('smalti') ? '' : SCOPE) + basename(file, SUFFIX).replaceAll('.', '/'),
         readFileSync(join(folder, file), 'utf8'),
       ]),
   );

@@ -16,6 +16,8 @@ interface Declared {
 interface Source {
   readonly module: string;
   readonly name: string;
+  /** True for `export type`: programs cannot construct a class that is exported this way. */
+  readonly isType?: boolean;
 }
 
 interface Module {
@@ -65,7 +67,8 @@ export function rollUp(entry: string): string {
 
   const names = [...open(entry).exported].map(([name, source]) => {
     take(source);
-    return source.name === name ? name : `${source.name} as ${name}`;
+    const specifier = source.name === name ? name : `${source.name} as ${name}`;
+    return source.isType ? `type ${specifier}` : specifier;
   });
   const heads = [...imports].map(([module, all]) => `import ${list([...all])} from '${module}';\n`);
   const declarations = [...texts].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, text]) => `${text}\n`);
@@ -83,8 +86,27 @@ function isPath(module: string): boolean {
   return module.startsWith('/') || /^[A-Z]:/i.test(module);
 }
 
+/** Rewrites `import("module").Name` and `namespace.Name` as named imports, the only kind that the roll-up follows. */
+export function withNamedImports(source: string): string {
+  const imports = new Set<string>();
+  const named = (name: string, local: string, module: string): string => {
+    imports.add(`import { ${name} as ${local} } from '${module}';\n`);
+    return local;
+  };
+  let text = source.replace(/import\(["']([^"']+)["']\)\.(?!default\b)(\w+)/g, (_, module, name) =>
+    named(name, name, module),
+  );
+  for (const [line, namespace, module = ''] of source.matchAll(
+    /^import (?:type )?\* as (\w+) from '([^.'][^']*)';$/gm,
+  )) {
+    const member = new RegExp(`\\b${namespace}\\.(\\w+)`, 'g');
+    text = text.replace(line, '').replace(member, (_, name) => named(name, `${namespace}_${name}`, module));
+  }
+  return [...imports, text].join('');
+}
+
 function readModule(path: string): Module {
-  const text = readFileSync(path, 'utf8');
+  const text = withNamedImports(readFileSync(path, 'utf8'));
   const { program, comments, errors } = parseSync(path, text);
   if (errors[0] !== undefined) throw new Error(`${path}: ${errors[0].message}`);
   const declared = new Map<string, Declared>();
@@ -114,10 +136,11 @@ function readModule(path: string): Module {
         break;
       case 'ExportNamedDeclaration':
         if (statement.declaration !== null) declare(statement.declaration, true);
-        for (const { local, exported: as } of statement.specifiers) {
+        for (const { local, exported: as, exportKind } of statement.specifiers) {
           if (!('name' in local) || !('name' in as)) continue;
           const module = statement.source === null ? path : from(statement.source.value);
-          exported.set(as.name, { module, name: local.name });
+          const isType = statement.exportKind === 'type' || exportKind === 'type';
+          exported.set(as.name, { module, name: local.name, isType });
         }
         break;
       default:

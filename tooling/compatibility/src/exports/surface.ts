@@ -1,6 +1,6 @@
 /** What packages export, with everything that can be asked of it. */
 import { parseSync, type Statement } from 'oxc-parser';
-import { importedName } from './roll-up.ts';
+import { importedName, withNamedImports } from './roll-up.ts';
 import { type Reference, type Shape, ShapeReader } from './shape.ts';
 
 export interface Declaration {
@@ -16,8 +16,14 @@ export interface Declaration {
   readonly needed: number;
 }
 
+export function nameOf({ id }: Declaration): string {
+  return id.slice(id.indexOf(' ') + 1);
+}
+
 interface Module {
   readonly exported: ReadonlyMap<string, string>;
+  /** The local names of the exports that are not marked `type`. */
+  readonly values: ReadonlySet<string>;
   readonly imported: ReadonlyMap<string, { readonly from: string; readonly name: string }>;
   readonly declared: ReadonlyMap<string, Declaration>;
 }
@@ -61,16 +67,26 @@ export class Surface {
     return known === undefined ? null : this.exported(known.from, known.name);
   }
 
+  /** Returns whether some module exports the declaration for use at run time. */
+  exportsValue(declaration: Declaration): boolean {
+    const name = nameOf(declaration);
+    return [...this.#modules].some(
+      ([module, { values }]) => values.has(name) && this.find(module, name) === declaration,
+    );
+  }
+
   refersTo({ module, name }: Reference): Declaration | null {
     return this.find(module, name);
   }
 }
 
-function readModule(name: string, text: string): Module {
+function readModule(name: string, source: string): Module {
+  const text = withNamedImports(source);
   const { program, errors } = parseSync(`${name}.d.ts`, text);
   if (errors[0] !== undefined) throw new Error(`${name}: ${errors[0].message}`);
   const reader = new ShapeReader(name, text);
   const exported = new Map<string, string>();
+  const values = new Set<string>();
   const imported = new Map<string, { from: string; name: string }>();
   const declared = new Map<string, Declaration>();
   for (const statement of program.body) {
@@ -79,15 +95,17 @@ function readModule(name: string, text: string): Module {
         imported.set(each.local.name, { from: statement.source.value, name: importedName(each) });
       }
     } else if (statement.type === 'ExportNamedDeclaration' && statement.declaration === null) {
-      for (const { local, exported: as } of statement.specifiers) {
-        if ('name' in local && 'name' in as) exported.set(as.name, local.name);
+      for (const { local, exported: as, exportKind } of statement.specifiers) {
+        if (!('name' in local) || !('name' in as)) continue;
+        exported.set(as.name, local.name);
+        if (exportKind !== 'type') values.add(local.name);
       }
     } else {
       const found = declarationOf(name, reader, statement);
       if (found !== null) declared.set(found[0], together(declared.get(found[0]), found[1]));
     }
   }
-  return { exported, imported, declared };
+  return { exported, values, imported, declared };
 }
 
 function declarationOf(

@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { type ClusterNode, PROGRAM } from '@smalti/cluster-tests/processes';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { MixedGroup } from '../../src/mixed-group.ts';
-import { releasedProgram } from '../../src/released.ts';
+import { findRelease, releasedProgram } from '../../src/released.ts';
+
+const release = findRelease('0.1.0');
 
 type Five = readonly [ClusterNode, ClusterNode, ClusterNode, ClusterNode, ClusterNode];
 
@@ -13,14 +15,14 @@ let released: string;
 
 beforeAll(() => {
   scratch = mkdtempSync(join(tmpdir(), 'smalti-released-'));
-  released = releasedProgram(scratch);
+  released = releasedProgram(release, scratch);
 });
 
 afterAll(() => rmSync(scratch, { recursive: true }));
 
 // `pnpm old-beside-new` upgrades a whole group, and takes its time.
 it('nodes of the release and of today are one group, whoever leads and whoever joins', async () => {
-  await using group = await MixedGroup.plan(released, 5, 1);
+  await using group = await MixedGroup.plan(release, released, 5, 1);
   const [n1, n2, n3, n4, n5] = group.nodes as unknown as Five;
   await Promise.all([group.start(n1, PROGRAM), group.start(n2, released), group.start(n3, released)]);
   expect(await group.intrude(n1, n5, released)).toContain('smalti: STORAGE_LOCKED');

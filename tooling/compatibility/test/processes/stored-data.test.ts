@@ -5,17 +5,19 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asClient, call, type Item, readContent, type StoredFacts } from '../../src/content.ts';
 import { expectContent } from '../../src/expect-content.ts';
 import { factsIn, PATIENCE_MS, startKeptGroup } from '../../src/kept-group.ts';
-import { keptFile, unpack } from '../../src/released.ts';
+import { findRelease, keptFile, unpack } from '../../src/released.ts';
 import { goneFrom } from '../../src/surface/form.ts';
 import { seeSurface } from '../../src/surface/see.ts';
 import { deliberateChanges } from '../deliberate-changes.ts';
+
+const release = findRelease('0.1.0');
 
 describe('a group in directories of the release', () => {
   let cluster: Cluster;
   let facts: StoredFacts;
 
   beforeAll(async () => {
-    cluster = await startKeptGroup(PROGRAM);
+    cluster = await startKeptGroup(release, PROGRAM);
     facts = factsIn(cluster.directory);
   });
 
@@ -48,7 +50,7 @@ describe('a group in directories of the release', () => {
   });
 
   it('answers programs and operators as the release did', async () => {
-    const then = JSON.parse(readFileSync(keptFile('surface.json'), 'utf8'));
+    const then = JSON.parse(readFileSync(keptFile(release, 'surface.json'), 'utf8'));
     // Whatever is found here breaks programs: CONTRIBUTING.md says what to do.
     expect(goneFrom(then, await seeSurface(cluster)).sort()).toEqual(deliberateChanges('surface'));
   });
@@ -58,7 +60,7 @@ it('a backup of the release is verified, and begins a group', async () => {
   await using cluster = await Cluster.plan({ nodes: 1, joining: true, timing: QUICK });
   const [node] = cluster.nodes as [ClusterNode];
   const operator = new Operator(cluster);
-  unpack(keptFile('data.tar.gz'), cluster.directory);
+  unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
   const facts = factsIn(cluster.directory);
   const file = join(cluster.directory, 'state.backup');
   const { file: _, ...said } = JSON.parse(facts.summary);
@@ -74,7 +76,7 @@ it('a backup of the release is verified, and begins a group', async () => {
 it('what one node of the release has begins a group', async () => {
   await using cluster = await Cluster.plan({ timing: QUICK });
   const operator = new Operator(cluster);
-  unpack(keptFile('data.tar.gz'), cluster.directory);
+  unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
   const facts = factsIn(cluster.directory);
   const node = cluster.node('n3');
   const data = join(cluster.directory, 'recovered');
