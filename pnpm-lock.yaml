@@ -1500,6 +1500,9 @@ importers:
       '@smalti/core':
         specifier: workspace:^
         version: link:../../packages/core
+      '@smalti/keyspace':
+        specifier: workspace:^
+        version: link:../../packages/keyspace
       '@smalti/node':
         specifier: workspace:^
         version: link:../../packages/node

@@ -1,3 +1,4 @@
+export { KvCapture, KvMachine } from '@smalti/keyspace';
 export { adaptMeter, adaptTracer } from './embedded/adapt-telemetry.ts';
 export type { MemberOptions } from './embedded/member-options.ts';
 export { type Member, openMember } from './embedded/open-member.ts';
@@ -8,7 +9,6 @@ export {
   openServers,
 } from './embedded/open-servers.ts';
 export type { ServerOptions, TlsOptions } from './embedded/server-options.ts';
-export { KvCapture, KvMachine } from './machine/index.ts';
 export { type MetricWords, metricWords } from './metrics/metric-words.ts';
 export {
   KvNode,

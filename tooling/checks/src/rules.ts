@@ -37,7 +37,9 @@ export const zones: readonly Zone[] = [
 
   { folder: 'packages/simulator/src', portsOnly: true, mayImport: [core, anyLibrary] },
   { folder: 'packages/platform-node/src', portsOnly: false, mayImport: [core, anyLibrary, node] },
-  { folder: 'packages/keyspace/src', portsOnly: true, mayImport: [core] },
+  // Walks over a capture yield by the host's clock. `apply` never calls them.
+  { folder: 'packages/keyspace/src/inspect', portsOnly: false, mayImport: [core, 'packages/keyspace/src'] },
+  { folder: 'packages/keyspace/src', portsOnly: true, mayImport: [core, 'packages/keyspace/src/inspect'] },
   { folder: 'packages/collections/src', portsOnly: true, mayImport: [core, '@smalti/keyspace', anyLibrary] },
   {
     folder: 'packages/compliance/src',

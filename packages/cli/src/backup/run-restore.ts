@@ -1,11 +1,11 @@
 import { restoreArchive, type Target } from '@smalti/backup';
 import { type CheckpointRoot, SmaltiError } from '@smalti/core';
+import { KvMachine } from '@smalti/keyspace';
 import {
   auditMade,
   beginRestore,
   finishRestore,
   type GroupKeys,
-  KvMachine,
   type Release,
   refuseUsed,
 } from '@smalti/node/internal';

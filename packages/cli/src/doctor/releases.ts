@@ -1,4 +1,4 @@
-import { KvMachine } from '@smalti/node/internal';
+import { KvMachine } from '@smalti/keyspace';
 import type { GroupReport } from './read-log.ts';
 
 /** Release 0.1.0 knows the server's state machine up to here. Log and checkpoints are written as it writes them. */

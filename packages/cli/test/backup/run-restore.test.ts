@@ -28,14 +28,8 @@ import {
   walkTree,
 } from '@smalti/core';
 import { called, machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
-import {
-  beginRestore,
-  CHECKPOINTS,
-  groupsOf,
-  KvMachine,
-  KvNode,
-  type NodeSettings,
-} from '@smalti/node/internal';
+import { KvMachine } from '@smalti/keyspace';
+import { beginRestore, CHECKPOINTS, groupsOf, KvNode, type NodeSettings } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';

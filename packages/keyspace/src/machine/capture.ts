@@ -2,6 +2,8 @@ import type { SnapshotItem } from '@smalti/core';
 import { isThere } from '../entries/open-collection.ts';
 import { Shelf } from '../entries/shelf.ts';
 import type { Content, Type } from '../entries/types.ts';
+import { computeDigest } from '../inspect/digest.ts';
+import { inSlices } from '../inspect/in-slices.ts';
 import { CollectionWalk } from '../items/collection-walk.ts';
 import { isLive, type KvItem, textOf } from './item.ts';
 import type { OrderedMap } from './ordered-map.ts';
@@ -59,5 +61,23 @@ export class KvCapture {
   *collectionItems(): IterableIterator<SnapshotItem> {
     const walk = new CollectionWalk(this.collections, this.system);
     for (let item = walk.next(); item !== null; item = walk.next()) yield item;
+  }
+
+  /** Calls `visit` with each key in the order of `keys()`, until it returns false. Yields to the event loop every few milliseconds. */
+  async eachKey(visit: (key: string) => boolean): Promise<void> {
+    await inSlices(this.keys(), (key) => (visit(key) ? 'next' : 'enough'));
+  }
+
+  /**
+   * Returns the SHA-256 of all items in order, in hex. Yields to the event loop every few milliseconds. Needs `node:crypto`.
+   *
+   * A string is hashed as the lengths of its key and value (4 bytes each, little-endian), its expiry in group time (8 bytes, -1 for
+   * none), the key and the value. An expired string counts until it is removed. Collections follow as snapshot items, each preceded
+   * by the lengths of its key and value.
+   *
+   * @throws the signal's reason, if it is aborted.
+   */
+  digest(signal?: AbortSignal): Promise<string> {
+    return computeDigest(this.items.entries(), this.collectionItems(), signal);
   }
 }

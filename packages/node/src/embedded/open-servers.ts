@@ -1,6 +1,6 @@
 import { checkOptions, type Logger, type OptionNames } from '@smalti/core';
+import type { KvMachine } from '@smalti/keyspace';
 import { stderrLogger } from '@smalti/platform-node';
-import type { KvMachine } from '../machine/index.ts';
 import { NodeMetrics } from '../metrics/index.ts';
 import { type NodeParts, NodeServers, OnlineTracker, tellAll } from '../node/index.ts';
 import type { KvGroup, KvService, KvTraffic } from '../service/index.ts';

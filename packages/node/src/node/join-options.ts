@@ -1,7 +1,6 @@
 import { CHECKPOINT_VERSION, type CheckpointFormat, type SnapshotStore } from '@smalti/core';
-import type { KvCommand, KvQuery, KvResult } from '@smalti/keyspace';
+import type { KvCommand, KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import { autopilot, type JoinOptions, type Order } from '@smalti/raft';
-import type { KvMachine } from '../machine/index.ts';
 import type { MemberSettings } from '../settings/index.ts';
 import { strategies } from './strategies.ts';
 

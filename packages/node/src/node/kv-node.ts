@@ -1,9 +1,9 @@
 import type { Logger, SmaltiError } from '@smalti/core';
+import { KvMachine } from '@smalti/keyspace';
 import { NodeScheduler, nodePlatform } from '@smalti/platform-node';
 import type { Order, Platform } from '@smalti/raft';
 import type { WsTransport } from '@smalti/transport-ws';
 import { AuditLog } from '../audit/index.ts';
-import { KvMachine } from '../machine/index.ts';
 import { NodeMemory, processHeap } from '../memory/index.ts';
 import { NodeMetrics } from '../metrics/index.ts';
 import { ClusterOverview } from '../overview/cluster-overview.ts';

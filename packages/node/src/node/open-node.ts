@@ -9,11 +9,11 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
+import { KvMachine } from '@smalti/keyspace';
 import { openDisk } from '@smalti/platform-node';
 import { createNode, type Platform, type SmaltiNode } from '@smalti/raft';
 import { openWal } from '@smalti/storage-wal';
 import { type WsTransport, wsTransport } from '@smalti/transport-ws';
-import { KvMachine } from '../machine/index.ts';
 import type { NodeTls } from '../service/index.ts';
 import type { MemberSettings } from '../settings/index.ts';
 import { openCheckpoints } from './open-checkpoints.ts';

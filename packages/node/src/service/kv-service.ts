@@ -1,7 +1,6 @@
 import type { Scheduler } from '@smalti/core';
-import type { KvCommand, KvQuery, KvResult } from '@smalti/keyspace';
+import type { KvCommand, KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import type { Group, GroupHandle } from '@smalti/raft';
-import type { KvMachine } from '../machine/index.ts';
 import type { CommandTimes } from '../overview/command-times.ts';
 import type { KvAudit } from './kv-audit.ts';
 import type { KvCheckpoints } from './kv-checkpoints.ts';

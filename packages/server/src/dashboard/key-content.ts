@@ -1,4 +1,4 @@
-import type { KvMachine } from '@smalti/node/internal';
+import type { KvMachine } from '@smalti/keyspace';
 import type { EntryView, KeyContent, KeyType } from '@smalti/node/view';
 import { summaryOf } from './key-pages.ts';
 

@@ -1,5 +1,4 @@
-import type { KvQuery, KvResult } from '@smalti/keyspace';
-import type { KvMachine } from '@smalti/node/internal';
+import type { KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import type { KeyPage, KeySummary, KeyType } from '@smalti/node/view';
 
 /** Keys of a page. */

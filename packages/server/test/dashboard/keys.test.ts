@@ -1,5 +1,4 @@
-import type { KvPlainCommand } from '@smalti/keyspace';
-import { KvMachine } from '@smalti/node/internal';
+import { KvMachine, type KvPlainCommand } from '@smalti/keyspace';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { keyContent } from '../../src/dashboard/key-content.ts';
 import { keyPage } from '../../src/dashboard/key-pages.ts';

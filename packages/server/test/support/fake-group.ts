@@ -6,8 +6,8 @@ import {
   toClientSessionId,
   toGroupId,
 } from '@smalti/core';
-import type { KvCommand, KvQuery, KvResult } from '@smalti/keyspace';
-import { type KvGroup, type KvHandle, KvMachine, type KvService } from '@smalti/node/internal';
+import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '@smalti/keyspace';
+import type { KvGroup, KvHandle, KvService } from '@smalti/node/internal';
 import type {
   Answer,
   Answerer,

@@ -1,5 +1,4 @@
-import { parseInteger } from '@smalti/keyspace';
-import type { KvCapture, KvMachine } from '@smalti/node/internal';
+import { type KvCapture, type KvMachine, parseInteger } from '@smalti/keyspace';
 import { array, bulk, failure, simple } from '../reply.ts';
 import { ask, submit, tooLong } from './calls.ts';
 import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from './command.ts';

@@ -1,5 +1,4 @@
-import { type KvQuery, type KvResult, type MemberScan, MemberScans } from '@smalti/keyspace';
-import type { KvMachine } from '@smalti/node/internal';
+import { type KvMachine, type KvQuery, type KvResult, type MemberScan, MemberScans } from '@smalti/keyspace';
 import { array, bulk, double, failure } from '../reply.ts';
 import { ask } from './calls.ts';
 import type { Call, RespCommand } from './command.ts';

@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { KvCommand } from '@smalti/keyspace';
 import { describe, expect, it } from 'vitest';
-import { KvMachine } from '../../src/machine/index.ts';
+import { type KvCommand, KvMachine } from '../../src/index.ts';
 
 const AT_0 = { time: 0 };
 

@@ -1,2 +1,0 @@
-export { KvCapture } from './kv-capture.ts';
-export { KvMachine } from './kv-machine.ts';
