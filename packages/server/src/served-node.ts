@@ -1,26 +1,38 @@
 /** The entry points of `@smalti/node`, with this package's protocol servers supplied. */
 import type { Logger } from '@smalti/core';
-import * as runtime from '@smalti/node';
+import {
+  KvNode as BaseNode,
+  type HeldGroup,
+  type LoggedServers,
+  type Member,
+  type MemberOptions,
+  type MemberSettings,
+  type NodeEvents,
+  type NodeParts,
+  type OpenServers,
+  openMember as openMemberWith,
+  openServers as openServersWith,
+} from '@smalti/node';
 import { protocols } from './protocols.ts';
 
-export const SERVED: runtime.NodeParts = { loadProtocols: async () => protocols };
+export const SERVED: NodeParts = { loadProtocols: async () => protocols };
 
 /** A node that opens the Redis and HTTP ports named in its settings. */
-export class KvNode extends runtime.KvNode {
+export class KvNode extends BaseNode {
   static override start(
-    settings: runtime.MemberSettings,
+    settings: MemberSettings,
     keys: readonly Uint8Array[],
     logger: Logger,
-    events: runtime.NodeEvents,
+    events: NodeEvents,
     signal?: AbortSignal,
-    parts: runtime.NodeParts = {},
+    parts: NodeParts = {},
   ): Promise<KvNode> {
-    return runtime.KvNode.start(settings, keys, logger, events, signal, { ...SERVED, ...parts });
+    return BaseNode.start(settings, keys, logger, events, signal, { ...SERVED, ...parts });
   }
 
   /** `start` and `openMember` return instances of the base class. */
   static override [Symbol.hasInstance](value: unknown): boolean {
-    return value instanceof runtime.KvNode;
+    return value instanceof BaseNode;
   }
 }
 
@@ -29,8 +41,8 @@ export class KvNode extends runtime.KvNode {
  *
  * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open then.
  */
-export function openMember(options: runtime.MemberOptions): Promise<runtime.Member> {
-  return runtime.openMember(options, SERVED);
+export function openMember(options: MemberOptions): Promise<Member> {
+  return openMemberWith(options, SERVED);
 }
 
 /**
@@ -39,9 +51,6 @@ export function openMember(options: runtime.MemberOptions): Promise<runtime.Memb
  *
  * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. Nothing is left open then.
  */
-export function openServers(
-  held: runtime.HeldGroup,
-  options: runtime.LoggedServers,
-): Promise<runtime.OpenServers> {
-  return runtime.openServers(held, options, SERVED);
+export function openServers(held: HeldGroup, options: LoggedServers): Promise<OpenServers> {
+  return openServersWith(held, options, SERVED);
 }
