@@ -98,7 +98,15 @@ export const zones: readonly Zone[] = [
 ];
 
 /** Folders in which no file imports another that imports it, however indirectly. */
-export const withoutCycles: readonly string[] = ['packages/raft/src'];
+export const withoutCycles: readonly string[] = [
+  'packages/raft/src',
+  'packages/node/src',
+  'packages/cli/src',
+  'packages/server/src/http',
+  'packages/server/src/dashboard',
+  'packages/server/src/sockets',
+  'packages/smalti/src',
+];
 
 /** What reaches past the ports. Each is a global, or a member of one. */
 export const pastPorts: readonly string[] = [

@@ -1,8 +1,9 @@
 import { isatty } from 'node:tty';
-import type { Logger } from '@smalti/core';
+import type { LogFields, Logger } from '@smalti/core';
 import {
   type GroupKeys,
   KvNode,
+  type LogLevel,
   type NodeEvents,
   type NodeParts,
   type NodeSettings,
@@ -10,11 +11,12 @@ import {
   paceCollector,
   processHeap,
 } from '@smalti/node/internal';
+import { adaptLogger } from '@smalti/platform-node';
+import { pino } from 'pino';
 import { ExitCode, errorLine, exitCodeOf } from '../program/index.ts';
 import { lastLineHere } from '../progress/index.ts';
 import { type LogOutput, standardOutput } from './log-output.ts';
 import { tellParent } from './node-messages.ts';
-import { pinoLogger } from './pino-logger.ts';
 import { StartTeller } from './start-teller.ts';
 import { ToldRehearsal } from './told-rehearsal.ts';
 
@@ -151,4 +153,9 @@ function fail(error: unknown, output: Lines): number {
   output.write(line);
   tellParent({ type: 'failed', line: line.trim() });
   return exitCodeOf(error);
+}
+
+/** Writes JSON, a line an event. */
+function pinoLogger(level: LogLevel, fields: LogFields, output: Pick<LogOutput, 'write'>): Logger {
+  return adaptLogger(pino({ level, base: { ...fields } }, output));
 }

@@ -31,7 +31,7 @@ import {
 } from '../settings/index.ts';
 import { addBackupCommands, type BackupCommand } from './backup-commands.ts';
 import { addBenchCommand, addClientCommands } from './client-commands.ts';
-import { completionOf } from './completion/index.ts';
+import { completionOf } from './completion/completion-of.ts';
 import { ExitCode } from './exit-codes.ts';
 
 /** What the commands do, once their flags are known to be right. Each gives what the process ends with. */

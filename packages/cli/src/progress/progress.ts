@@ -1,5 +1,11 @@
-import type { Output } from '../program/index.ts';
 import { Bar } from './bar.ts';
+import type { LastLine } from './last-line.ts';
+
+/** Progress goes to the terminal's last line if there is one, and to standard error otherwise. */
+interface ProgressOutput {
+  error(text: string): void;
+  readonly lastLine?: LastLine | undefined;
+}
 
 /** Told now and then how many bytes are done, and how many there are about. */
 export type Tell = (done: number, all: number) => void;
@@ -15,7 +21,7 @@ const LINE_MS = 2_000;
  */
 export async function withProgress<T>(
   what: string,
-  output: Pick<Output, 'error' | 'lastLine'> | null,
+  output: ProgressOutput | null,
   work: (tell: Tell) => Promise<T>,
   now: () => number = () => performance.now(),
 ): Promise<T> {

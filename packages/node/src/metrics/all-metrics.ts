@@ -1,5 +1,6 @@
 import type { ServerCounts } from '../service/kv-traffic.ts';
-import type { HistogramMetric, Metric, NumberMetric, Reading, Sample, Unit } from './metric.ts';
+import type { HistogramMetric, Metric, NumberMetric, Reading, Unit } from './metric.ts';
+import type { Sample } from './recorder.ts';
 import type { Sources } from './sources.ts';
 
 /** Of what a network and a disk take, in seconds: from what a good disk needs for a sync, to the deadline of a call. */

@@ -1,3 +1,4 @@
 export { allMetrics, keptDistributions } from './all-metrics.ts';
-export { type Measured, measure, NodeMetrics } from './node-metrics.ts';
+export type { Measured } from './metric.ts';
+export { measure, NodeMetrics } from './node-metrics.ts';
 export { Recorder } from './recorder.ts';

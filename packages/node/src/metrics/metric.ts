@@ -1,4 +1,5 @@
 import type { Distribution } from './distribution.ts';
+import type { Sample } from './recorder.ts';
 import type { Sources } from './sources.ts';
 
 /** By UCUM, as OpenTelemetry writes units; what is counted stands in braces, and what is neither has none. */
@@ -13,12 +14,6 @@ interface Described {
   readonly labels?: Readonly<Record<string, string>>;
   /** Of a node with several groups there is one of each. All else is of the whole node. */
   readonly isOfGroup: boolean;
-}
-
-/** A value, and what it is of. */
-export interface Sample {
-  readonly value: number;
-  readonly labels?: Readonly<Record<string, string>>;
 }
 
 /** What is read: a sample without labels is a number, and nothing is null. */
@@ -50,4 +45,13 @@ export function prometheusName({ name, unit, kind }: Pick<Metric, 'name' | 'unit
 export function samplesOf(reading: Reading): readonly Sample[] {
   if (reading === null) return [];
   return typeof reading === 'number' ? [{ value: reading }] : reading;
+}
+
+/** A metric, and what was read of it. */
+export interface Measured {
+  readonly metric: Metric;
+  /** Of a counter or a gauge. */
+  readonly samples: readonly Sample[];
+  /** Of a histogram. */
+  readonly distribution: Distribution | null;
 }

@@ -2,20 +2,10 @@ import type { Meter } from '@smalti/core';
 import type { GroupEvent } from '@smalti/raft';
 import type { KvMetrics } from '../service/index.ts';
 import { allMetrics, keptDistributions } from './all-metrics.ts';
-import type { Distribution } from './distribution.ts';
-import { type Metric, type Sample, samplesOf } from './metric.ts';
+import { type Measured, type Metric, samplesOf } from './metric.ts';
 import { prometheusText } from './prometheus-text.ts';
 import { Recorder } from './recorder.ts';
 import type { MeasuredNode, Sources } from './sources.ts';
-
-/** A metric, and what was read of it. */
-export interface Measured {
-  readonly metric: Metric;
-  /** Of a counter or a gauge. */
-  readonly samples: readonly Sample[];
-  /** Of a histogram. */
-  readonly distribution: Distribution | null;
-}
 
 /** Reads metrics from where they come. */
 export function measure(metrics: readonly Metric[], from: Sources): readonly Measured[] {

@@ -1,7 +1,6 @@
 import type { Metric as PrometheusMetric, Registry } from 'prom-client';
 import type { Distribution } from './distribution.ts';
-import { prometheusName } from './metric.ts';
-import type { Measured } from './node-metrics.ts';
+import { type Measured, prometheusName } from './metric.ts';
 
 /** A line, as the registry puts it: with the name of the metric, unless it has one of its own. */
 interface Value {

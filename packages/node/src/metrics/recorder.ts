@@ -1,6 +1,5 @@
 import type { Meter } from '@smalti/core';
 import { Distribution } from './distribution.ts';
-import type { Sample } from './metric.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -79,3 +78,9 @@ export class Recorder implements Meter {
 }
 
 const NONE: Labels = Object.freeze({});
+
+/** A value, and what it is of. */
+export interface Sample {
+  readonly value: number;
+  readonly labels?: Readonly<Record<string, string>>;
+}

@@ -1,15 +1,19 @@
 export { Access, isLoopback } from './access.ts';
 export { type Address, splitAddress } from './address.ts';
 export { FOLLOWED, followedMembers, membersAsLed } from './followed-members.ts';
-export { timeOf } from './group-time.ts';
-export type { KvAudit } from './kv-audit.ts';
 export type { KvCheckpoints, KvLease } from './kv-checkpoints.ts';
 export { type KvMemory, memoryTrouble } from './kv-memory.ts';
-export type { KvMetrics } from './kv-metrics.ts';
-export type { KvOverview } from './kv-overview.ts';
-export type { KvRehearsal } from './kv-rehearsal.ts';
-export type { KvGroup, KvHandle, KvService } from './kv-service.ts';
-export type { KvTracer } from './kv-tracer.ts';
+export {
+  type KvAudit,
+  type KvGroup,
+  type KvHandle,
+  type KvMetrics,
+  type KvOverview,
+  type KvRehearsal,
+  type KvService,
+  type KvTracer,
+  timeOf,
+} from './kv-service.ts';
 export type { KvTraffic, ServerCounts } from './kv-traffic.ts';
 export { byName } from './name-order.ts';
 export { type Certificate, NodeTls } from './node-tls.ts';

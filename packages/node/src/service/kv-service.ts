@@ -1,14 +1,11 @@
-import type { Scheduler } from '@smalti/core';
+import type { Cursor, Meter, Scheduler } from '@smalti/core';
 import type { KvCommand, KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import type { Group, GroupHandle } from '@smalti/raft';
+import type { AuditEntry } from '../audit/audit-entry.ts';
 import type { CommandTimes } from '../overview/command-times.ts';
-import type { KvAudit } from './kv-audit.ts';
+import type { Misfortune, RehearsalView } from '../overview/view.ts';
 import type { KvCheckpoints } from './kv-checkpoints.ts';
 import type { KvMemory } from './kv-memory.ts';
-import type { KvMetrics } from './kv-metrics.ts';
-import type { KvOverview } from './kv-overview.ts';
-import type { KvRehearsal } from './kv-rehearsal.ts';
-import type { KvTracer } from './kv-tracer.ts';
 import type { KvTraffic } from './kv-traffic.ts';
 
 export type KvGroup = Group<KvCommand, KvQuery, KvResult>;
@@ -58,4 +55,53 @@ export interface KvService {
   readonly tracer?: KvTracer | null;
   /** Null or absent unless `smalti start` runs this node. */
   readonly rehearsal?: KvRehearsal | null;
+}
+
+/** Who has ordered what on this node. */
+export interface KvAudit {
+  /** The newest last. */
+  readonly entries: readonly AuditEntry[];
+}
+
+/** What can be measured of a node, as far as its servers need it. */
+export interface KvMetrics {
+  /** Takes what the servers count. */
+  readonly meter: Meter;
+  /** All of it, in the text format of Prometheus. */
+  text(): Promise<string>;
+}
+
+/** The whole cluster, as one node knows it. */
+export interface KvOverview {
+  /** A `ClusterView` as JSON, made once a second at most, whoever asks; null while there is no group. */
+  look(): Promise<string> | null;
+}
+
+/** What can be done to the nodes of `smalti start`, to see what the others make of it. */
+export interface KvRehearsal {
+  /** Null until it is known. */
+  readonly view: RehearsalView | null;
+  /** Has it done; that it is shows in the view. */
+  strike(node: string, misfortune: Misfortune): void;
+  /** Has something written all the time, or no more. */
+  write(isWanted: boolean): void;
+}
+
+type Work<Answer> = () => Promise<Answer>;
+
+/** Makes a span of each command, and of each query, with what became of it. */
+export interface KvTracer {
+  /** Of the program itself: the span that is active there is above it. */
+  ofProgram<Answer extends { readonly at: Cursor }>(operation: string, work: Work<Answer>): Promise<Answer>;
+  /** Of a request over HTTP with that header `traceparent`. Without one it is part of no trace, and gets no span. */
+  ofRequest<Answer extends { readonly at: Cursor }>(
+    operation: string,
+    header: string | undefined,
+    work: Work<Answer>,
+  ): Promise<Answer>;
+}
+
+/** The time by which keys expire, in milliseconds since 1970. This node's clock has to do while the group's is not known. */
+export function timeOf({ group, machine }: Pick<KvService, 'group' | 'machine'>): number {
+  return group?.time ?? Math.max(machine.time, Date.now());
 }

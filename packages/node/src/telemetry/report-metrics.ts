@@ -1,6 +1,5 @@
 import { allMetrics } from '../metrics/all-metrics.ts';
-import type { Metric } from '../metrics/metric.ts';
-import type { Measured } from '../metrics/node-metrics.ts';
+import type { Measured, Metric } from '../metrics/metric.ts';
 import type { OpenTelemetryAttributes, OpenTelemetryMeter } from './open-telemetry.ts';
 import { SampledHistogram } from './sampled-histogram.ts';
 

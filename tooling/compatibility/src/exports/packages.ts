@@ -15,7 +15,8 @@ export function exportedBy(root: string): Map<string, string> {
     const manifest = JSON.parse(readFileSync(join(root, path), 'utf8')) as Manifest;
     if (manifest.private === true) continue;
     for (const [entry, target] of Object.entries(manifest.exports ?? {})) {
-      if (typeof target === 'string') continue;
+      // An `internal` entry point is for this repository's packages and may change in any release.
+      if (typeof target === 'string' || entry === './internal') continue;
       texts.set(manifest.name + entry.slice(1), rollUp(join(root, path, '..', target.types)));
     }
   }
