@@ -167,16 +167,37 @@ importers:
 
   apps/node-cluster:
     dependencies:
+      '@smalti/cli':
+        specifier: workspace:^
+        version: link:../../packages/cli
       '@smalti/core':
         specifier: workspace:^
         version: link:../../packages/core
       '@smalti/keyspace':
         specifier: workspace:^
         version: link:../../packages/keyspace
+      '@smalti/log-replay':
+        specifier: workspace:^
+        version: link:../../packages/log-replay
       '@smalti/server':
         specifier: workspace:^
         version: link:../../packages/server
+      '@smalti/snapshot-sync':
+        specifier: workspace:^
+        version: link:../../packages/snapshot-sync
+      '@smalti/storage-chunks':
+        specifier: workspace:^
+        version: link:../../packages/storage-chunks
+      '@smalti/storage-wal':
+        specifier: workspace:^
+        version: link:../../packages/storage-wal
+      '@smalti/transport-ws':
+        specifier: workspace:^
+        version: link:../../packages/transport-ws
     devDependencies:
+      '@opentelemetry/api':
+        specifier: 'catalog:'
+        version: 1.10.0
       '@smalti/tsconfig':
         specifier: workspace:^
         version: link:../../tooling/tsconfig
@@ -186,6 +207,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      rolldown:
+        specifier: 'catalog:'
+        version: 1.2.19
       typescript:
         specifier: 'catalog:'
         version: 7.0.2

@@ -1,3 +1,26 @@
-import { runCommand } from '@smalti/server/command';
+/** The reference cluster: the `smalti` command, and the parts that each of its nodes is made of. */
+import { runCommand } from '@smalti/cli';
+import { logReplay } from '@smalti/log-replay';
+import { protocols } from '@smalti/server';
+import { snapshotSync } from '@smalti/snapshot-sync';
+import { openChunks } from '@smalti/storage-chunks';
+import { openWal } from '@smalti/storage-wal';
+import { wsTransport } from '@smalti/transport-ws';
 
-await runCommand();
+await runCommand({
+  // The Raft log, the term and the vote are stored in a write-ahead log.
+  openLog: openWal,
+
+  // Checkpoints are stored as content-addressed chunks, so unchanged data is stored once.
+  openCheckpoints: openChunks,
+
+  // Nodes exchange messages over WebSockets.
+  openTransport: wsTransport,
+
+  // A lagging node either replays the missing entries or fetches the changed chunks of a checkpoint.
+  // The strategies are part of the group id, so all nodes need the same ones.
+  strategies: { replay: logReplay, snapshot: snapshotSync },
+
+  // Clients use the Redis protocol, HTTP and the dashboard.
+  loadProtocols: async () => protocols,
+});

@@ -2,6 +2,7 @@ import { CHECKPOINT_VERSION, type CheckpointFormat, type SnapshotStore } from '@
 import type { KvCommand, KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import { autopilot, type JoinOptions, type Order } from '@smalti/raft';
 import type { MemberSettings } from '../settings/index.ts';
+import type { Plugins } from './parts.ts';
 import { strategies } from './strategies.ts';
 
 /**
@@ -22,6 +23,7 @@ export function joinOptions(
   machine: KvMachine,
   store: SnapshotStore,
   ordered: (order: Order) => void,
+  plugins: Plugins,
 ): JoinOptions<KvCommand, KvQuery, KvResult> {
   const { id: self, bootstrap, join, preference, cluster, group, timing, limits } = settings;
   // Who founds a group and names nobody is its only member.
@@ -29,7 +31,7 @@ export function joinOptions(
   return {
     keys,
     machine,
-    sync: strategies(settings.sync),
+    sync: strategies(plugins, settings.sync),
     peers: alone ? { [self]: settings.advertise ?? settings.listen } : settings.peers,
     bootstrap,
     join,

@@ -25,7 +25,7 @@ import { joinOptions } from './join-options.ts';
 import { NodeServers } from './node-servers.ts';
 import { OnlineTracker } from './online-tracker.ts';
 import { openNode, openTransport } from './open-node.ts';
-import type { NodeParts } from './protocols.ts';
+import { DEFAULT_PLUGINS, type NodeParts, type Plugins } from './parts.ts';
 import { refuseItself } from './refuse-itself.ts';
 import { refuseUnreachable } from './refuse-unreachable.ts';
 import { refuseUnfinished } from './restored-directory.ts';
@@ -76,7 +76,7 @@ export class KvNode implements KvService {
   failed: Promise<SmaltiError> = new Promise(() => {});
   /** Resolves when the group has removed this node: it serves nothing any more, and can be closed. */
   removed: Promise<SmaltiError> = new Promise(() => {});
-  readonly #parts: NodeParts;
+  readonly #parts: NodeParts & Plugins;
   #online: OnlineTracker | null = null;
   #servers: NodeServers | null = null;
   #transport: WsTransport | null = null;
@@ -89,7 +89,7 @@ export class KvNode implements KvService {
   readonly #early = new Set<() => void>();
 
   protected constructor({ id, listen, resp, http }: MemberSettings, parts: NodeParts) {
-    this.#parts = parts;
+    this.#parts = { ...DEFAULT_PLUGINS, ...parts };
     this.node = { id, version: VERSION, listen, resp: resp ?? '', http: http ?? '' };
   }
 
@@ -225,7 +225,7 @@ export class KvNode implements KvService {
     const servers = await this.#serve(settings, logger);
     const { scheduler } = this;
     const platform = { ...nodePlatform({ logger, meter: this.metrics.meter }), scheduler };
-    const transport = await openTransport(settings, platform, servers.tls);
+    const transport = await openTransport(settings, platform, servers.tls, this.#parts);
     this.#transport = transport;
     this.#closers.push(() => transport.close());
     const room: InRoom = (work) => whenRoom(work, platform, signal);
@@ -237,6 +237,7 @@ export class KvNode implements KvService {
       platform,
       room,
       (done, all) => events.reading?.(done, all),
+      this.#parts,
     );
     const checkpoints = new WatchedLeases(store, platform.clock);
     // The node closes the transport that it was given.
@@ -253,7 +254,7 @@ export class KvNode implements KvService {
       // Again: only now nobody else can have the directory.
       await refuseGivenUp(settings.data);
       const group = await room(() =>
-        node.join(joinOptions(settings, keys, this.machine, checkpoints, ordered)),
+        node.join(joinOptions(settings, keys, this.machine, checkpoints, ordered, this.#parts)),
       );
       this.#serveGroup(group, checkpoints, platform, events);
     } catch (error) {

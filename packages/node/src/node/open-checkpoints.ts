@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import type { GroupId, SnapshotStore, StoreIdentity } from '@smalti/core';
 import { openDisk } from '@smalti/platform-node';
 import type { Platform } from '@smalti/raft';
-import { openChunks } from '@smalti/storage-chunks';
 import { makeDirectory } from './data-directory.ts';
+import { DEFAULT_PLUGINS, type Plugins } from './parts.ts';
 import { CHECKPOINTS } from './restored-directory.ts';
 
 /**
@@ -16,11 +16,12 @@ export async function openCheckpoints(
   identity: StoreIdentity,
   group: GroupId,
   platform: Platform,
+  plugins: Plugins = DEFAULT_PLUGINS,
 ): Promise<SnapshotStore> {
   const directory = join(data, CHECKPOINTS);
   await makeDirectory(directory);
   const { node, incarnation } = identity;
-  return await openChunks({
+  return await plugins.openCheckpoints({
     ...platform,
     disk: await openDisk(directory),
     owner: { node, incarnation, group },

@@ -12,11 +12,11 @@ import {
 import { KvMachine } from '@smalti/keyspace';
 import { openDisk } from '@smalti/platform-node';
 import { createNode, type Platform, type SmaltiNode } from '@smalti/raft';
-import { openWal } from '@smalti/storage-wal';
-import { type WsTransport, wsTransport } from '@smalti/transport-ws';
+import type { WsTransport } from '@smalti/transport-ws';
 import type { NodeTls } from '../service/index.ts';
 import type { MemberSettings } from '../settings/index.ts';
 import { openCheckpoints } from './open-checkpoints.ts';
+import { DEFAULT_PLUGINS, type Plugins } from './parts.ts';
 import { strategies } from './strategies.ts';
 import type { InRoom } from './when-room.ts';
 
@@ -30,11 +30,12 @@ export async function openTransport(
   settings: MemberSettings,
   platform: Platform,
   tls: NodeTls | null,
+  plugins: Plugins,
 ): Promise<WsTransport> {
   const { id, listen, advertise, peers } = settings;
   const namedAt = peers[id];
   try {
-    const transport = await wsTransport({
+    const transport = await plugins.openTransport({
       ...platform,
       listen,
       ...(advertise === null ? {} : { advertise }),
@@ -70,16 +71,23 @@ export async function openNode(
   platform: Platform,
   room: InRoom,
   progress: (done: number, all: number) => void,
+  plugins: Plugins,
 ): Promise<OpenNode> {
   const { data } = settings;
-  const { named, accept } = groupsNamed(settings, `--data ${data}`, keys, platform.hasher);
+  const { named, accept } = groupsNamed(settings, `--data ${data}`, keys, platform.hasher, plugins);
   const openLog = async () =>
-    openWal({ ...platform, disk: await openDisk(data), node: toPeerId(settings.id), accept, progress });
+    plugins.openLog({
+      ...platform,
+      disk: await openDisk(data),
+      node: toPeerId(settings.id),
+      accept,
+      progress,
+    });
   const store = await room(openLog);
   const node = createNode({ network: toNetworkId(settings.network), platform, store, transport });
   const group = named.find((id) => store.groups.includes(id)) ?? (named[0] as GroupId);
   try {
-    const open = () => openCheckpoints(data, store.identity, group, platform);
+    const open = () => openCheckpoints(data, store.identity, group, platform, plugins);
     return { node, checkpoints: await room(open) };
   } catch (error) {
     await node.close().catch(() => {});
@@ -109,8 +117,9 @@ export function groupsNamed(
   where: string,
   keys: readonly Uint8Array[],
   hasher: Hasher,
+  plugins: Plugins = DEFAULT_PLUGINS,
 ): GroupsNamed {
-  const derived = groupsOf(toNetworkId(network), keys, hasher);
+  const derived = groupsOf(toNetworkId(network), keys, hasher, plugins);
   const named = group === null ? derived : [group, ...derived];
   const accept = (groups: readonly GroupId[]): void => {
     if (groups.length === 0 || named.some((id) => groups.includes(id))) return;
@@ -127,13 +136,18 @@ export function groupsNamed(
 }
 
 /** The ids that a group of this server has by its keys, in their order. */
-export function groupsOf(network: NetworkId, keys: readonly Uint8Array[], hasher: Hasher): GroupId[] {
+export function groupsOf(
+  network: NetworkId,
+  keys: readonly Uint8Array[],
+  hasher: Hasher,
+  plugins: Plugins = DEFAULT_PLUGINS,
+): GroupId[] {
   return keys.map((key) =>
     deriveGroupId(hasher, {
       network,
       key,
       machine: new KvMachine().signature,
-      strategies: strategies().map((strategy) => strategy.signature),
+      strategies: strategies(plugins).map((strategy) => strategy.signature),
       validators: [],
     }),
   );

@@ -42,9 +42,3 @@ export interface Protocols {
 
 /** Loads the protocol servers. The node calls it only when it opens a client port. */
 export type LoadProtocols = () => Promise<Protocols>;
-
-/** The program that starts a node supplies these parts. */
-export interface NodeParts {
-  /** Required if the node opens a Redis or HTTP port. */
-  readonly loadProtocols?: LoadProtocols;
-}

@@ -1,0 +1,19 @@
+import { cpSync } from 'node:fs';
+import { defineConfig } from 'rolldown';
+
+/** The HTTP server reads the dashboard's files relative to the bundle: its compiled scripts, then its HTML, CSS and icon. */
+function copyDashboard() {
+  const filter = (path) => !/\.(ts|map)$/.test(path);
+  for (const folder of ['dist', 'src']) {
+    const from = `node_modules/@smalti/server/${folder}/dashboard/browser`;
+    cpSync(from, 'dist/dashboard/browser', { recursive: true, filter });
+  }
+}
+
+/** Bundles the command into one file. Loading its modules one by one would add half a second to each start of a node. */
+export default defineConfig({
+  input: 'src/main.ts',
+  platform: 'node',
+  output: { file: 'dist/main.js', format: 'esm', codeSplitting: false },
+  plugins: [{ name: 'copy-dashboard', writeBundle: copyDashboard }],
+});
