@@ -1,12 +1,40 @@
 import type { Database } from './machine/database.ts';
-import { type KvResult, TOO_MUCH } from './machine/result.ts';
+import { type KvError, type KvResult, type KvScored, TOO_MUCH } from './machine/result.ts';
+import { itemBytes, type Listing, type Steps } from './reads/listing.ts';
+import { pageOf } from './reads/stream.ts';
 
-/** These values as a result, unless the entry may not answer with them: then no more of them are looked at. */
-export function answerWith(database: Database, values: Iterable<string | null>): KvResult {
-  const found: (string | null)[] = [];
-  for (const value of values) {
-    if (!database.mayAnswer(1, value?.length ?? 0)) return TOO_MUCH;
-    found.push(value);
+/** Returns the values as a result. As soon as they exceed what the entry may answer with, it stops and returns `TOO_MUCH`. */
+export function answerWith(database: Database, values: Steps<string | null>): KvResult {
+  const found = collect(database, values);
+  return found === null ? TOO_MUCH : { kind: 'values', values: found };
+}
+
+/** The same as {@link answerWith}, for members of the sorted set at `key`. */
+export function answerScored(
+  database: Database,
+  key: string | null,
+  members: Steps<KvScored | null>,
+): KvResult {
+  const found = collect(database, members);
+  return found === null ? TOO_MUCH : { kind: 'scored', key, members: found };
+}
+
+/** The same as {@link answerWith}, for the items of a listing. */
+export function answerListing(database: Database, listing: Listing | KvError): KvResult {
+  if (listing.kind === 'error') return listing;
+  const found = collect<string | KvScored | null>(database, listing.steps());
+  return found === null ? TOO_MUCH : pageOf(listing.kind, found);
+}
+
+function collect<Item extends string | KvScored | null>(
+  database: Database,
+  steps: Steps<Item>,
+): Item[] | null {
+  const found: Item[] = [];
+  for (const item of steps) {
+    if (item === undefined) continue;
+    if (!database.mayAnswer(1, itemBytes(item))) return null;
+    found.push(item);
   }
-  return { kind: 'values', values: found };
+  return found;
 }

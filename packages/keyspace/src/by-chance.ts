@@ -1,5 +1,9 @@
-import type { Content } from './entries/types.ts';
+import type { Content, Entry } from './entries/types.ts';
 import type { Database } from './machine/database.ts';
+import { isLive } from './machine/item.ts';
+import { type KvError, TOO_MUCH } from './machine/result.ts';
+import type { Steps } from './reads/listing.ts';
+import { MAX_DIRECT_STEPS } from './reads/stream.ts';
 import { Draw } from './sets/draw.ts';
 
 /**
@@ -17,6 +21,58 @@ export function byChance(
   if (count < 0) return any(found, draw, -count);
   const most = Math.min(count, found.size);
   return database.mayAnswer(most, 0) ? different(found, draw, most) : null;
+}
+
+/** A random choice of entries that can be streamed. */
+export interface Sample {
+  readonly kind: 'sample';
+  readonly length: number;
+  steps(): Steps<Entry>;
+}
+
+/** Chooses entries as {@link byChance} does, in steps and with bounded memory. The same seed may choose other entries here. */
+export function sample(
+  database: Database,
+  found: Content | null,
+  seed: number,
+  count: number,
+): Sample | KvError {
+  if (found === null) return { kind: 'sample', length: 0, steps: () => [] };
+  // Only the request bounds a sample with repetitions.
+  if (count < 0 && !database.mayAnswer(-count, 0)) return TOO_MUCH;
+  const { time } = database;
+  const length = count < 0 ? -count : Math.min(count, found.size);
+  const choose = count < 0 ? withRepetitions : withoutRepetitions;
+  return { kind: 'sample', length, steps: () => choose(found, time, new Draw(seed), length) };
+}
+
+function* withRepetitions({ stored }: Content, time: number, draw: Draw, count: number): Steps<Entry> {
+  for (let left = count; left > 0; ) {
+    const entry = stored.at(draw.below(stored.size));
+    const chosen = entry !== undefined && isLive(entry[1], time);
+    if (chosen) left--;
+    yield chosen ? entry : undefined;
+  }
+}
+
+function* withoutRepetitions(
+  { stored, size }: Content,
+  time: number,
+  draw: Draw,
+  count: number,
+): Steps<Entry> {
+  if (count <= MAX_DIRECT_STEPS && size === stored.size) {
+    for (const rank of draw.several(count, size)) yield stored.at(rank);
+    return;
+  }
+  // Selection sampling (Knuth's algorithm S) takes one pass and no memory.
+  let [wanted, unseen] = [count, size];
+  for (const entry of stored.walk()) {
+    if (wanted === 0) return;
+    const chosen = isLive(entry[1], time) && draw.below(unseen--) < wanted;
+    if (chosen) wanted--;
+    yield chosen ? entry : undefined;
+  }
 }
 
 function different(found: Content, draw: Draw, count: number): readonly string[] {

@@ -57,6 +57,10 @@ export class OpenCollection implements Draft {
     return this.#entries.size - this.#due;
   }
 
+  get stored(): Entries {
+    return this.#entries;
+  }
+
   get order(): Entries {
     this.#order ??= FewEntries.from(this.#places().map((place) => [place, '']));
     return this.#order;

@@ -24,6 +24,8 @@ export type Entry = readonly [member: string, item: KvItem];
 export interface Content extends Entries {
   /** Of a sorted set: `scoreOrder(score) + member` of each, so by score, and then by member. */
   readonly order: Entries;
+  /** All entries, including the expired fields of a hash that are not removed yet. Its ranks never cost more than O(log n). */
+  readonly stored: Entries;
   /** Of a hash: when the first of its fields expires; null if none ever does. */
   readonly nextExpiry: KvInteger | null;
 }

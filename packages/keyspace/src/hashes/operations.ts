@@ -1,11 +1,12 @@
 import { answerWith } from '../answer.ts';
-import { byChance } from '../by-chance.ts';
-import type { Content } from '../entries/types.ts';
+import { byChance, sample } from '../by-chance.ts';
+import type { Content, Entry } from '../entries/types.ts';
 import { expiry, integer, list, natural, oneOf, text, tuple } from '../machine/fields.ts';
 import { addIntegers, parseInteger } from '../machine/integer.ts';
-import { expiryOf, type KvItem, textOf } from '../machine/item.ts';
-import { operation } from '../machine/operation.ts';
+import { expiryOf, isLive, type KvItem, textOf } from '../machine/item.ts';
+import { listQuery, operation } from '../machine/operation.ts';
 import { error, NO_FLOAT, NOT_A_FLOAT, OVERFLOW, TOO_LATE, TOO_MUCH } from '../machine/result.ts';
+import { mapSteps, type Steps, valueListing } from '../reads/listing.ts';
 import { addDecimals, parseDecimal } from '../strings/decimal.ts';
 
 const HOLDS_NO_INTEGER = error('ERR hash value is not an integer');
@@ -38,18 +39,15 @@ const hset = operation({
 });
 
 /** The value of each field, null for one that is not there. */
-const hget = operation({
+const hget = listQuery({
   op: 'hget',
   number: 30,
   since: 3,
   fields: { key: text, fields: list(text) },
-  run(database, { key, fields }) {
-    return database.read(key, 'hash', (hash) => {
-      return answerWith(
-        database,
-        fields.map((field) => valueIn(hash?.get(field))),
-      );
-    });
+  list(database, { key, fields }) {
+    return database.read(key, 'hash', (hash) =>
+      valueListing(fields.length, () => mapSteps(fields, (field) => valueIn(hash?.get(field)))),
+    );
   },
 });
 
@@ -110,15 +108,17 @@ const hincrbyfloat = operation({
 });
 
 /** All fields in byte order, or their values, or both in turn. */
-const hall = operation({
+const hall = listQuery({
   op: 'hall',
   number: 31,
   since: 3,
   fields: { key: text, what: oneOf(['both', 'fields', 'values']) },
-  run(database, { key, what }) {
-    return database.read(key, 'hash', (hash) =>
-      answerWith(database, hash === null ? [] : textsOf(hash, what)),
-    );
+  list(database, { key, what }) {
+    const { time } = database;
+    return database.read(key, 'hash', (hash) => {
+      const length = (hash?.size ?? 0) * (what === 'both' ? 2 : 1);
+      return valueListing(length, () => textsOf(hash?.stored.walk() ?? [], time, what));
+    });
   },
 });
 
@@ -134,6 +134,12 @@ const hrandom = operation({
       return chosen === null ? TOO_MUCH : answerWith(database, withValues(hash, chosen));
     });
   },
+  list(database, { key, seed, count }) {
+    const { time } = database;
+    const chosen = database.read(key, 'hash', (hash) => sample(database, hash, seed, Number(count)));
+    if (chosen.kind === 'error') return chosen;
+    return valueListing(2 * chosen.length, () => textsOf(chosen.steps(), time, 'both'));
+  },
 });
 
 function* withValues(hash: Content | null, fields: Iterable<string>): Iterable<string | null> {
@@ -143,10 +149,14 @@ function* withValues(hash: Content | null, fields: Iterable<string>): Iterable<s
   }
 }
 
-function* textsOf(hash: Content, what: 'both' | 'fields' | 'values'): Iterable<string> {
-  for (const [field, item] of hash.walk()) {
-    if (what !== 'values') yield field;
-    if (what !== 'fields') yield textOf(item);
+function* textsOf(entries: Steps<Entry>, time: number, what: 'both' | 'fields' | 'values'): Steps<string> {
+  for (const entry of entries) {
+    if (entry === undefined || !isLive(entry[1], time)) {
+      yield;
+      continue;
+    }
+    if (what !== 'values') yield entry[0];
+    if (what !== 'fields') yield textOf(entry[1]);
   }
 }
 

@@ -3,8 +3,9 @@ import type { Content, Draft } from '../entries/types.ts';
 import { integer, list, natural, oneOf, optional, text } from '../machine/fields.ts';
 import type { KvInteger } from '../machine/integer.ts';
 import { textOf } from '../machine/item.ts';
-import { operation } from '../machine/operation.ts';
+import { listQuery, operation } from '../machine/operation.ts';
 import { type KvResult, NO, NO_INDEX, NO_KEY, NONE, OK, TOO_MUCH } from '../machine/result.ts';
+import { itemsOf, limitSteps, mapSteps, type Steps, valueListing } from '../reads/listing.ts';
 import { removeMembers } from '../remove-members.ts';
 import { rankOf, type Span, spanOf } from '../span.ts';
 import { insertAt, push as pushTo } from './places.ts';
@@ -81,7 +82,7 @@ const linsert = operation({
     return database.change(key, 'list', (found) => {
       if (found.size === 0) return NO;
       if (!database.mayLook(found.size)) return TOO_MUCH;
-      const [rank] = ranksOf(found, pivot, 1, 1);
+      const [rank] = itemsOf(limitSteps(ranksOf(found, pivot, 1), 1));
       if (rank === undefined) return { kind: 'integer', value: -1 };
       insertAt(found, where === 'before' ? rank : rank + 1, [value]);
       return { kind: 'integer', value: found.size };
@@ -203,15 +204,15 @@ const lswap = operation({
 });
 
 /** Elements from one index to another, both included. */
-const lrange = operation({
+const lrange = listQuery({
   op: 'lrange',
   number: 34,
   since: 3,
   fields: { key: text, from: integer, to: integer },
-  run(database, { key, from, to }) {
+  list(database, { key, from, to }) {
     return database.read(key, 'list', (found) => {
-      if (found === null) return answerWith(database, []);
-      return answerWith(database, walk(found, spanOf(from, to, found.size), false));
+      const span = spanOf(from, to, found?.size ?? 0);
+      return valueListing(span.end - span.from, () => (found === null ? [] : walk(found, span, false)));
     });
   },
 });
@@ -220,16 +221,16 @@ const lrange = operation({
  * Where elements are that are `value`, as decimal numbers: from the `rank`th on, which counts from the end if it is below 0, at most
  * `count` (0 for all), among `most` elements (0 for all).
  */
-const lfind = operation({
+const lfind = listQuery({
   op: 'lfind',
   number: 35,
   since: 3,
   fields: { key: text, value: text, rank: integer, count: natural, most: natural },
-  run(database, { key, value, rank, count, most }) {
+  list(database, { key, value, rank, count, most }) {
     return database.read(key, 'list', (found) => {
-      if (found === null) return answerWith(database, []);
+      if (found === null) return valueListing(0, () => []);
       if (!database.mayLook(found.size)) return TOO_MUCH;
-      return answerWith(database, ranksOf(found, value, rank, count, most).map(String));
+      return valueListing(null, () => mapSteps(limitSteps(ranksOf(found, value, rank, most), count), String));
     });
   },
 });
@@ -265,18 +266,16 @@ function removeRanks(found: Draft, { from, end }: Span): void {
   removeMembers(found, members);
 }
 
-function ranksOf(found: Content, value: string, rank: KvInteger, count: number, most = 0): readonly number[] {
-  const ranks: number[] = [];
+/** Yields the ranks of the elements that equal `value`, from the `rank`th match on, among the first `most` elements (0 for all). */
+function* ranksOf(found: Content, value: string, rank: KvInteger, most = 0): Steps<number> {
   const backwards = rank < 0;
   let passed = Math.abs(Number(rank)) - 1;
   let [at, left] = [backwards ? found.size - 1 : 0, most === 0 ? found.size : most];
   for (const [, item] of found.walk(at, backwards)) {
-    if (left-- === 0) break;
-    if (item === value && passed-- <= 0) ranks.push(at);
-    if (count > 0 && ranks.length === count) break;
+    if (left-- === 0) return;
+    yield item === value && passed-- <= 0 ? at : undefined;
     at += backwards ? -1 : 1;
   }
-  return ranks;
 }
 
 /** Commands and queries of lists. */

@@ -39,6 +39,12 @@ export class KvCapture {
     }
   }
 
+  /** Returns the string at the key; undefined if the key is absent or holds a collection. */
+  item(key: string): KvItem | undefined {
+    const item = this.items.get(key);
+    return item !== undefined && this.holds(item) ? item : undefined;
+  }
+
   /** True unless it has expired. */
   holds(item: KvItem): boolean {
     return isLive(item, this.time);

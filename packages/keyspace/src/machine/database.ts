@@ -1,7 +1,8 @@
 import type { Content, Draft, Type } from '../entries/types.ts';
+import type { KvCapture } from './capture.ts';
 import type { KvInteger } from './integer.ts';
 import type { KvItem } from './item.ts';
-import type { KvResult } from './result.ts';
+import type { KvError, KvResult } from './result.ts';
 import type { KeyPage } from './state.ts';
 
 /** Keys and what they hold, as operations see them: what has expired by group time is not there. */
@@ -12,7 +13,7 @@ export interface Database {
   readonly index: number;
 
   /** Looks at a collection; null if there is nothing at the key. Gives `WRONGTYPE` by itself. */
-  read(key: string, type: Type, look: (found: Content | null) => KvResult): KvResult;
+  read<Result = KvResult>(key: string, type: Type, look: (found: Content | null) => Result): Result | KvError;
 
   /**
    * Changes a collection, which is empty if there is nothing at the key. One that is empty in the end is removed. `work` finds
@@ -53,6 +54,9 @@ export interface Database {
 
   /** Examines `count` keys after `after`, or fewer if they are long. */
   page(after: string | null, count: number): KeyPage;
+
+  /** Returns a snapshot of this database, in O(1). The caller must release it. */
+  capture(): KvCapture;
 
   /** Removes all keys. */
   clear(): void;

@@ -1,9 +1,10 @@
 import type { Content, Draft, Type } from '../entries/types.ts';
 import { MAX_COLLECTION_KEY_BYTES } from '../limits.ts';
+import { KvCapture } from './capture.ts';
 import type { Database } from './database.ts';
 import type { KvInteger } from './integer.ts';
 import { expiryOf, type KvItem, textOf } from './item.ts';
-import { KEY_TOO_LONG, type KvResult, WRONG_TYPE } from './result.ts';
+import { KEY_TOO_LONG, type KvError, type KvResult, WRONG_TYPE } from './result.ts';
 import type { KeyPage, KvState } from './state.ts';
 import type { Turn } from './turn.ts';
 
@@ -28,7 +29,7 @@ export class LiveDatabase implements Database {
     return this.#turn.index;
   }
 
-  read(key: string, type: Type, look: (found: Content | null) => KvResult): KvResult {
+  read<Result>(key: string, type: Type, look: (found: Content | null) => Result): Result | KvError {
     const found = this.#state.collection(key);
     if (found === undefined) return this.#state.hasText(key) ? WRONG_TYPE : look(null);
     return found.type === type ? look(this.#state.open(type, found)) : WRONG_TYPE;
@@ -73,6 +74,11 @@ export class LiveDatabase implements Database {
 
   page(after: string | null, count: number): KeyPage {
     return this.#state.page(after, count);
+  }
+
+  capture(): KvCapture {
+    const { items, collections } = this.#state.content();
+    return new KvCapture(items, this.time, collections);
   }
 
   clear(): void {

@@ -6,6 +6,8 @@ import {
   type SnapshotStateMachine,
 } from '@smalti/core';
 import type { Changes } from '../changes/changes.ts';
+import { listKeys } from '../keys/list-keys.ts';
+import { KvStream, smallResult } from '../reads/stream.ts';
 import { KvCapture } from './capture.ts';
 import { kvCommands, kvQueries } from './codecs.ts';
 import { conditionOn, holds } from './condition.ts';
@@ -144,6 +146,32 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   query(query: KvQuery): KvResult {
     this.#turn.begin(this.#turn.index);
     return operationOf(query.op).run(this.#database, query);
+  }
+
+  /**
+   * Answers a query with a bounded amount of work. A small result is returned directly. A large one is returned as a stream over the current
+   * state, without the size limit of {@link query}; the caller must release the stream.
+   *
+   * @param defer streams even a small list, for a caller that could not send it yet.
+   */
+  read(query: KvQuery, defer = false): KvResult | KvStream {
+    const operation = operationOf(query.op);
+    this.#turn.begin(this.#turn.index);
+    if (operation.list === undefined) return operation.run(this.#database, query);
+    const listing = operation.list(this.#database, query);
+    if (listing.kind === 'error') return listing;
+    const result = defer ? null : smallResult(listing);
+    if (result !== null) {
+      listing.release?.();
+      return result;
+    }
+    this.#state.freezeOpenCollections();
+    return new KvStream(listing);
+  }
+
+  /** Streams the keys that exist now and that `matches` accepts: of all keys, or of those in `among`. The caller must release the stream. */
+  keys(matches: (key: string) => boolean, among?: readonly string[]): KvStream {
+    return new KvStream(listKeys(this.#database.capture(), matches, among));
   }
 
   /** That the key goes on holding what it holds now, or that member of it: for a transaction. */

@@ -1,7 +1,9 @@
+import { answerListing } from '../answer.ts';
+import type { Listing } from '../reads/listing.ts';
 import type { Database } from './database.ts';
 import type { Field, ValueOf } from './fields.ts';
 import type { Latin1Reader } from './latin1-bytes.ts';
-import type { KvResult } from './result.ts';
+import type { KvError, KvResult } from './result.ts';
 
 /** The fields of an operation by name, in the order in which they are encoded. */
 export type Fields = Readonly<Record<string, Field<unknown>>>;
@@ -27,6 +29,11 @@ export interface Operation<Op extends string, F extends Fields> {
   };
   /** Must be deterministic: it uses only the database and the operation. An error result means that nothing was changed. */
   run(database: Database, operation: ValuesOf<F>): KvResult;
+  /**
+   * Set for a query whose cost depends on the state or on its number of arguments, so that `KvMachine.read` can stream it. The items are
+   * those of `run`; only a random choice may differ.
+   */
+  list?(database: Database, operation: ValuesOf<F>): Listing | KvError;
 }
 
 /** The command or query that a row describes. */
@@ -39,4 +46,11 @@ export function operation<const Op extends string, F extends Fields>(
   row: Operation<Op, F>,
 ): Operation<Op, F> {
   return row;
+}
+
+/** Declares a query whose `run` returns all items of its listing. */
+export function listQuery<const Op extends string, F extends Fields>(
+  row: Omit<Operation<Op, F>, 'run'> & Required<Pick<Operation<Op, F>, 'list'>>,
+): Operation<Op, F> {
+  return { ...row, run: (database, query) => answerListing(database, row.list(database, query)) };
 }

@@ -25,6 +25,9 @@ export type KvResult =
   /** Taken from a queue of work. */
   | { readonly kind: 'jobs'; readonly jobs: readonly KvJob[] };
 
+/** A result that is an error. */
+export type KvError = Extract<KvResult, { readonly kind: 'error' }>;
+
 /** A member of a sorted set, and the value that is kept with it, if there is one. */
 export interface KvScored {
   readonly member: string;
@@ -62,6 +65,6 @@ export const KEY_TOO_LONG = error(
 export const NO_KEY = error('ERR no such key');
 export const NO_INDEX = error('ERR index out of range');
 
-export function error(message: string): KvResult {
+export function error(message: string): KvError {
   return Object.freeze({ kind: 'error', message });
 }

@@ -6,7 +6,7 @@ import type { Type } from '../entries/types.ts';
 import { PackedMap } from '../packed/index.ts';
 import type { KvInteger } from './integer.ts';
 import { expiryOf, isLive, type KvItem, textOf } from './item.ts';
-import { type Deadline, type DeadlineSet, deadlineSet } from './ordered-map.ts';
+import { type DeadlineSet, deadlineSet } from './ordered-map.ts';
 import { ScanOrder, type ScanPage } from './scan-order.ts';
 
 /** Keys in order, and where the next ones begin. */
@@ -44,9 +44,6 @@ export class KvState {
   #time = 0;
   /** What was there when something began that may not count. */
   #before: StateContent | null = null;
-  /** How many keys had expired at a time and are not removed: each is counted once, however often it is asked. */
-  #hidden = 0;
-  #hiddenAt = 0;
   /** While somebody scans: it costs time to make, and then at each key that comes or goes. */
   #scans: ScanOrder | null = null;
   #scannedAt = 0;
@@ -64,14 +61,7 @@ export class KvState {
 
   /** How many keys there are. */
   get size(): number {
-    if (this.#hiddenAt < this.#time) {
-      for (const { at } of this.#deadlines.keys({ at: this.#hiddenAt + 1, key: '' })) {
-        if (at > this.#time) break;
-        this.#hidden++;
-      }
-      this.#hiddenAt = this.#time;
-    }
-    return this.#items.size + this.#collections.size - this.#hidden;
+    return this.#items.size + this.#collections.size - this.#expired;
   }
 
   /** Memory that all of it takes, in bytes, about. */
@@ -81,7 +71,12 @@ export class KvState {
 
   /** How many of them expire. */
   get expiring(): number {
-    return this.#deadlines.size - (this.#items.size + this.#collections.size - this.size);
+    return this.#deadlines.size - this.#expired;
+  }
+
+  /** The number of keys that have expired and are not removed yet. */
+  get #expired(): number {
+    return this.#deadlines.rankOf({ at: this.#time + 1, key: '' });
   }
 
   /** Group time at which the first key or field expires, or null. It has passed while there are expired ones to remove. */
@@ -193,7 +188,7 @@ export class KvState {
       this.#remove(key);
       this.#scans?.add(key);
     } else if (before.at !== null) {
-      this.#drop({ at: before.at, key });
+      this.#deadlines.delete({ at: before.at, key });
     }
     if (collection.at !== null) this.#deadlines.set({ at: collection.at, key }, undefined);
     this.#collections.set(key, collection);
@@ -211,7 +206,6 @@ export class KvState {
     this.#items = new PackedMap();
     this.#collections = new Shelf();
     this.#deadlines = deadlineSet();
-    this.#hidden = 0;
     this.#scans = null;
     this.#changes?.replaced();
   }
@@ -254,6 +248,11 @@ export class KvState {
     return { items: items.clone(), deadlines: deadlines.clone(), collections: collections.clone() };
   }
 
+  /** Makes all collections copy-on-write, in O(1), so that those that are open now stay as they are. */
+  freezeOpenCollections(): void {
+    this.#collections.share();
+  }
+
   /** Puts another state in the place of this one, in O(1): later changes do not reach what it was given. */
   replace(content: StateContent, time: number): void {
     this.#hold(content);
@@ -280,8 +279,6 @@ export class KvState {
     this.#items = items.clone();
     this.#deadlines = deadlines.clone();
     this.#collections = collections.clone();
-    this.#hidden = 0;
-    this.#hiddenAt = 0;
     this.#scans = null;
   }
 
@@ -309,7 +306,7 @@ export class KvState {
     if (before === undefined) {
       if (this.#takeCollection(key) === undefined) this.#scans?.add(key);
     } else if (before !== null) {
-      this.#drop({ at: before, key });
+      this.#deadlines.delete({ at: before, key });
     }
     const at = expiryOf(item);
     if (at !== null) this.#deadlines.set({ at, key }, undefined);
@@ -320,7 +317,7 @@ export class KvState {
     const before = this.#items.delete(key);
     const collection = before === undefined ? this.#takeCollection(key) : undefined;
     if (before === undefined && collection === undefined) return false;
-    if (before != null) this.#drop({ at: before, key });
+    if (before != null) this.#deadlines.delete({ at: before, key });
     this.#scans?.remove(key);
     if (collection !== undefined) return isThere(collection, this.#time);
     return before == null || before > this.#time;
@@ -331,13 +328,8 @@ export class KvState {
     const found = this.#collections.size === 0 ? undefined : this.#collections.get(key);
     if (found === undefined) return undefined;
     this.#collections.set(key, null);
-    if (found.at !== null) this.#drop({ at: found.at, key });
+    if (found.at !== null) this.#deadlines.delete({ at: found.at, key });
     return found;
-  }
-
-  #drop(deadline: Deadline): void {
-    this.#deadlines.delete(deadline);
-    if (deadline.at <= this.#hiddenAt) this.#hidden--;
   }
 }
 

@@ -1,19 +1,26 @@
-import type { Content } from '../entries/types.ts';
+import type { Content, Entry } from '../entries/types.ts';
 import type { Database } from '../machine/database.ts';
-import { type KvResult, OK, TOO_MUCH } from '../machine/result.ts';
+import type { KvItem } from '../machine/item.ts';
+import { type KvError, OK, TOO_MUCH } from '../machine/result.ts';
+import { Heap } from '../reads/heap.ts';
+import type { Steps } from '../reads/listing.ts';
 
-/** What is made of several sets: what is in all, in any, or in the first alone. */
+/** How several sets are combined: the members that are in all of them, in any of them, or only in the first. */
 export type Combination = 'inter' | 'union' | 'diff';
 
+/** The inputs of a combination; null for a key that is absent. */
+export type Inputs = readonly (Content | null)[];
+
+/** A member of a combination, and the item of each input that has it, in the order of the inputs. */
+export interface Match {
+  readonly member: string;
+  readonly items: readonly (readonly [input: number, item: KvItem])[];
+}
+
 /**
- * Opens sets, null for those that are not there; or gives the error, also of one behind others that decide already. What is named again
- * changes nothing, unless it is taken away.
+ * Opens the sets. It checks the type of every key, even if the earlier ones decide the result. A repeated key matters only in a difference.
  */
-export function openSets(
-  database: Database,
-  how: Combination,
-  keys: readonly string[],
-): readonly (Content | null)[] | KvResult {
+export function openSets(database: Database, how: Combination, keys: readonly string[]): Inputs | KvError {
   const sets: (Content | null)[] = [];
   for (const key of how === 'diff' ? keys : new Set(keys)) {
     const result = database.read(key, 'set', (found) => {
@@ -22,34 +29,79 @@ export function openSets(
     });
     if (result.kind === 'error') return result;
   }
-  const size = sets.reduce((sum, each) => sum + (each?.size ?? 0), 0);
-  return database.mayLook(size) ? sets : TOO_MUCH;
+  return database.mayLook(totalSize(sets)) ? sets : TOO_MUCH;
 }
 
-/** Members of the combination, in byte order. */
-export function combine(how: Combination, sets: readonly (Content | null)[]): Iterable<string> {
-  if (how === 'union') return union(sets.filter((each) => each !== null));
-  const [first = null, ...others] = sets;
-  if (how === 'diff') {
-    return first === null
-      ? []
-      : filtered(first, (member) => !others.some((each) => each?.get(member) !== undefined));
+/** Returns the sum of the sizes. */
+export function totalSize(inputs: Inputs): number {
+  return inputs.reduce((sum, each) => sum + (each?.size ?? 0), 0);
+}
+
+/** Yields the members of the combination in byte order. Its memory depends only on the number of inputs. */
+export function combine(how: Combination, inputs: Inputs): Steps<Match> {
+  if (how === 'union') return union(inputs);
+  return how === 'inter' ? intersection(inputs) : difference(inputs[0]?.walk() ?? [], inputs.slice(1));
+}
+
+/** Yields the entries whose member is in none of `others`, in the order in which they come. */
+export function* difference(entries: Iterable<Entry>, others: Inputs): Steps<Match> {
+  candidates: for (const [member, item] of entries) {
+    for (const other of others) {
+      yield;
+      if (other?.get(member) !== undefined) continue candidates;
+    }
+    yield { member, items: [[0, item]] };
   }
-  const all = sets.filter((each) => each !== null).sort((a, b) => a.size - b.size);
-  const [least, ...larger] = all;
-  if (least === undefined || all.length < sets.length) return [];
-  return filtered(least, (member) => larger.every((each) => each.get(member) !== undefined));
 }
 
-function union(sets: readonly Content[]): Iterable<string> {
-  const [only, ...others] = sets;
-  if (only === undefined) return [];
-  if (others.length === 0) return filtered(only, () => true);
-  const all = new Set<string>();
-  for (const each of sets) for (const [member] of each.walk()) all.add(member);
-  return [...all].sort();
+function* intersection(inputs: Inputs): Steps<Match> {
+  const smallest = inputs.reduce((a, b) => ((b?.size ?? 0) < (a?.size ?? 0) ? b : a), inputs[0] ?? null);
+  candidates: for (const [member, own] of smallest?.walk() ?? []) {
+    const items: [number, KvItem][] = [];
+    for (const input of inputs) {
+      if (input !== smallest) yield;
+      const item = input === smallest ? own : input?.get(member);
+      if (item === undefined) continue candidates;
+      items.push([items.length, item]);
+    }
+    yield { member, items };
+  }
 }
 
-function* filtered(set: Content, isIn: (member: string) => boolean): Iterable<string> {
-  for (const [member] of set.walk()) if (isIn(member)) yield member;
+/** A position in one input of a union. */
+interface Cursor {
+  readonly input: number;
+  readonly rest: Iterator<Entry>;
+  entry: Entry;
+}
+
+/** Merges the inputs, each of which is in byte order. */
+function* union(inputs: Inputs): Steps<Match> {
+  const cursors = new Heap<Cursor>(
+    (a, b) => a.entry[0] < b.entry[0] || (a.entry[0] === b.entry[0] && a.input < b.input),
+  );
+  for (const [input, content] of inputs.entries()) {
+    const rest = content?.walk();
+    const first = rest?.next();
+    if (rest !== undefined && first?.done === false) cursors.push({ input, rest, entry: first.value });
+    yield;
+  }
+  let items: [number, KvItem][] = [];
+  for (let cursor = cursors.top; cursor !== undefined; cursor = cursors.top) {
+    const [member, item] = cursor.entry;
+    items.push([cursor.input, item]);
+    const next = cursor.rest.next();
+    if (next.done === true) {
+      cursors.pop();
+    } else {
+      cursor.entry = next.value;
+      cursors.replaceTop(cursor);
+    }
+    if (cursors.top?.entry[0] === member) {
+      yield;
+    } else {
+      yield { member, items };
+      items = [];
+    }
+  }
 }

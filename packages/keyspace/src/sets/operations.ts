@@ -1,9 +1,10 @@
 import { answerWith } from '../answer.ts';
-import { byChance } from '../by-chance.ts';
+import { byChance, sample } from '../by-chance.ts';
 import { integer, list, natural, oneOf, optional, text } from '../machine/fields.ts';
-import { operation } from '../machine/operation.ts';
+import { listQuery, operation } from '../machine/operation.ts';
 import { NO, TOO_MUCH, YES } from '../machine/result.ts';
 import { putCollection } from '../put-collection.ts';
+import { itemsOf, limitSteps, mapSteps, type Steps, valueListing } from '../reads/listing.ts';
 import { removeMembers } from '../remove-members.ts';
 import { combine, openSets } from './combine.ts';
 
@@ -90,41 +91,41 @@ const sstore = operation({
   run(database, { to, how, keys }) {
     const sets = openSets(database, how, keys);
     if ('kind' in sets) return sets;
-    const members = [...combine(how, sets)];
-    return putCollection(
-      database,
-      to,
-      'set',
-      members.map((member) => [member, '']),
-    );
+    const entries = mapSteps(combine(how, sets), ({ member }) => [member, ''] as const);
+    return putCollection(database, to, 'set', itemsOf(entries));
   },
 });
 
 /** What is made of several sets, in byte order: at most so many members, 0 for all. All of a set is the union of it alone. */
-const scombine = operation({
+const scombine = listQuery({
   op: 'scombine',
   number: 40,
   since: 3,
   fields: { how, keys: list(text), limit: natural },
-  run(database, { how, keys, limit }) {
+  list(database, { how, keys, limit }) {
     const sets = openSets(database, how, keys);
-    return 'kind' in sets ? sets : answerWith(database, first(limit, combine(how, sets)));
+    if ('kind' in sets) return sets;
+    if (sets.length === 1 && limit === 0) {
+      const [set] = sets;
+      return valueListing(set?.size ?? 0, () => mapSteps(set?.walk() ?? [], ([member]) => member));
+    }
+    const members = (): Steps<string> => mapSteps(combine(how, sets), ({ member }) => member);
+    return valueListing(null, () => limitSteps(members(), limit));
   },
 });
 
 /** Each of these members that is there, and null for the others. */
-const shas = operation({
+const shas = listQuery({
   op: 'shas',
   number: 41,
   since: 3,
   fields: { key: text, members: list(text) },
-  run(database, { key, members }) {
-    return database.read(key, 'set', (set) => {
-      return answerWith(
-        database,
-        members.map((member) => (set?.get(member) === undefined ? null : member)),
-      );
-    });
+  list(database, { key, members }) {
+    return database.read(key, 'set', (set) =>
+      valueListing(members.length, () =>
+        mapSteps(members, (member) => (set?.get(member) === undefined ? null : member)),
+      ),
+    );
   },
 });
 
@@ -141,15 +142,13 @@ const srandom = operation({
       return chosen === null ? TOO_MUCH : answerWith(database, chosen);
     });
   },
+  list(database, { key, seed, count }) {
+    const chosen = database.read(key, 'set', (set) => sample(database, set, seed, Number(count ?? 1)));
+    if (chosen.kind === 'error') return chosen;
+    if (count === null && chosen.length === 0) return valueListing(1, () => [null]);
+    return valueListing(chosen.length, () => mapSteps(chosen.steps(), ([member]) => member));
+  },
 });
-
-function* first(limit: number, members: Iterable<string>): Iterable<string> {
-  let left = limit;
-  for (const member of members) {
-    yield member;
-    if (--left === 0) return;
-  }
-}
 
 /** Commands and queries of sets. */
 export const setCommands = [sadd, srem, spop, smove, sstore] as const;

@@ -1,86 +1,155 @@
+import { memberAt } from '../entries/collection.ts';
 import type { Content, Entry } from '../entries/types.ts';
 import type { Database } from '../machine/database.ts';
-import { type KvResult, type KvScored, OK, TOO_MUCH } from '../machine/result.ts';
-import type { Combination } from '../sets/combine.ts';
+import { type KvError, type KvScored, OK, TOO_MUCH } from '../machine/result.ts';
+import { Heap } from '../reads/heap.ts';
+import { type Listing, limitSteps, mapSteps, type Steps } from '../reads/listing.ts';
+import {
+  type Combination,
+  combine,
+  difference,
+  type Inputs,
+  type Match,
+  totalSize,
+} from '../sets/combine.ts';
 import { kept, scored } from './member.ts';
+
+/**
+ * A streamed union or intersection is sorted in batches, with one pass over the inputs for each batch. A batch has `MIN_BATCH_MEMBERS`, or
+ * more if that would take over `MAX_SORT_PASSES`: a fixed size would make the time quadratic.
+ */
+const MIN_BATCH_MEMBERS = 16_384;
+const MAX_SORT_PASSES = 16;
+/** The memory of one member in a batch. Its strings are shared with the state. */
+const BATCH_MEMBER_BYTES = 80;
 
 /** How the scores that a member has in several sets become one. */
 export type Aggregate = 'sum' | 'min' | 'max';
 
-/** What members and scores are made of: sorted sets, and sets, whose members count as having the score 1. */
+/** A combination of sorted sets and sets. The members of a set have the score 1. */
 export interface Combined {
   readonly how: Combination;
   readonly keys: readonly string[];
-  /** By which the scores of each are multiplied; 1 for those that are left out. */
+  /** The factor for the scores of each key; 1 where it is missing. */
   readonly weights: readonly number[];
   readonly aggregate: Aggregate;
 }
 
-type Source = (member: string) => KvScored | null;
+/** A combination whose inputs are open. */
+export interface OpenCombination extends Combined {
+  readonly kind: 'open';
+  readonly inputs: Inputs;
+  /** For each input, whether it is a set without scores. */
+  readonly unscored: readonly boolean[];
+}
 
-/** What is made of several, by member; or the error. Members keep the value that the first has that has one. */
-export function combineScored(
-  database: Database,
-  { how, keys, weights, aggregate }: Combined,
-): readonly KvScored[] | KvResult {
-  const contents: (Content | null)[] = [];
-  const sources: Source[] = [];
-  for (const key of keys) {
+/** Opens the inputs, or returns the error. */
+export function openCombination(database: Database, combined: Combined): OpenCombination | KvError {
+  const inputs: (Content | null)[] = [];
+  const unscored: boolean[] = [];
+  for (const key of combined.keys) {
     const type = database.typeOf(key) === 'set' ? 'set' : 'zset';
     const result = database.read(key, type, (found) => {
-      contents.push(found);
-      sources.push((member) => {
-        const item = found?.get(member);
-        if (item === undefined) return null;
-        return type === 'set' ? { member, score: 1, value: null } : scored(member, item);
-      });
+      inputs.push(found);
+      unscored.push(type === 'set');
       return OK;
     });
     if (result.kind === 'error') return result;
   }
-  const size = contents.reduce((sum, each) => sum + (each?.size ?? 0), 0);
-  if (!database.mayLook(size * (how === 'union' ? 1 : keys.length))) return TOO_MUCH;
-  const found: KvScored[] = [];
-  for (const member of candidates(how, contents)) {
-    const all = sources.map((source) => source(member));
-    const isIn =
-      how === 'inter' ? !all.includes(null) : how === 'union' || all.slice(1).every((each) => each === null);
-    if (!isIn) continue;
-    const score = how === 'diff' ? (all[0]?.score ?? 0) : scoreOf(all, weights, aggregate);
-    found.push({ member, score, value: all.find((each) => each?.value != null)?.value ?? null });
-  }
-  return found;
+  const looks = totalSize(inputs) * (combined.how === 'union' ? 1 : inputs.length);
+  return database.mayLook(looks) ? { ...combined, kind: 'open', inputs, unscored } : TOO_MUCH;
 }
 
-/** As entries of a sorted set. */
+/** Yields the members of the combination in byte order. A member keeps the value from the first input that has one. */
+export function byMember(open: OpenCombination): Steps<KvScored> {
+  return mapSteps(combine(open.how, open.inputs), (match) => scoreMatch(open, match));
+}
+
+/** Lists the first `limit` members of the combination, from the lowest score up; 0 means all. */
+export function listByScore(open: OpenCombination, limit: number): Listing {
+  const { how, inputs, unscored } = open;
+  const unordered = (): Steps<KvScored> => limitSteps(byMember(open), limit);
+  const [first = null, ...others] = inputs;
+  if (how === 'diff') {
+    // A difference keeps the scores of its first input, which is sorted already.
+    const entries = (): Iterable<Entry> =>
+      first === null ? [] : unscored[0] ? first.walk() : inScoreOrder(first);
+    const steps = (): Steps<KvScored> =>
+      mapSteps(difference(entries(), others), (match) => scoreMatch(open, match));
+    return { kind: 'scored', length: null, steps: () => limitSteps(steps(), limit), unordered };
+  }
+  const total = totalSize(inputs);
+  const batchSize = Math.max(MIN_BATCH_MEMBERS, Math.ceil(total / MAX_SORT_PASSES));
+  const steps = (): Steps<KvScored> => limitSteps(sortInBatches(open, batchSize), limit);
+  return {
+    kind: 'scored',
+    length: null,
+    steps,
+    unordered,
+    memory: Math.min(total, batchSize) * BATCH_MEMBER_BYTES,
+  };
+}
+
+/** Compares by score, and then by member. */
+export function compareScored(a: KvScored, b: KvScored): number {
+  return a.score - b.score || (a.member < b.member ? -1 : a.member > b.member ? 1 : 0);
+}
+
+/** Converts members to the entries of a sorted set. */
 export function entriesOf(members: readonly KvScored[]): readonly Entry[] {
   return members.map(({ member, score, value }) => [member, kept(score, value)]);
 }
 
-/** Members that may be in it, in byte order. */
-function candidates(how: Combination, contents: readonly (Content | null)[]): Iterable<string> {
-  if (how === 'union') {
-    const all = new Set<string>();
-    for (const each of contents) for (const [member] of each?.walk() ?? []) all.add(member);
-    return [...all].sort();
+/** Each pass selects the `batchSize` lowest members that come after the previous batch. */
+function* sortInBatches(open: OpenCombination, batchSize: number): Steps<KvScored> {
+  let last: KvScored | undefined;
+  for (let more = true; more; ) {
+    more = false;
+    const batch = new Heap<KvScored>((a, b) => compareScored(a, b) > 0);
+    for (const each of byMember(open)) {
+      yield;
+      if (each === undefined || (last !== undefined && compareScored(each, last) <= 0)) continue;
+      if (batch.size < batchSize) {
+        batch.push(each);
+      } else {
+        more = true;
+        if (compareScored(each, batch.top as KvScored) < 0) batch.replaceTop(each);
+      }
+    }
+    last = batch.top;
+    const descending: KvScored[] = [];
+    while (batch.size > 0) {
+      descending.push(batch.pop() as KvScored);
+      yield;
+    }
+    while (descending.length > 0) yield descending.pop();
   }
-  const [first = null] = contents;
-  const least = how === 'diff' ? first : contents.toSorted((a, b) => (a?.size ?? 0) - (b?.size ?? 0))[0];
-  return [...(least?.walk() ?? [])].map(([member]) => member);
 }
 
-function scoreOf(
-  all: readonly (KvScored | null)[],
-  weights: readonly number[],
-  aggregate: Aggregate,
-): number {
-  const scores = all.flatMap((each, at) => (each === null ? [] : [aNumber(each.score * (weights[at] ?? 1))]));
-  if (aggregate === 'min') return Math.min(...scores);
-  if (aggregate === 'max') return Math.max(...scores);
-  return scores.reduce((sum, score) => aNumber(sum + score));
+function* inScoreOrder(set: Content): Iterable<Entry> {
+  for (const [place] of set.order.walk()) {
+    const member = memberAt(place);
+    yield [member, set.get(member) ?? ''];
+  }
 }
 
-/** As Redis has it, what is no number counts as 0. */
-function aNumber(score: number): number {
+function scoreMatch(
+  { how, weights, aggregate, unscored }: OpenCombination,
+  { member, items }: Match,
+): KvScored {
+  let total: number | null = null;
+  let value: string | null = null;
+  for (const [input, item] of items) {
+    const found = unscored[input] ? null : scored(member, item);
+    value ??= found?.value ?? null;
+    const score = zeroIfNaN((found?.score ?? 1) * (how === 'diff' ? 1 : (weights[input] ?? 1)));
+    if (total === null) total = score;
+    else total = aggregate === 'sum' ? zeroIfNaN(total + score) : Math[aggregate](total, score);
+  }
+  return { member, score: total ?? 0, value };
+}
+
+/** Redis counts a result that is not a number, such as infinity times 0, as 0. */
+function zeroIfNaN(score: number): number {
   return Number.isNaN(score) ? 0 : score;
 }

@@ -1,13 +1,15 @@
-import { byChance } from '../by-chance.ts';
+import { answerScored } from '../answer.ts';
+import { byChance, sample } from '../by-chance.ts';
 import { memberAt, orderOf } from '../entries/collection.ts';
 import type { Content } from '../entries/types.ts';
 import type { Database } from '../machine/database.ts';
 import { flags, float, integer, list, natural, oneOf, optional, text, tuple } from '../machine/fields.ts';
-import { operation } from '../machine/operation.ts';
+import { listQuery, operation } from '../machine/operation.ts';
 import { error, type KvResult, type KvScored, NONE, TOO_MUCH } from '../machine/result.ts';
 import { putCollection } from '../put-collection.ts';
+import { itemsOf, mapSteps, type Steps, scoredListing } from '../reads/listing.ts';
 import { removeMembers } from '../remove-members.ts';
-import { combineScored, entriesOf } from './combine.ts';
+import { byMember, compareScored, entriesOf, listByScore, openCombination } from './combine.ts';
 import { kept, scored } from './member.ts';
 import { type Found, findRange, type Range, range } from './range.ts';
 
@@ -144,8 +146,10 @@ const zstore = operation({
   grows: true,
   fields: { to: text, ...combined },
   run(database, { to, ...asked }) {
-    const found = combineScored(database, asked);
-    return 'kind' in found ? found : putCollection(database, to, 'zset', entriesOf(found));
+    const open = openCombination(database, asked);
+    return open.kind === 'error'
+      ? open
+      : putCollection(database, to, 'zset', entriesOf(itemsOf(byMember(open))));
   },
 });
 
@@ -172,13 +176,13 @@ const zstorerange = operation({
 });
 
 /** Scores and values of members, null for those that are not there. */
-const zget = operation({
+const zget = listQuery({
   op: 'zget',
   number: 50,
   since: 3,
   fields: { key: text, members: list(text) },
-  run: (database, { key, members }) => {
-    return database.read(key, 'zset', (set) => answerWith(database, null, set, members));
+  list(database, { key, members }) {
+    return database.read(key, 'zset', (set) => scoredListing(members.length, () => lookUpAll(set, members)));
   },
 });
 
@@ -186,16 +190,18 @@ const zget = operation({
  * Members of a range, from the lowest score up or from the highest down: without the first `offset` ones, and at most `count`, all if
  * that is null.
  */
-const zrange = operation({
+const zrange = listQuery({
   op: 'zrange',
   number: 51,
   since: 3,
   fields: { key: text, range, direction, offset: natural, count: optional(natural) },
-  run(database, { key, range, direction, offset, count }) {
+  list(database, { key, range, direction, offset, count }) {
     return database.read(key, 'zset', (set) => {
-      if (set === null) return answerWith(database, null, null, []);
+      if (set === null) return scoredListing(0, () => []);
       const page = pageOf(set, { range, direction, offset, count });
-      return answerWith(database, null, set, membersOf(set, page, direction === 'down'));
+      return scoredListing(page.end - page.from, () =>
+        lookUpAll(set, membersOf(set, page, direction === 'down')),
+      );
     });
   },
 });
@@ -207,10 +213,14 @@ const zcombine = operation({
   since: 3,
   fields: { ...combined, limit: natural },
   run(database, { limit, ...asked }) {
-    const found = combineScored(database, asked);
-    if ('kind' in found) return found;
-    const members = found.toSorted((a, b) => a.score - b.score || (a.member < b.member ? -1 : 1));
+    const open = openCombination(database, asked);
+    if (open.kind === 'error') return open;
+    const members = itemsOf(byMember(open)).sort(compareScored);
     return answerScored(database, null, limit === 0 ? members : members.slice(0, limit));
+  },
+  list(database, { limit, ...asked }) {
+    const open = openCombination(database, asked);
+    return open.kind === 'error' ? open : listByScore(open, limit);
   },
 });
 
@@ -225,6 +235,13 @@ const zrandom = operation({
       const chosen = set === null ? [] : byChance(database, set, seed, Number(count));
       return chosen === null ? TOO_MUCH : answerWith(database, null, set, chosen);
     });
+  },
+  list(database, { key, seed, count }) {
+    const chosen = database.read(key, 'zset', (set) => sample(database, set, seed, Number(count)));
+    if (chosen.kind === 'error') return chosen;
+    return scoredListing(chosen.length, () =>
+      mapSteps(chosen.steps(), ([member, item]) => scored(member, item)),
+    );
   },
 });
 
@@ -305,18 +322,8 @@ function answerWith(
   return answerScored(database, key, lookUpAll(set, members));
 }
 
-function* lookUpAll(set: Content | null, members: Iterable<string>): Iterable<KvScored | null> {
-  for (const member of members) yield set === null ? null : lookUp(set, member);
-}
-
-function answerScored(database: Database, key: string | null, members: Iterable<KvScored | null>): KvResult {
-  const found: (KvScored | null)[] = [];
-  for (const each of members) {
-    const bytes = each === null ? 0 : each.member.length + (each.value?.length ?? 0);
-    if (!database.mayAnswer(1, bytes)) return TOO_MUCH;
-    found.push(each);
-  }
-  return { kind: 'scored', key, members: found };
+function lookUpAll(set: Content | null, members: Iterable<string>): Steps<KvScored | null> {
+  return mapSteps(members, (member) => (set === null ? null : lookUp(set, member)));
 }
 
 /** Commands and queries of sorted sets. */

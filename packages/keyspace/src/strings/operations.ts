@@ -1,10 +1,10 @@
 import { answerWith } from '../answer.ts';
-import { TYPES } from '../entries/types.ts';
+import { type Entry, TYPES } from '../entries/types.ts';
 import { MAX_VALUE_BYTES } from '../limits.ts';
 import type { Database } from '../machine/database.ts';
 import { expiry, integer, list, natural, oneOf, optional, rest, text, tuple } from '../machine/fields.ts';
 import { addIntegers, parseInteger } from '../machine/integer.ts';
-import { expiryOf, type KvItem, textOf } from '../machine/item.ts';
+import { expiryOf, isLive, type KvItem, textOf } from '../machine/item.ts';
 import { operation } from '../machine/operation.ts';
 import {
   type KvResult,
@@ -21,6 +21,8 @@ import {
   TOO_MUCH,
   YES,
 } from '../machine/result.ts';
+import { mapSteps, valueListing } from '../reads/listing.ts';
+import { MAX_DIRECT_STEPS } from '../reads/stream.ts';
 import { addDecimals, parseDecimal } from './decimal.ts';
 import { set, stringAt } from './set.ts';
 
@@ -107,6 +109,16 @@ const mget = operation({
     kind: 'values',
     values: keys.map((key) => textOrNull(database.item(key))),
   }),
+  list(database, { keys }) {
+    if (keys.length <= MAX_DIRECT_STEPS) {
+      // Long values are shared with the state, so a few of them need no capture, which would slow down writes.
+      const values = keys.map((key) => textOrNull(database.item(key)));
+      return valueListing(keys.length, () => values);
+    }
+    const capture = database.capture();
+    const listing = valueListing(keys.length, () => mapSteps(keys, (key) => textOrNull(capture.item(key))));
+    return { ...listing, release: () => capture.release() };
+  },
 });
 
 const strlen = operation({
@@ -294,19 +306,19 @@ const members = operation({
   run(database, { key, type, after, count }) {
     return database.read(key, type, (found) => {
       if (found === null) return NONE;
-      const from = after === null ? 0 : found.rank(`${after}\0`);
-      return answerWith(database, some(found.walk(from), count));
+      const from = after === null ? 0 : found.stored.rank(`${after}\0`);
+      return answerWith(database, liveMembers(found.stored.walk(from), database.time, count));
     });
   },
 });
 
-function* some(entries: Iterable<readonly [string, unknown]>, count: number): Iterable<string> {
+function* liveMembers(entries: Iterable<Entry>, time: number, count: number): Iterable<string> {
   let left = count;
-  if (left > 0) {
-    for (const [member] of entries) {
-      yield member;
-      if (--left === 0) return;
-    }
+  if (left === 0) return;
+  for (const [member, item] of entries) {
+    if (!isLive(item, time)) continue;
+    yield member;
+    if (--left === 0) return;
   }
 }
 
