@@ -26,3 +26,4 @@ export { kept, scored } from './sorted-sets/member.ts';
 export type { KvSetIf } from './strings/set.ts';
 export { deadIn, idOf, jobsKey, shownId } from './system/kept-job.ts';
 export { leaseKey, MAX_LOCK_NAME_BYTES } from './system/leases.ts';
+export type { KeyWatch } from './watch/key-watch.ts';

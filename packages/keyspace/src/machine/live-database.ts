@@ -1,10 +1,12 @@
 import type { Content, Draft, Type } from '../entries/types.ts';
 import { MAX_COLLECTION_KEY_BYTES } from '../limits.ts';
+import { GUARDS_KEY } from '../watch/guards.ts';
+import { KeyWatches } from '../watch/key-watch.ts';
 import { KvCapture } from './capture.ts';
 import type { Database } from './database.ts';
 import type { KvInteger } from './integer.ts';
 import { expiryOf, type KvItem, textOf } from './item.ts';
-import { KEY_TOO_LONG, type KvError, type KvResult, WRONG_TYPE } from './result.ts';
+import { KEY_TOO_LONG, type KvError, type KvResult, OK, WRONG_TYPE } from './result.ts';
 import type { KeyPage, KvState } from './state.ts';
 import type { Turn } from './turn.ts';
 
@@ -12,12 +14,15 @@ import type { Turn } from './turn.ts';
 export class LiveDatabase implements Database {
   readonly #state: KvState;
   readonly #turn: Turn;
+  readonly #systemState: KvState | null;
   readonly system: Database;
+  readonly watches = new KeyWatches();
 
   /** @param system the state behind the system database; null for that itself. */
   constructor(state: KvState, turn: Turn, system: KvState | null) {
     this.#state = state;
     this.#turn = turn;
+    this.#systemState = system;
     this.system = system === null ? this : new LiveDatabase(system, turn, null);
   }
 
@@ -44,6 +49,7 @@ export class LiveDatabase implements Database {
     if (found === undefined && key.length > MAX_COLLECTION_KEY_BYTES)
       return draft.size === 0 ? result : KEY_TOO_LONG;
     this.#state.close(key, draft, this.index, found?.at ?? null);
+    this.#written(key);
     return result;
   }
 
@@ -54,10 +60,13 @@ export class LiveDatabase implements Database {
 
   put(key: string, value: string, at: KvInteger | null): void {
     this.#state.set(key, value, at);
+    this.#written(key);
   }
 
   remove(key: string): boolean {
-    return this.#state.delete(key);
+    const found = this.#state.delete(key);
+    if (found) this.#written(key);
+    return found;
   }
 
   item(key: string): KvItem | undefined {
@@ -83,6 +92,7 @@ export class LiveDatabase implements Database {
 
   clear(): void {
     this.#state.clear();
+    this.system.remove(GUARDS_KEY);
   }
 
   typeOf(key: string): Type | 'string' | null {
@@ -91,6 +101,7 @@ export class LiveDatabase implements Database {
   }
 
   expire(key: string, at: KvInteger | null): void {
+    if (at !== null || this.#state.expiry(key) !== null) this.#written(key);
     this.#state.expire(key, at, this.index);
   }
 
@@ -99,8 +110,9 @@ export class LiveDatabase implements Database {
     const found = item === undefined ? this.#state.collection(from) : undefined;
     if (found !== undefined && to.length > MAX_COLLECTION_KEY_BYTES) return KEY_TOO_LONG;
     if (from === to) return null;
-    this.#state.delete(from);
+    this.remove(from);
     this.#state.delete(to);
+    this.#written(to);
     if (item !== undefined) this.#state.set(to, textOf(item), expiryOf(item));
     else if (found !== undefined) this.#state.put(to, { ...found, revision: this.index });
     return null;
@@ -111,6 +123,7 @@ export class LiveDatabase implements Database {
     const found = item === undefined ? this.#state.collection(from) : undefined;
     if (found !== undefined && to.length > MAX_COLLECTION_KEY_BYTES) return KEY_TOO_LONG;
     this.#state.delete(to);
+    this.#written(to);
     if (item !== undefined) this.#state.set(to, textOf(item), expiryOf(item));
     else if (found !== undefined) this.#state.copy(to, { ...found, revision: this.index });
     return null;
@@ -122,5 +135,15 @@ export class LiveDatabase implements Database {
 
   mayLook(entries: number): boolean {
     return this.#turn.mayLook(entries);
+  }
+
+  /** Ends the watches and the guard of a key that a command writes. */
+  #written(key: string): void {
+    this.watches.written(key);
+    if (this.#systemState?.collection(GUARDS_KEY) === undefined) return;
+    this.system.change(GUARDS_KEY, 'hash', (guards) => {
+      guards.delete(key);
+      return OK;
+    });
   }
 }

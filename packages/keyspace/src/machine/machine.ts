@@ -8,6 +8,7 @@ import {
 import type { Changes } from '../changes/changes.ts';
 import { listKeys } from '../keys/list-keys.ts';
 import { KvStream, smallResult } from '../reads/stream.ts';
+import { KeyWatch } from '../watch/key-watch.ts';
 import { KvCapture } from './capture.ts';
 import { kvCommands, kvQueries } from './codecs.ts';
 import { conditionOn, holds } from './condition.ts';
@@ -179,6 +180,11 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return conditionOn(key, this.#state, member);
   }
 
+  /** Returns a watch without keys. The caller must release it. */
+  watch(): KeyWatch {
+    return new KeyWatch(this.#database.watches, this);
+  }
+
   /** True if a transaction with that condition would be carried out now. */
   holds(condition: KvCondition): boolean {
     return holds(condition, this.#state, this.#system);
@@ -237,5 +243,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const { main, system, time } = snapshot.content;
     this.#state.replace(main, time);
     this.#system.replace(system, time);
+    // The entries that the snapshot replaces may have written any key.
+    this.#database.watches.allWritten();
   }
 }

@@ -31,7 +31,7 @@ export interface Operation<Op extends string, F extends Fields> {
   run(database: Database, operation: ValuesOf<F>): KvResult;
   /**
    * Set for a query whose cost depends on the state or on its number of arguments, so that `KvMachine.read` can stream it. The items are
-   * those of `run`; only a random choice may differ.
+   * those of `run`, except that a random choice may differ, and that an absent key is always an empty list.
    */
   list?(database: Database, operation: ValuesOf<F>): Listing | KvError;
 }

@@ -7,6 +7,7 @@ import { sortedSetCommands, sortedSetQueries } from '../sorted-sets/operations.t
 import { stringCommands, stringQueries } from '../strings/operations.ts';
 import { jobCommands, jobQueries } from '../system/jobs.ts';
 import { leaseCommands, leaseQueries } from '../system/leases.ts';
+import { guardCommands } from '../watch/guards.ts';
 import type { Field } from './fields.ts';
 import { type Latin1Reader, Latin1Writer } from './latin1-bytes.ts';
 import type { AnyOperation, Sent } from './operation.ts';
@@ -20,6 +21,7 @@ const commands = [
   ...sortedSetCommands,
   ...leaseCommands,
   ...jobCommands,
+  ...guardCommands,
 ] as const;
 
 const queries = [

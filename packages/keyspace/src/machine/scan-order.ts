@@ -28,6 +28,11 @@ export class ScanOrder {
     return this.#whole;
   }
 
+  /** The last key that {@link grow} has added; null before the first. */
+  get last(): string | null {
+    return this.#upTo;
+  }
+
   /** Takes in at most so many more of the keys that there are, which it is given in order from one on. */
   grow(keysFrom: (key: string | null) => Iterable<string>, most: number): void {
     let left = most;

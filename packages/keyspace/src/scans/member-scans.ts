@@ -29,8 +29,10 @@ export class MemberScan {
 
   /** Takes in at most so many more members. True if all are in it. */
   grow(most: number): boolean {
-    // One more tells whether there are others.
-    if (!this.#order.whole) this.#order.grow((after) => this.#membersAfter(after, most + 1), most);
+    if (this.#order.whole) return true;
+    // One more member shows whether there are others.
+    const { members, more } = this.#membersAfter(this.#order.last, most + 1);
+    this.#order.grow(() => members, more ? members.length - 1 : members.length);
     return this.#order.whole;
   }
 
@@ -39,9 +41,18 @@ export class MemberScan {
     return this.#order.whole ? this.#order.page(from, count, maxBytes) : { keys: [], next: from };
   }
 
-  #membersAfter(after: string | null, count: number): readonly string[] {
-    const found = this.#machine.query({ op: 'members', key: this.#key, type: this.#type, after, count });
-    return found.kind === 'values' ? found.values.filter((member) => member !== null) : [];
+  /** Returns `count` members, or fewer if they are long or the collection ends. */
+  #membersAfter(after: string | null, count: number): { members: readonly string[]; more: boolean } {
+    const found = this.#machine.read({ op: 'members', key: this.#key, type: this.#type, after, count });
+    const members: string[] = [];
+    let more = false;
+    for (const page of found.kind === 'stream' ? found.pages() : [found]) {
+      if (page.kind === 'values') members.push(...page.values.filter((member) => member !== null));
+      more = members.length >= (found.kind === 'stream' ? 2 : count);
+      if (more) break;
+    }
+    if (found.kind === 'stream') found.release();
+    return { members, more };
   }
 }
 

@@ -1,5 +1,5 @@
 import { answerWith } from '../answer.ts';
-import { type Entry, TYPES } from '../entries/types.ts';
+import { type Content, TYPES } from '../entries/types.ts';
 import { MAX_VALUE_BYTES } from '../limits.ts';
 import type { Database } from '../machine/database.ts';
 import { expiry, integer, list, natural, oneOf, optional, rest, text, tuple } from '../machine/fields.ts';
@@ -21,7 +21,7 @@ import {
   TOO_MUCH,
   YES,
 } from '../machine/result.ts';
-import { mapSteps, valueListing } from '../reads/listing.ts';
+import { mapSteps, type Steps, valueListing } from '../reads/listing.ts';
 import { MAX_DIRECT_STEPS } from '../reads/stream.ts';
 import { addDecimals, parseDecimal } from './decimal.ts';
 import { set, stringAt } from './set.ts';
@@ -297,28 +297,37 @@ const size = operation({
   },
 });
 
-/** At most so many members of a collection, in byte order, from the first that comes behind that one. Null if it is not there. */
+/** Returns at most `count` members of a collection in byte order, from the first one after `after`. The result is null if the key is absent. */
 const members = operation({
   op: 'members',
   number: 26,
   since: 3,
   fields: { key: text, type: oneOf(TYPES), after: optional(text), count: natural },
   run(database, { key, type, after, count }) {
-    return database.read(key, type, (found) => {
-      if (found === null) return NONE;
-      const from = after === null ? 0 : found.stored.rank(`${after}\0`);
-      return answerWith(database, liveMembers(found.stored.walk(from), database.time, count));
-    });
+    return database.read(key, type, (found) =>
+      found === null ? NONE : answerWith(database, membersAfter(found, database.time, after, count)),
+    );
+  },
+  list(database, { key, type, after, count }) {
+    const { time } = database;
+    return database.read(key, type, (found) =>
+      valueListing(null, () => (found === null ? [] : membersAfter(found, time, after, count))),
+    );
   },
 });
 
-function* liveMembers(entries: Iterable<Entry>, time: number, count: number): Iterable<string> {
+function* membersAfter(
+  { stored }: Content,
+  time: number,
+  after: string | null,
+  count: number,
+): Steps<string> {
   let left = count;
-  if (left === 0) return;
-  for (const [member, item] of entries) {
-    if (!isLive(item, time)) continue;
-    yield member;
-    if (--left === 0) return;
+  for (const [member, item] of stored.walk(after === null ? 0 : stored.rank(`${after}\0`))) {
+    if (left === 0) return;
+    const live = isLive(item, time);
+    if (live) left--;
+    yield live ? member : undefined;
   }
 }
 

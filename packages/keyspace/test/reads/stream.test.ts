@@ -53,6 +53,7 @@ const EXACT: readonly KvQuery[] = [
   { op: 'hget', key: 'hash', fields: names },
   { op: 'hall', key: 'hash', what: 'both' },
   { op: 'hall', key: 'aging', what: 'fields' },
+  { op: 'members', key: 'aging', type: 'hash', after: 'm1', count: 5 },
   { op: 'lrange', key: 'list', from: 1, to: -2 },
   { op: 'lfind', key: 'list', value: 'm3', rank: -1, count: 0, most: 0 },
   { op: 'shas', key: 'half', members: names },

@@ -1,0 +1,51 @@
+import { list, text } from '../machine/fields.ts';
+import { textOf } from '../machine/item.ts';
+import { operation } from '../machine/operation.ts';
+import type { KvResult } from '../machine/result.ts';
+import type { KvCondition } from '../machine/types.ts';
+import { tokenIn, tokenText } from '../system/token.ts';
+
+/** The hash in the system database that holds the guards: a token for each guarded key. Writing a key deletes its guard. */
+export const GUARDS_KEY = 'w';
+
+/** A guard only has to last until the transaction that follows it is applied. */
+export const GUARD_TTL_MS = 10_000;
+
+/**
+ * Guards keys, so that a later transaction can require that none of them was written in between, even with the same value. Strings and absent
+ * keys need this because they have no revision. Clients that guard the same key share its guard. The result has the token of each key.
+ */
+const guard = operation({
+  op: 'guard',
+  number: 140,
+  since: 4,
+  grows: true,
+  // A token is the index of the entry, so an entry must not guard a key twice.
+  step: false,
+  fields: { keys: list(text) },
+  run(database, { keys }) {
+    return database.system.change(GUARDS_KEY, 'hash', (guards) => {
+      const tokens = keys.map((key) => {
+        const before = guards.get(key);
+        const value = before === undefined ? tokenText(database.index) : textOf(before);
+        // Expiry is a change, but not a write: the guard ends with the key.
+        const at = Math.min(
+          database.time + GUARD_TTL_MS,
+          Number(database.expiry(key) ?? Number.POSITIVE_INFINITY),
+        );
+        guards.set(key, { value, at });
+        return String(tokenIn(value));
+      });
+      return { kind: 'values', values: tokens };
+    });
+  },
+});
+
+/** Returns the conditions that the guards still exist. @param result is that of a `guard` command for these keys. */
+export function guardConditions(keys: readonly string[], result: KvResult): KvCondition[] {
+  const tokens = result.kind === 'values' ? result.values : [];
+  // The token 0 never holds.
+  return keys.map((member, at) => ({ key: GUARDS_KEY, member, token: Number(tokens[at] ?? 0) }));
+}
+
+export const guardCommands = [guard] as const;
