@@ -1,6 +1,6 @@
-import type { KvMachine } from '@smalti/keyspace';
+import type { KvMachine, KvPage, KvQuery } from '@smalti/keyspace';
 import type { EntryView, KeyContent, KeyType } from '@smalti/node/view';
-import { summaryOf } from './key-pages.ts';
+import { MAX_NAME_BYTES, summaryOf } from './key-pages.ts';
 
 /** Entries of a page. */
 const ENTRIES = 50;
@@ -41,34 +41,56 @@ function entriesOf(
   if (type === 'hash' || type === 'set') return namedEntries(machine, key, type, from);
   const place = /^\d{1,15}$/.test(from ?? '') ? Number(from) : 0;
   const entries = type === 'list' ? elements(machine, key, place) : scores(machine, key, place);
-  const end = place + ENTRIES;
+  const end = place + entries.length;
   return { entries, next: end < size ? String(end) : null };
 }
 
 function namedEntries(machine: KvMachine, key: string, type: 'hash' | 'set', after: string | null): Entries {
-  const found = machine.query({ op: 'members', key, type, after, count: ENTRIES + 1 });
-  const names = found.kind === 'values' ? found.values.filter((each) => each !== null) : [];
-  const shown = names.slice(0, ENTRIES);
-  const next = names.length > ENTRIES ? (shown.at(-1) ?? null) : null;
-  if (type === 'set') return { entries: shown.map((name) => entry(name, null)), next };
-  const values = machine.query({ op: 'hget', key, fields: shown });
-  const valueAt = (at: number): string | null =>
-    values.kind === 'values' ? (values.values[at] ?? null) : null;
-  return { entries: shown.map((name, at) => entry(name, valueAt(at))), next };
+  const names = valuesOf(machine, { op: 'members', key, type, after, count: ENTRIES + 1 });
+  const shown = withinBytes(names.slice(0, ENTRIES).map((name) => entry(name ?? '', null))).map(
+    ({ name }) => name,
+  );
+  const next = names.length > shown.length ? (shown.at(-1) ?? null) : null;
+  const values = type === 'set' ? [] : valuesOf(machine, { op: 'hget', key, fields: shown });
+  return { entries: shown.map((name, at) => entry(name, values[at] ?? null)), next };
 }
 
 function elements(machine: KvMachine, key: string, from: number): EntryView[] {
-  const found = machine.query({ op: 'lrange', key, from, to: from + ENTRIES - 1 });
-  if (found.kind !== 'values') return [];
-  return found.values.map((value, at) => entry(String(from + at), value ?? ''));
+  const values = valuesOf(machine, { op: 'lrange', key, from, to: from + ENTRIES - 1 });
+  return values.map((value, at) => entry(String(from + at), value ?? ''));
 }
 
 function scores(machine: KvMachine, key: string, offset: number): EntryView[] {
   const range = { by: 'rank', from: 0, to: -1 } as const;
-  const found = machine.query({ op: 'zrange', key, range, direction: 'up', offset, count: ENTRIES });
-  if (found.kind !== 'scored') return [];
-  return found.members.flatMap((each) => {
-    return each === null ? [] : [{ ...entry(each.member, each.value), score: each.score }];
+  const pages = pagesOf(machine, { op: 'zrange', key, range, direction: 'up', offset, count: ENTRIES });
+  const members = pages.flatMap((page) => (page.kind === 'scored' ? page.members : []));
+  return withinBytes(
+    members.flatMap((each) =>
+      each === null ? [] : [{ ...entry(each.member, each.value), score: each.score }],
+    ),
+  );
+}
+
+/** Returns the result of a query for a few items. Long values are shared with the state, so they cost nothing until they are encoded. */
+function pagesOf(machine: KvMachine, query: KvQuery): readonly KvPage[] {
+  const found = machine.read(query);
+  if (found.kind !== 'stream') return found.kind === 'values' || found.kind === 'scored' ? [found] : [];
+  const pages = [...found.pages()];
+  found.release();
+  return pages;
+}
+
+function valuesOf(machine: KvMachine, query: KvQuery): readonly (string | null)[] {
+  return pagesOf(machine, query).flatMap((page) => (page.kind === 'values' ? page.values : []));
+}
+
+/** Ends the page with the entry at which the names reach `MAX_NAME_BYTES`. */
+function withinBytes(entries: readonly EntryView[]): EntryView[] {
+  let bytes = 0;
+  return entries.filter(({ name }) => {
+    const fits = bytes < MAX_NAME_BYTES;
+    bytes += name.length;
+    return fits;
   });
 }
 

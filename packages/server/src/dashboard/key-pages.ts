@@ -8,6 +8,9 @@ const LOOKED = 2_000;
 /** Of these at a time. */
 const AT_ONCE = 100;
 
+/** A page ends early when its keys or member names, which are not truncated, have this many bytes. */
+export const MAX_NAME_BYTES = 256 * 1024;
+
 const TYPES: readonly string[] = ['string', 'hash', 'list', 'set', 'zset'] satisfies KeyType[];
 
 export interface KeyQuestion {
@@ -27,12 +30,14 @@ export function keyPage(machine: KvMachine, now: number, { prefix, after, type }
   const keys: KeySummary[] = [];
   let last = after;
   let looked = 0;
+  let bytes = 0;
   const page = (next: string | null): KeyPage => ({ keys, next, total: machine.size });
   const look = (key: string): void => {
     const found = summaryOf(machine, now, key);
     if (found !== null && (type === null || found.type === type)) keys.push(found);
     last = key;
     looked++;
+    bytes += key.length;
   };
   if (after === null && prefix !== '') look(prefix);
   while (looked < LOOKED) {
@@ -41,7 +46,7 @@ export function keyPage(machine: KvMachine, now: number, { prefix, after, type }
     for (const key of found.keys) {
       if (!key.startsWith(prefix)) return page(null);
       look(key);
-      if (keys.length === KEYS) return page(key);
+      if (keys.length === KEYS || bytes >= MAX_NAME_BYTES) return page(key);
     }
     if (found.next === null) return page(null);
     last = found.next;

@@ -11,6 +11,8 @@ import { readBody } from './read-body.ts';
 import { wholeNumber } from './whole-number.ts';
 
 const PREFIX = '/kv/';
+/** A longer value is sent in pieces of this size. */
+const PIECE_BYTES = 256 * 1024;
 const MAX_AGE_MS = 86_400_000;
 
 /** `GET`, `PUT` and `DELETE /kv/{key}`: raw bytes, linearizable unless asked otherwise. */
@@ -39,6 +41,7 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
     context.header('content-type', 'application/octet-stream');
     // For HEAD, whose answer has no body to measure.
     context.header('content-length', String(result.value.length));
+    if (result.value.length > PIECE_BYTES) return context.body(inPieces(result.value));
     return context.body(Buffer.from(result.value, 'latin1'));
   });
 
@@ -65,6 +68,18 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
     );
   });
   return app;
+}
+
+/** Copies a piece of the value only when the socket can take it, so that many readers of a long value need little memory. */
+function inPieces(value: string): ReadableStream<Uint8Array> {
+  let at = 0;
+  return new ReadableStream({
+    pull(controller) {
+      controller.enqueue(Buffer.from(value.slice(at, at + PIECE_BYTES), 'latin1'));
+      at += PIECE_BYTES;
+      if (at >= value.length) controller.close();
+    },
+  });
 }
 
 async function execute(context: Context<HttpEnv>, service: KvService, command: KvCommand): Promise<KvResult> {

@@ -29,6 +29,8 @@ export class ConnectionState {
   /** True once the client may be served: it has given a password, or none was needed when it came. */
   authenticated: boolean;
   #handle: KvHandle | null = null;
+  #retained = false;
+  #ended = false;
 
   constructor(id: number, client: string, service: KvService, server: ServerFacts) {
     this.id = id;
@@ -68,6 +70,7 @@ export class ConnectionState {
 
   /** It was carried out, or will not be. What was watched for it is forgotten, too. */
   endTransaction(): void {
+    this.transaction.release();
     this.transaction = new Transaction(this.server.maxCommandBytes);
   }
 
@@ -80,8 +83,20 @@ export class ConnectionState {
     this.authenticated = !this.server.access.needsPassword;
   }
 
+  /** Keeps the handle open until the returned function is called, for a request that sends a second command after its first. */
+  retainHandle(): () => void {
+    this.#retained = true;
+    return () => {
+      this.#retained = false;
+      if (this.#ended) this.end();
+    };
+  }
+
   /** The connection has ended. What it asked for goes on. */
   end(): void {
+    this.#ended = true;
+    this.transaction.release();
+    if (this.#retained) return;
     // Without a group there is nobody who would have to know.
     this.#handle?.close().catch(() => {});
     this.#handle = null;
@@ -92,6 +107,8 @@ export class ConnectionState {
 export interface ServerFacts {
   readonly startedAt: number;
   readonly connections: number;
+  /** The number of clients that wait in a blocking command. */
+  readonly blockedClients: number;
   readonly maxConnections: number;
   readonly totalConnections: number;
   readonly totalCommands: number;

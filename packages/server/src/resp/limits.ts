@@ -10,7 +10,7 @@ export interface RespLimits extends RequestLimits {
   readonly maxOutstandingBytes: number;
   /** Bytes that all connections keep together; beyond, the one that keeps most is ended. */
   readonly maxClientBytes: number;
-  /** Bytes of the keys or values of one `KEYS` or `MGET`; more are refused. A single value can be longer. */
+  /** Bytes of the values in a list that is not streamed, as in the reply to `EXEC` or `LPOP`; more are refused. */
   readonly maxReplyBytes: number;
 }
 

@@ -1,8 +1,13 @@
 import type { Call } from './commands/command.ts';
 import { endsWhenRefused } from './commands/ends-when-refused.ts';
 import type { ConnectionState } from './connection-state.ts';
-import { isFailure } from './reply.ts';
+import { isFailure, type Reply, type StreamedReply } from './reply.ts';
 import { WORD_OVERHEAD } from './resp-parser.ts';
+
+/** From this many waiting bytes on, reads stream their replies, so that a pipeline cannot make one turn of the event loop encode much more. */
+const MAX_BACKLOG_BYTES = 512 * 1024;
+/** What a streamed reply counts as while it waits, which bounds the number of snapshots that a connection holds. */
+const STREAM_BYTES = 64 * 1024;
 
 /** What a queue tells its connection. */
 export interface ReplyQueueOwner {
@@ -22,6 +27,9 @@ export class ReplyQueue {
   #bytes = 0;
   #held = 0;
   #unanswered = 0;
+  /** The streamed replies that have not ended. */
+  readonly #streams = new Set<StreamedReply>();
+  #closed = false;
   /** The request after which nothing is begun before it is answered, and what stops it. */
   #waiting: { readonly place: Place; readonly stop: (gone: boolean) => void } | null = null;
 
@@ -44,7 +52,17 @@ export class ReplyQueue {
 
   /** Memory of arguments whose reply is missing. Replies that wait mostly share their values with the state. */
   get held(): number {
-    return this.#held;
+    return this.#held + (this.nextStream?.memory ?? 0);
+  }
+
+  /** The reply that is next to leave, if it is streamed. */
+  get nextStream(): StreamedReply | null {
+    return this.#places[this.#head]?.stream ?? null;
+  }
+
+  /** True while a streamed reply is sent or waits. */
+  get hasStreams(): boolean {
+    return this.#streams.size > 0;
   }
 
   /** True while a request waits for something to happen. */
@@ -71,12 +89,31 @@ export class ReplyQueue {
     return place;
   }
 
+  /** Returns the next piece of {@link nextStream}. After the last one, {@link take} goes on with the replies behind it. */
+  takePiece(): string {
+    const place = this.#places[this.#head];
+    if (place?.stream == null) return '';
+    const next = place.stream.pieces.next();
+    if (next.done !== true) return next.value;
+    this.#streams.delete(place.stream);
+    place.stream.release();
+    place.stream = null;
+    return '';
+  }
+
+  /** Releases all streamed replies, including those that are given later. */
+  close(): void {
+    this.#closed = true;
+    for (const stream of this.#streams) stream.release();
+    this.#streams.clear();
+  }
+
   /** Replies that can leave, together; at least one if there is one, else empty. Stops after `enough` bytes. */
   take(enough: number): string {
     let text = '';
     while (text.length < enough) {
       const place = this.#places[this.#head];
-      if (place === undefined || place.text === null) break;
+      if (place === undefined || place.text === null || place.stream !== null) break;
       text += place.text;
       this.#bytes -= place.bytes;
       this.#head++;
@@ -111,7 +148,9 @@ export class ReplyQueue {
     if (this.#waiting?.place === place) this.#waiting = null;
     this.#held -= place.held;
     this.#unanswered--;
-    if (this.#places[this.#head] === place) this.#owner.replied();
+    if (place.stream !== null) this.#streams.add(place.stream);
+    if (this.#closed) this.close();
+    if (place.stream !== null || this.#places[this.#head] === place) this.#owner.replied();
   }
 }
 
@@ -119,6 +158,8 @@ class Place implements Call {
   words: readonly string[];
   /** The reply, once it was given. */
   text: string | null = null;
+  /** The pieces that come before `text`, which is empty then. */
+  stream: StreamedReply | null = null;
   bytes: number;
   /** Memory of the words. */
   readonly held: number;
@@ -135,6 +176,10 @@ class Place implements Call {
     return this.#queue.owner.state;
   }
 
+  get backlogged(): boolean {
+    return this.#queue.bytes - this.bytes >= MAX_BACKLOG_BYTES;
+  }
+
   weigh(bytes: number): void {
     if (this.text === null) this.#count(bytes);
   }
@@ -143,12 +188,18 @@ class Place implements Call {
     if (this.text === null) this.#queue.hold(this, stop);
   }
 
-  reply(text: string): void {
-    if (this.text !== null) return;
+  reply(reply: Reply): void {
+    const text = typeof reply === 'string' ? reply : '';
+    const stream = typeof reply === 'string' ? null : reply;
+    if (this.text !== null) {
+      stream?.release();
+      return;
+    }
     // In this order: to look into a long reply is to put it together.
     if (this.#decides() && isFailure(text)) this.hangUp();
     this.text = text;
-    this.#count(text.length);
+    this.stream = stream;
+    this.#count(stream === null ? text.length : Math.max(this.bytes, STREAM_BYTES));
     this.words = [];
     this.#queue.filled(this);
   }

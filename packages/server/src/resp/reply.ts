@@ -5,6 +5,18 @@ export type Protocol = 2 | 3;
  * Replies are latin1 strings: many are put together into one write, and values are held as such strings already.
  */
 
+/** A reply that is too long to compute at once. The connection pulls its pieces in time slices, while the socket takes them. */
+export interface StreamedReply {
+  /** Each piece takes a bounded amount of work, and can be empty. */
+  readonly pieces: Iterator<string>;
+  /** The working memory of the reply while it is sent, in bytes. */
+  readonly memory: number;
+  /** Called once, after the last piece or when the connection has closed. */
+  release(): void;
+}
+
+export type Reply = string | StreamedReply;
+
 export const OK = '+OK\r\n';
 
 /** A short text without line breaks. */

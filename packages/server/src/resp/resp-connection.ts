@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import type { Logger } from '@smalti/core';
 import type { ClientMemory, MemoryHolder } from './client-memory.ts';
 import { LOADING } from './commands/calls.ts';
 import type { Call } from './commands/command.ts';
@@ -8,12 +9,15 @@ import type { RespLimits } from './limits.ts';
 import { failure } from './reply.ts';
 import { ReplyQueue, type ReplyQueueOwner } from './reply-queue.ts';
 import { ProtocolError, RespParser, STRANGER_LIMITS } from './resp-parser.ts';
+import { scheduleStep } from './time-slices.ts';
 import type { Flushable, TurnFlusher } from './turn-flusher.ts';
 
 /** Bytes of one write, about. */
 const WRITE_BYTES = 256 * 1024;
 /** How long a client may take to read its last replies, in milliseconds. */
 const FAREWELL_MS = 5_000;
+/** How long a client may stop reading while a streamed reply holds a snapshot for it, in milliseconds. */
+export const MAX_STALL_MS = 60_000;
 
 /**
  * One client. Its requests are started as they are read and answered in their order. It is not read from while too
@@ -27,6 +31,8 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
   readonly #limits: RespLimits;
   readonly #flusher: TurnFlusher;
   readonly #memory: ClientMemory;
+  readonly #logger: Logger;
+  #stallTimer: NodeJS.Timeout | undefined;
   /** What the others were told last. */
   #told = 0;
   readonly #parser: RespParser;
@@ -52,7 +58,9 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
     limits: RespLimits,
     flusher: TurnFlusher,
     memory: ClientMemory,
+    logger: Logger,
   ) {
+    this.#logger = logger;
     this.#memory = memory;
     this.state = state;
     this.#socket = socket;
@@ -69,6 +77,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
     });
     socket.on('drain', () => {
       this.#full = false;
+      this.#clearStallTimer();
       this.flush();
     });
     // The client sends no more, and still gets what it asked for.
@@ -81,12 +90,19 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
     socket.on('error', () => {});
     socket.on('close', () => {
       this.#replies.stop(true);
+      this.#replies.close();
+      this.#clearStallTimer();
       this.#weigh(0);
     });
   }
 
   get client(): string {
     return this.state.client;
+  }
+
+  /** True while the client waits in a blocking command. */
+  get blocked(): boolean {
+    return this.#replies.waits;
   }
 
   get held(): number {
@@ -132,13 +148,53 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
     while (!this.#full) {
       const text = this.#replies.take(WRITE_BYTES);
       if (text === '') break;
-      this.#answered = this.#leaving;
-      this.#full = !this.#socket.write(text, 'latin1');
+      this.#write(text);
     }
+    if (this.#replies.hasStreams) this.#continueStreams();
     this.#read();
     // What is not stalled has started all requests that were whole.
     const last = this.#closing || ((this.#inputEnded || this.#isQuiet()) && !this.#stalled());
     if (last && this.#replies.length === 0) this.#end();
+  }
+
+  #write(text: string): void {
+    this.#answered = this.#leaving;
+    this.#full = !this.#socket.write(text, 'latin1');
+  }
+
+  #continueStreams(): void {
+    if (this.#full) this.#stallTimer ??= setTimeout(() => this.#closeStalled(), MAX_STALL_MS);
+    else if (this.#replies.nextStream !== null) scheduleStep(this.#sendPiece);
+  }
+
+  readonly #sendPiece = (): void => {
+    if (this.#socket.destroyed) return;
+    try {
+      const piece = this.#replies.takePiece();
+      if (piece !== '') this.#write(piece);
+    } catch (error) {
+      // A part of the reply may have left, so an error reply cannot follow.
+      this.#logger.error('closed a Redis connection: computing a reply failed', {
+        client: this.client,
+        error: String(error),
+      });
+      this.destroy();
+    }
+    this.flush();
+  };
+
+  /** The snapshot of a streamed reply keeps overwritten and deleted data in memory, so a client cannot hold it indefinitely. */
+  #closeStalled(): void {
+    this.#logger.warn('closed a Redis connection: the client stopped reading a large reply', {
+      client: this.client,
+      stalledMs: MAX_STALL_MS,
+    });
+    this.destroy();
+  }
+
+  #clearStallTimer(): void {
+    clearTimeout(this.#stallTimer);
+    this.#stallTimer = undefined;
   }
 
   /** Starts the requests that are there, up to the bounds. */

@@ -40,6 +40,7 @@ export class RespServer implements ServerFacts {
   readonly access: Access;
   readonly sharedRuns: SharedRuns;
   readonly #service: KvService;
+  readonly #logger: Logger;
   readonly #limits: RespLimits;
   readonly #reserve: DescriptorReserve;
   readonly #server: Server;
@@ -64,6 +65,7 @@ export class RespServer implements ServerFacts {
     tls: NodeTls | null = null,
   ) {
     this.#service = service;
+    this.#logger = logger;
     this.access = access;
     this.httpWarning = new HttpWarning(logger);
     this.#limits = { ...DEFAULT_RESP_LIMITS, ...limits };
@@ -77,6 +79,12 @@ export class RespServer implements ServerFacts {
 
   get connections(): number {
     return this.#connections.size;
+  }
+
+  get blockedClients(): number {
+    let blocked = 0;
+    for (const each of this.#connections) if (each.blocked) blocked++;
+    return blocked;
   }
 
   get maxConnections(): number {
@@ -176,7 +184,14 @@ export class RespServer implements ServerFacts {
       return;
     }
     const state = new ConnectionState(++this.#lastId, socket.remoteAddress ?? '', this.#service, this);
-    const connection = new RespConnection(socket, state, this.#limits, this.#flusher, this.#memory);
+    const connection = new RespConnection(
+      socket,
+      state,
+      this.#limits,
+      this.#flusher,
+      this.#memory,
+      this.#logger,
+    );
     this.#connections.add(connection);
     // It was still shaking hands when the server began to stop.
     if (this.#closed !== null) connection.leave();

@@ -1,9 +1,14 @@
-import { conditionBytes, type KvCondition } from '@smalti/keyspace';
+import { conditionBytes, type KeyWatch, type KvMachine } from '@smalti/keyspace';
 import type { RespCommand } from './commands/command.ts';
 import { WORD_OVERHEAD } from './resp-parser.ts';
 
 /** What a word counts for besides its bytes: no command is longer in the log than its words with that. */
 const WORD_BYTES = 8;
+
+/** The bytes of the condition on a guard, besides the guarded key. */
+const GUARD_BYTES = 24;
+/** Tracking a watched key takes about as much memory as this many words. */
+const WATCHED_KEY_WORDS = 8;
 
 /** A command that waits for `EXEC`. */
 export interface QueuedCommand {
@@ -15,7 +20,8 @@ export interface QueuedCommand {
 export class Transaction {
   /** The longest entry, in bytes. */
   readonly #maxBytes: number;
-  readonly #watched = new Map<string, KvCondition>();
+  #watch: KeyWatch | null = null;
+  #released = false;
   #queue: QueuedCommand[] = [];
   #bytes = 0;
   #words = 0;
@@ -46,10 +52,6 @@ export class Transaction {
     return this.#bytes + this.#words * WORD_OVERHEAD;
   }
 
-  get conditions(): readonly KvCondition[] {
-    return [...this.#watched.values()];
-  }
-
   get commands(): readonly QueuedCommand[] {
     return this.#queue;
   }
@@ -58,14 +60,36 @@ export class Transaction {
     this.#open = true;
   }
 
-  /** Keys have to stay as they are; what one held at the first look counts. False if that would be too much to say. */
-  watch(conditions: readonly KvCondition[]): boolean {
-    for (const each of conditions) {
-      if (this.#watched.has(each.key)) continue;
-      this.#watched.set(each.key, each);
-      this.#bytes += conditionBytes(each);
+  /**
+   * Starts to watch the keys that are not watched yet. Returns false if their conditions do not fit into a log entry.
+   *
+   * @param guarded is true if the conditions will name guards, instead of containing the values of strings.
+   */
+  watch(machine: KvMachine, keys: readonly string[], guarded: boolean): boolean {
+    // The connection has closed while the WATCH waited.
+    if (this.#released) return true;
+    this.#watch ??= machine.watch();
+    for (const key of keys) {
+      const condition = this.#watch.add(key);
+      if (condition === null) continue;
+      this.#bytes += guarded ? GUARD_BYTES + key.length : conditionBytes(condition);
+      this.#words += WATCHED_KEY_WORDS;
+      if (this.#bytes > this.#maxBytes) return false;
     }
-    return this.#bytes <= this.#maxBytes;
+    return true;
+  }
+
+  /** Hands the watch over to the caller, who must release it. Returns null if no key is watched. */
+  takeWatch(): KeyWatch | null {
+    const watch = this.#watch;
+    this.#watch = null;
+    return watch;
+  }
+
+  /** Stops watching. */
+  release(): void {
+    this.#released = true;
+    this.takeWatch()?.release();
   }
 
   /** False if the transaction is too long with it: it is spoiled then. */

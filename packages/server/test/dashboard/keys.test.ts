@@ -99,3 +99,36 @@ describe('what a key holds', () => {
     ]);
   });
 });
+
+describe('long entries', () => {
+  const long = 'v'.repeat(2 * 1024 * 1024);
+  const names = Array.from({ length: 50 }, (_, at) => `f${at}`);
+
+  it('are shown truncated, even if a page of them exceeds the size of a query result', () => {
+    apply({
+      op: 'hset',
+      key: 'h',
+      when: 'always',
+      expiry: 'never',
+      items: names.map((name) => [name, long]),
+    });
+    apply({ op: 'push', key: 'l', side: 'left', when: 'always', values: names.map(() => long) });
+    for (const key of ['h', 'l']) {
+      const sizes = keyContent(machine, NOW, key, null)?.entries.map(({ value, bytes }) => [
+        value?.length,
+        bytes,
+      ]);
+      expect(sizes).toEqual(names.map(() => [1_024, long.length]));
+    }
+  });
+
+  it('make a page shorter if their names are long', () => {
+    const members = ['a', 'b'].map((first) => first + long);
+    apply({ op: 'sadd', key: 's', members });
+    const first = keyContent(machine, NOW, 's', null);
+    const second = keyContent(machine, NOW, 's', first?.next ?? null);
+    expect([first?.entries.length, second?.entries[0]?.name[0], second?.next]).toEqual([1, 'b', null]);
+    for (const key of members) put(key);
+    expect(namesOf(ANY)).toHaveLength(1);
+  });
+});

@@ -56,6 +56,16 @@ function call(
   });
 }
 
+describe('a long value', () => {
+  it('is sent in pieces, unchanged and with its length', async () => {
+    const bytes = Buffer.from(Array.from({ length: 600_001 }, (_, at) => at % 251));
+    group.machine.apply({ op: 'append', key: 'a', value: bytes.toString('latin1') }, { time: 0 });
+    const [got, head] = [await call('GET', '/kv/a'), await call('HEAD', '/kv/a')];
+    expect(got.body.equals(bytes)).toBe(true);
+    expect([got.headers['content-length'], head.headers['content-length']]).toEqual(['600001', '600001']);
+  });
+});
+
 describe('a connection too many', () => {
   it('is told so, and what it asks is not done', async () => {
     const small = new HttpServer(service, silentLogger, { maxConnections: 1 });

@@ -798,6 +798,85 @@ export const commonCalls = lines(`
   FLUSHALL
 `);
 
+/** Arguments that Redis checks only if the key exists, unusual numbers, and questions about the server. */
+export const edgeCalls = lines(`
+  GETEX none EX 0
+  GETEX none EX x
+  LINDEX none x
+  HSCAN none 0 COUNT 0
+  SSCAN none 0 NOPE
+  ZSCAN none x
+  SET s ''
+  RPUSH l a
+  HSET h f 1
+  GETEX s EX 0
+  GETEX l EX 0
+  LINDEX l x
+  LINDEX s x
+  HSCAN h 0 COUNT 0
+  HSCAN h 0 TYPE hash
+  HSCAN s 0 COUNT 0
+  ZADD z 1 b 2 a 0 c
+  ZSCAN z 0
+  ZSCAN z 0 MATCH [ab]
+  ZRANGEBYSCORE z '' 5
+  ZRANGEBYSCORE z ( 5
+  ZCOUNT z -0x1 0x1
+  ZADD z 0x10 d -0X1.8p1 e 0x.8 f
+  ZRANGE z 0 -1 WITHSCORES
+  ZADD z 0x g
+  ZADD z 0x1p9999 g
+  INCRBYFLOAT f 0x10
+  HINCRBYFLOAT h f -0x.4
+  INFO cluster
+  CONFIG GET notify-keyspace-events
+  COMMAND INFO nosuch
+`);
+
+const many = Array.from({ length: 5_000 }, (_, at) => `m${at}`);
+const half = many.filter((_, at) => at % 2 === 0);
+
+/** Reads whose replies are streamed. */
+export const largeCalls = lines(`
+  HSET h ${many.map((name, at) => `${name} v${at}`).join(' ')}
+  RPUSH l ${many.map((_, at) => at % 2).join(' ')} last
+  SADD s ${many.join(' ')}
+  SADD half ${half.join(' ')}
+  ZADD z ${many.map((name, at) => `${(at * 37) % 101} ${name}`).join(' ')}
+  MSET ${half.map((name) => `${name} ${name}`).join(' ')}
+  HGETALL h
+  HKEYS h
+  HVALS h
+  HMGET h ${many.join(' ')} none
+  LRANGE l 1 -2
+  LPOS l last
+  LPOS l none
+  LPOS l 1 COUNT 0 RANK -2
+  SMEMBERS s
+  SMISMEMBER half ${many.join(' ')}
+  SUNION s half
+  SINTER s half
+  SDIFF s half
+  SINTERCARD 2 s half
+  ZRANGE z 0 -1 WITHSCORES
+  ZRANGE z +inf (3 BYSCORE REV LIMIT 5 4500
+  ZMSCORE z ${many.join(' ')} none
+  ZUNION 2 z half WEIGHTS -1 0.5 WITHSCORES
+  ZINTER 2 z s AGGREGATE MIN
+  ZDIFF 2 z half WITHSCORES
+  ZINTERCARD 2 z half LIMIT 2400
+  MGET ${many.join(' ')}
+  EXISTS ${many.join(' ')} h
+  KEYS m*
+  SADD one a
+  HSET field f v
+  ZADD member 1 a
+  SRANDMEMBER one -5000
+  HRANDFIELD field -5000
+  HRANDFIELD field -5000 WITHVALUES
+  ZRANDMEMBER member -5000 WITHSCORES
+`);
+
 function lines(text: string): readonly string[] {
   return text.trim().split(/\n\s*/);
 }

@@ -140,16 +140,15 @@ describe('KEYS', () => {
     expect(await answers('KEYS *')).toBe('*0\r\n');
   });
 
-  it('refuses a reply that is too long, as MGET does', async () => {
-    const long = { op: 'append', key: 'k', value: 'v'.repeat(100_000) } as const;
-    group.machine.apply(long, { time: 0 });
+  it('streams a reply beyond maxReplyBytes, which only a transaction refuses', async () => {
+    group.machine.apply({ op: 'append', key: 'k', value: 'v'.repeat(100_000) }, { time: 0 });
     const refusal = '-ERR the reply would be longer than 200000 bytes: ask for less at a time\r\n';
-    expect(await answers('MGET k k k')).toBe(refusal);
-    expect((await answers('MGET k k')).length).toBeGreaterThan(200_000);
+    expect((await answers('MULTI', 'MGET k k k', 'EXEC')).endsWith(refusal)).toBe(true);
+    expect(bulks(await answers('MGET k k k')).length).toBe(3);
     for (const key of ['a', 'b', 'c']) {
       group.machine.apply({ op: 'append', key: key.repeat(70_000), value: 'v' }, { time: 0 });
     }
-    expect(await answers('KEYS *')).toBe(refusal);
+    expect(bulks(await answers('KEYS *')).length).toBe(4);
     expect(bulks(await answers('KEYS k'))).toEqual(['k']);
   });
 });

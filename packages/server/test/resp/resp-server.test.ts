@@ -130,7 +130,7 @@ describe('RespServer', () => {
     ['CONFIG SET save x', "-ERR unknown subcommand 'SET'. Try CONFIG HELP.\r\n"],
     ['COMMAND COUNT', /^:\d{2,}\r\n$/],
     ['COMMAND', /^\*\d{2,}\r\n\*10\r\n\$3\r\nget\r\n:2\r\n/],
-    ['COMMAND INFO nothing', '*1\r\n*-1\r\n'],
+    ['COMMAND INFO nothing', '*1\r\n$-1\r\n'],
     ['COMMAND DOCS GET nothing ttl', /^\*4\r\n\$3\r\nget\r\n\*4\r\n[\s\S]*\r\n\$3\r\nttl\r\n\*4\r\n/],
     ['COMMAND DOCS get', /^\*2\r\n\$3\r\nget\r\n\*4\r\n/],
     ['INFO replication', /^\$\d+\r\n# Replication\r\nrole:master\r\n/],

@@ -8,8 +8,10 @@ import { readReplies, sorted } from '../support/replies.ts';
 import {
   blockingCalls,
   commonCalls,
+  edgeCalls,
   generalCalls,
   hashCalls,
+  largeCalls,
   listCalls,
   setCalls,
   sortedSetCalls,
@@ -20,10 +22,11 @@ import { drawnCalls } from './drawn-calls.ts';
 let redis: RedisServer | null;
 let server: RespServer;
 let port: number;
+const group = new FakeGroup();
 
 beforeAll(async () => {
   redis = await startRedis();
-  server = new RespServer(fakeService(new FakeGroup()), silentLogger);
+  server = new RespServer(fakeService(group), silentLogger);
   port = await server.listen('127.0.0.1:0');
 });
 
@@ -77,7 +80,51 @@ describe('the same is answered as by Redis', () => {
   it('to what waits', (context) => compare(context, blockingCalls));
   it('to what applications ask most', (context) => compare(context, commonCalls));
   it('about keys of all types', (context) => compare(context, generalCalls));
+  it('to unusual arguments', (context) => compare(context, edgeCalls));
+  it('to large reads', (context) => compare(context, largeCalls));
   it.for([1, 2, 3, 4, 5])('to whatever comes: seed %i', (seed, context) =>
     compare(context, drawnCalls(seed, 1_000)),
   );
+});
+
+/** What exists before `WATCH k`, and what another client does between that and `EXEC`. */
+const WATCHED: readonly (readonly [before: string, between: string])[] = [
+  ['PING', 'RPUSH k job;LPOP k'],
+  ['PING', 'HSET k f 1;DEL k'],
+  ['PING', 'SET k 1;DEL k'],
+  ['PING', 'SET k 1;FLUSHALL'],
+  ['PING', 'DEL k;LPOP k;SET other 1;FLUSHALL'],
+  ['SET k 1', 'SET k 1'],
+  ['SET k 1', 'INCR k;DECR k'],
+  ['SET k 1', 'DEL k;SET k 1'],
+  ['SET k 1', 'RENAME k other;RENAME other k'],
+  ['SET k 1', 'EXPIRE k 100;PERSIST k'],
+  ['SET k 1', 'FLUSHALL'],
+  ['SET k 1', 'SETNX k 2;PERSIST k;GETEX k PERSIST;LPUSH k a;COPY k other'],
+  ['RPUSH k a', 'RPUSH k b;RPOP k'],
+  ['RPUSH k a', 'DEL k;RPUSH k a'],
+  ['HSET k f 1', 'HSET k f 1'],
+  ['SADD k a', 'SADD k a;SREM k b'],
+  ['ZADD k 1 a', 'ZADD k 1 a'],
+];
+
+async function watchedExec(at: number, before: string, between: string): Promise<string> {
+  const client = new RawClient(at);
+  await answers(at, 2, [before]);
+  await client.ask('WATCH k\r\n', '+OK\r\n');
+  const other = new RawClient(at);
+  other.send(`${between.replaceAll(';', '\r\n')}\r\nQUIT\r\n`);
+  await other.rest();
+  client.send('MULTI\r\nSET done 1\r\nEXEC\r\nGET done\r\nQUIT\r\n');
+  return `${before}, ${between} => ${await client.rest()}`;
+}
+
+describe('EXEC aborts after WATCH when it does in Redis', () => {
+  it.for([3, 4])('at machine version %i', async (version, context) => {
+    if (redis === null) return context.skip('no redis-server is installed here');
+    group.machineVersion = { inForce: version, newest: 4 };
+    for (const [before, between] of WATCHED) {
+      expect(await watchedExec(port, before, between)).toBe(await watchedExec(redis.port, before, between));
+    }
+  });
 });

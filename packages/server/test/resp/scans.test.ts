@@ -89,14 +89,27 @@ describe('the members of a large collection', () => {
     expect(scores.items).toContain('1499.5');
   });
 
-  it('come in smaller pages if what belongs to them is long', async () => {
+  it('come with values of any size', async () => {
     const port = await serve();
     const value = 'x'.repeat(1024 * 1024);
     for (const field of members.slice(0, 80)) {
       apply({ op: 'hset', key: 'h', when: 'always', expiry: 'never', items: [[field, value]] });
     }
-    const first = await page(port, 'HSCAN', 'h', '0', 'COUNT', '1000');
-    const second = await page(port, 'HSCAN', 'h', first.next, 'COUNT', '1000');
-    expect(first.items.length + second.items.length).toBe(160);
+    const { next, items } = await page(port, 'HSCAN', 'h', '0', 'COUNT', '1000');
+    expect([next, items.length, items.filter((item) => item === value).length]).toEqual(['0', 160, 80]);
+  });
+
+  it('all come, even if a few of them exceed the size of a query result', async () => {
+    const port = await serve();
+    const long = 'x'.repeat(1024 * 1024);
+    apply({ op: 'sadd', key: 's', members: [...members.slice(0, 66).map((name) => name + long), 'short'] });
+    const found: string[] = [];
+    let cursor = '0';
+    do {
+      const { next, items } = await page(port, 'SSCAN', 's', cursor, 'MATCH', 's*');
+      found.push(...items);
+      cursor = next;
+    } while (cursor !== '0');
+    expect(found).toEqual(['short']);
   });
 });

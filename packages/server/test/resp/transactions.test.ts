@@ -38,6 +38,71 @@ function stored(key: string): string | null {
   return found.kind === 'value' ? found.value : null;
 }
 
+describe('a watched string at machine version 4', () => {
+  const COMMITTED = '+OK\r\n+QUEUED\r\n*1\r\n+OK\r\n';
+
+  beforeEach(() => {
+    group.machineVersion = { inForce: 4, newest: 4 };
+    write('a', '1');
+  });
+
+  function write(key: string, value: string): void {
+    group.machine.apply({ op: 'mset', items: [[key, value]] }, { time: group.time });
+  }
+
+  /** Calls `act` when a command of that kind is submitted, before it is applied. */
+  function before(op: string, act: () => void): void {
+    const submit = group.submit.bind(group);
+    group.submit = (command, ...rest) => {
+      if (command.op === op) act();
+      submit(command, ...rest);
+    };
+  }
+
+  it.each(['guard', 'transaction'])(
+    'aborts on an equal value that the log has just before the %s',
+    async (op) => {
+      before(op, () => write('a', '1'));
+      expect(await answers('WATCH a', 'MULTI', 'SET b 1', 'EXEC', 'GET b')).toBe(
+        '+OK\r\n+OK\r\n+QUEUED\r\n*-1\r\n$-1\r\n',
+      );
+    },
+  );
+
+  it('keeps the place of EXEC in a pipeline', async () => {
+    expect(await answers('WATCH a', 'MULTI', 'SET a 2', 'EXEC', 'APPEND a 3', 'GET a')).toBe(
+      `+OK\r\n${COMMITTED}:2\r\n$2\r\n23\r\n`,
+    );
+  });
+
+  it('does not count its value against maxCommandBytes', async () => {
+    write('a', 'v'.repeat(2 * MAX_BYTES));
+    expect(await answers('WATCH a', 'MULTI', 'SET a 2', 'EXEC')).toBe(`+OK\r\n${COMMITTED}`);
+  });
+
+  it('is compared by value if the guard is refused', async () => {
+    before('guard', () => group.failures.push(new SmaltiError('OVERLOADED', 'busy')));
+    expect(await answers('WATCH a', 'MULTI', 'SET a 2', 'EXEC')).toBe(`+OK\r\n${COMMITTED}`);
+  });
+
+  it('still commits if the client disconnects after EXEC, and then releases the watch and the handle', async () => {
+    const watch = group.machine.watch();
+    const release = vi.spyOn(watch, 'release');
+    vi.spyOn(group.machine, 'watch').mockReturnValue(watch);
+    before('guard', () => {
+      group.held = true;
+      client.socket.resetAndDestroy();
+    });
+    client.send('WATCH a\r\nMULTI\r\nSET a 2\r\nEXEC\r\n');
+    await vi.waitFor(() => expect([group.held, server.connections]).toEqual([true, 0]));
+    expect(group.closed).toBe(0);
+    group.release();
+    await vi.waitFor(() =>
+      expect([stored('a'), group.closed, release.mock.calls.length]).toEqual(['2', 1, 1]),
+    );
+  });
+});
+
 describe('a transaction over the Redis protocol', () => {
   it('is one command of the group, and answers with what each part has seen', async () => {
     const parts = ['set a 1', 'GET a', 'Incr a', 'mget a b', 'TTL a', 'type b', 'PING', 'SELECT 0', 'dbsize'];

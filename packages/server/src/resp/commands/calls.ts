@@ -1,8 +1,9 @@
-import { type KvCommand, type KvQuery, type KvResult, needsMemory } from '@smalti/keyspace';
+import { type KvCommand, type KvResult, needsMemory } from '@smalti/keyspace';
 import { errorReply } from '../error-reply.ts';
-import { bulk, double, failure, integer, nil, OK, type Protocol, sharingArray } from '../reply.ts';
+import { bulk, double, failure, integer, nil, OK, type Protocol } from '../reply.ts';
 import type { Answered } from '../steps.ts';
 import type { Call, Render } from './command.ts';
+import { ARRAY, encodeList, type Item, itemsOf, type Shape } from './shapes.ts';
 
 export const LOADING = failure('LOADING this node is opening its log; try again in a moment');
 
@@ -31,35 +32,6 @@ export function submit(call: Call, command: KvCommand, render: Render = asItIs):
   return null;
 }
 
-/**
- * Asks the state: after all that was acknowledged anywhere, or on a connection with `READONLY` what this node has.
- * `render` is called at the very position that the answer is of.
- */
-export function ask(call: Call, query: KvQuery, render: Render = asItIs): null | string {
-  if (call.collect !== undefined && query.op !== 'scan') {
-    call.collect(query, render);
-    return null;
-  }
-  const { connection } = call;
-  const { handle } = connection;
-  if (handle === null) return LOADING;
-  if (connection.readonly) {
-    connection.weakReads.read(() => {
-      const reply = render(connection.service.machine.query(query), rendererOf(call));
-      // A promise tells too late what to render; this one tells whether the node may answer at all.
-      handle.query({ op: 'dbsize' }, 'weak').then(
-        () => answer(call, reply),
-        (error: unknown) => answer(call, errorReply(error)),
-      );
-    });
-    return null;
-  }
-  handle.ask(query, (error, found) => {
-    answer(call, found === null ? errorReply(error) : render(found.result, rendererOf(call)));
-  });
-  return null;
-}
-
 function answer(call: Call, reply: string | null): void {
   if (reply !== null) call.reply(reply);
 }
@@ -76,6 +48,14 @@ export function rendererOf({ connection }: Call): (result: KvResult) => string {
   return (result) => renderPlain(result, connection.protocol, connection.server.maxReplyBytes);
 }
 
+/** Renders a whole list in the shape. */
+export function inShape({ connection }: Call, shape: Shape, protocol = connection.protocol): Render {
+  return (result, plain) => {
+    if (result.kind !== 'values' && result.kind !== 'scored') return plain(result);
+    return renderList(itemsOf(result), shape, protocol, connection.server.maxReplyBytes);
+  };
+}
+
 /** A result as Redis puts it. */
 function renderPlain(result: KvResult, protocol: Protocol, maxBytes: number): string {
   switch (result.kind) {
@@ -84,7 +64,7 @@ function renderPlain(result: KvResult, protocol: Protocol, maxBytes: number): st
     case 'value':
       return result.value === null ? nil(protocol) : bulk(result.value);
     case 'values':
-      return renderAll(result.values, protocol, maxBytes);
+      return renderList(result.values, ARRAY, protocol, maxBytes);
     case 'integer':
       return integer(result.value);
     case 'float':
@@ -96,14 +76,9 @@ function renderPlain(result: KvResult, protocol: Protocol, maxBytes: number): st
   }
 }
 
-function renderAll(values: readonly (string | null)[], protocol: Protocol, maxBytes: number): string {
+function renderList(items: readonly Item[], shape: Shape, protocol: Protocol, maxBytes: number): string {
   let bytes = 0;
-  for (const value of values) bytes += value?.length ?? 0;
-  if (bytes > maxBytes) return tooLong(maxBytes);
-  return sharingArray(values.map((value) => (value === null ? nil(protocol) : bulk(value))));
-}
-
-/** The reply in place of one that this server does not put together. */
-export function tooLong(maxBytes: number): string {
+  for (const item of items) bytes += (typeof item === 'string' ? item : item?.member)?.length ?? 0;
+  if (bytes <= maxBytes) return encodeList(items, shape, protocol);
   return failure(`ERR the reply would be longer than ${maxBytes} bytes: ask for less at a time`);
 }

@@ -1,12 +1,13 @@
 import { type KvQuery, parseInteger } from '@smalti/keyspace';
-import { failure, integer } from '../reply.ts';
-import { ask, submit } from './calls.ts';
-import { type Call, type Render, type RespCommand, word } from './command.ts';
+import { failure } from '../reply.ts';
+import { submit } from './calls.ts';
+import { type Call, type RespCommand, word } from './command.ts';
 import { NOT_AN_INTEGER, toNatural } from './integers.ts';
 import { parseRangeOptions } from './ranges.ts';
+import { askList } from './reads.ts';
 import { parseScore } from './scores.ts';
 import { SYNTAX } from './set-options.ts';
-import { asMembers } from './shapes.ts';
+import { ARRAY, COUNT, PAIRED_SCORES } from './shapes.ts';
 
 const group = { group: 'sorted-set', since: 3 } as const;
 const none = [0, 0, 0] as const;
@@ -41,7 +42,7 @@ export const combinedScoreCommands: readonly RespCommand[] = [
       const asked = parseCombined(call, 1, 'inter', 'limit');
       if (typeof asked === 'string') return asked;
       const { scores: _, ...query } = asked;
-      return ask(call, { op: 'zcombine', ...query }, countOf);
+      return askList(call, { op: 'zcombine', ...query }, COUNT);
     },
   },
   {
@@ -73,7 +74,7 @@ function shows(name: string, how: Combined['how'], summary: string): RespCommand
       const asked = parseCombined(call, 1, how, 'scores');
       if (typeof asked === 'string') return asked;
       const { scores, ...query } = asked;
-      return ask(call, { op: 'zcombine', ...query }, asMembers(call, scores ? 'pairs' : 'alone'));
+      return askList(call, { op: 'zcombine', ...query }, scores ? PAIRED_SCORES : ARRAY);
     },
   };
 }
@@ -140,7 +141,3 @@ function parseCombined(
   }
   return { how, keys, weights, aggregate, scores, limit };
 }
-
-const countOf: Render = (result, plain) => {
-  return result.kind === 'scored' ? integer(result.members.length) : plain(result);
-};

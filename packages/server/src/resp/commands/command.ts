@@ -1,6 +1,7 @@
 import type { KvResult, KvStep } from '@smalti/keyspace';
 import type { CommandOptions } from '@smalti/raft';
 import type { ConnectionState } from '../connection-state.ts';
+import type { Reply } from '../reply.ts';
 
 /** The reply to what the machine said, or null if it is given later. `plain` renders what has one form only. */
 export type Render = (result: KvResult, plain: (result: KvResult) => string) => string | null;
@@ -24,7 +25,9 @@ export interface Call {
    */
   hold(stop: (gone: boolean) => void): void;
   /** Gives the reply; the first call counts. Replies leave in the order of the requests, whenever they are given. */
-  reply(text: string): void;
+  reply(reply: Reply): void;
+  /** True while many bytes of the connection's replies wait to be sent. A read then streams its reply instead of adding to them. */
+  readonly backlogged?: boolean;
   /** Ends the connection after this reply. */
   hangUp(): void;
   /** Takes what is meant for the machine, as a step of a transaction; absent if that is to be sent by itself. */

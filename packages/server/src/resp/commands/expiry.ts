@@ -1,9 +1,10 @@
 import { type KvExpireIf, type KvInteger, type KvPlainCommand, parseInteger } from '@smalti/keyspace';
 import { timeOf } from '@smalti/node/internal';
 import { failure, integer } from '../reply.ts';
-import { ask, submit } from './calls.ts';
+import { submit } from './calls.ts';
 import { type Call, type RespCommand, word } from './command.ts';
 import { expiringBy, invalidExpiry, NOT_AN_INTEGER, toMilliseconds, type Unit } from './integers.ts';
+import { ask } from './reads.ts';
 
 const one = { keys: [1, 1, 1], group: 'generic' } as const;
 const write = ['write', 'fast'];

@@ -1,9 +1,11 @@
 import { parseInteger } from '@smalti/keyspace';
 import { failure, integer, OK } from '../reply.ts';
-import { ask, onlyValue, submit } from './calls.ts';
+import { onlyValue, submit } from './calls.ts';
 import { type Call, type RespCommand, word, wrongArity } from './command.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
-import { asMap } from './shapes.ts';
+import { ask, askList } from './reads.ts';
+import { decimalIncrement } from './scores.ts';
+import { MAP } from './shapes.ts';
 
 const one = { keys: [1, 1, 1], group: 'hash', since: 3 } as const;
 
@@ -50,7 +52,7 @@ export const hashCommands: readonly RespCommand[] = [
     arity: -3,
     flags: ['readonly', 'fast'],
     summary: 'Returns the values of fields.',
-    run: (call) => ask(call, { op: 'hget', key: word(call, 1), fields: call.words.slice(2) }),
+    run: (call) => askList(call, { op: 'hget', key: word(call, 1), fields: call.words.slice(2) }),
   },
   {
     ...one,
@@ -113,7 +115,7 @@ export const hashCommands: readonly RespCommand[] = [
     differs: 'Counts as `INCRBYFLOAT` does.',
     run(call) {
       const [, key = '', field = '', delta = ''] = call.words;
-      return submit(call, { op: 'hincrbyfloat', key, field, delta });
+      return submit(call, { op: 'hincrbyfloat', key, field, delta: decimalIncrement(delta) });
     },
   },
   {
@@ -123,7 +125,7 @@ export const hashCommands: readonly RespCommand[] = [
     flags: ['readonly'],
     summary: 'Returns all fields and their values.',
     differs: 'Fields come in the order of their bytes.',
-    run: (call) => ask(call, { op: 'hall', key: word(call, 1), what: 'both' }, asMap(call)),
+    run: (call) => askList(call, { op: 'hall', key: word(call, 1), what: 'both' }, MAP),
   },
   {
     ...one,
@@ -131,7 +133,7 @@ export const hashCommands: readonly RespCommand[] = [
     arity: 2,
     flags: ['readonly'],
     summary: 'Returns all fields.',
-    run: (call) => ask(call, { op: 'hall', key: word(call, 1), what: 'fields' }),
+    run: (call) => askList(call, { op: 'hall', key: word(call, 1), what: 'fields' }),
   },
   {
     ...one,
@@ -139,7 +141,7 @@ export const hashCommands: readonly RespCommand[] = [
     arity: 2,
     flags: ['readonly'],
     summary: 'Returns the values of all fields.',
-    run: (call) => ask(call, { op: 'hall', key: word(call, 1), what: 'values' }),
+    run: (call) => askList(call, { op: 'hall', key: word(call, 1), what: 'values' }),
   },
 ];
 

@@ -21,6 +21,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
   Clients: ({ server }) => ({
     connected_clients: server.connections,
     maxclients: server.maxConnections,
+    blocked_clients: server.blockedClients,
   }),
   Memory: ({ service }) => {
     const { heapUsed, external, rss } = process.memoryUsage();
@@ -49,6 +50,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
           }),
     };
   },
+  Cluster: () => ({ cluster_enabled: 0 }),
   Keyspace: ({ service }): Record<string, string> => {
     const { size, expiring } = service.machine;
     return size === 0 ? {} : { db0: `keys=${size},expires=${expiring},avg_ttl=0` };

@@ -1,12 +1,14 @@
-import { type KvCapture, type KvMachine, parseInteger } from '@smalti/keyspace';
+import { type KvMachine, MAX_DIRECT_STEPS, parseInteger } from '@smalti/keyspace';
 import { array, bulk, failure, simple } from '../reply.ts';
-import { ask, submit, tooLong } from './calls.ts';
+import { inSlices } from '../time-slices.ts';
+import { submit } from './calls.ts';
 import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from './command.ts';
 import { isEveryKey, matchesKey } from './glob.ts';
-import { inSlices } from './in-slices.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
+import { ask, readMachine, streamedList } from './reads.ts';
 import { cursorOf, parseScanOptions, type ScanOptions } from './scan-options.ts';
 import { SYNTAX } from './set-options.ts';
+import { ARRAY, COUNT } from './shapes.ts';
 
 const none = [0, 0, 0] as const;
 
@@ -44,7 +46,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     keys: [1, -1, 1],
     group: 'generic',
     summary: 'Counts the keys that are there.',
-    run: (call) => ask(call, { op: 'exists', keys: call.words.slice(1) }),
+    run: exists,
   },
   {
     name: 'type',
@@ -74,7 +76,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     keys: [1, -1, 1],
     group: 'generic',
     summary: 'Counts the keys that are there, as EXISTS does.',
-    run: (call) => ask(call, { op: 'exists', keys: call.words.slice(1) }),
+    run: exists,
   },
   {
     name: 'rename',
@@ -166,6 +168,19 @@ function remove(call: Call): string | null {
   return submit(call, { op: 'del', keys: call.words.slice(1) });
 }
 
+function exists(call: Call): string | null {
+  const keys = call.words.slice(1);
+  if (keys.length <= MAX_DIRECT_STEPS || call.collect !== undefined) return ask(call, { op: 'exists', keys });
+  const { protocol } = call.connection;
+  return readMachine(call, (machine) =>
+    streamedList(
+      machine.keys(() => true, keys),
+      COUNT,
+      protocol,
+    ),
+  );
+}
+
 function type(call: Call): string | null {
   const key = word(call, 1);
   // Before version 3 there are strings alone, and nobody may ask for more.
@@ -226,38 +241,25 @@ function flush(call: Call): string | null {
   return submit(call, { op: 'flushall' });
 }
 
-/** The state is captured at the position of the answer and looked through in slices: meanwhile others are served. */
 function keys(call: Call): string | null {
-  call.weigh(call.connection.server.maxReplyBytes);
-  return ask(call, { op: 'dbsize' }, () => {
-    void matching(call, call.connection.service.machine.capture(), word(call, 1)).then(
-      (reply) => call.reply(reply),
-      () => call.reply(failure('ERR this server has a bug')),
-    );
-    return null;
-  });
-}
-
-async function matching(call: Call, capture: KvCapture, pattern: string): Promise<string> {
-  const { maxReplyBytes } = call.connection.server;
-  const found: string[] = [];
-  let bytes = 0;
-  await capture.eachKey((key) => {
-    if (!matchesKey(pattern, key)) return true;
-    bytes += key.length;
-    found.push(bulk(key));
-    return bytes <= maxReplyBytes;
-  });
-  capture.release();
-  return bytes > maxReplyBytes ? tooLong(maxReplyBytes) : array(found);
+  const pattern = word(call, 1);
+  const { protocol, server } = call.connection;
+  // A snapshot of all keys makes writes copy what they change, so a pipeline takes one at a time.
+  call.weigh(server.maxReplyBytes);
+  return readMachine(call, (machine) =>
+    streamedList(
+      machine.keys((key) => matchesKey(pattern, key)),
+      ARRAY,
+      protocol,
+    ),
+  );
 }
 
 function scan(call: Call): string | null {
   const options = parseScanOptions(call.words);
   if (typeof options === 'string') return options;
   call.weigh(Math.min(options.count * KEY_BYTES, PAGE_BYTES));
-  const { machine } = call.connection.service;
-  return ask(call, { op: 'dbsize' }, () => {
+  return readMachine(call, (machine) => {
     if (machine.prepareScan(KEYS_A_LOOK)) return page(machine, options);
     void prepared(machine).then(() => call.reply(page(machine, options)));
     return null;

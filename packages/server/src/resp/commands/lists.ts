@@ -1,10 +1,12 @@
 import { type KvInteger, parseInteger } from '@smalti/keyspace';
 import { array, bulk, failure, integer, nil, nullArray } from '../reply.ts';
-import { ask, onlyValue, submit } from './calls.ts';
+import { onlyValue, submit } from './calls.ts';
 import { type Call, type Render, type RespCommand, word, wrongArity } from './command.ts';
 import { NOT_AN_INTEGER, toNatural } from './integers.ts';
+import { ask, askList } from './reads.ts';
 import { SYNTAX } from './set-options.ts';
 import { parseSeveral } from './several-keys.ts';
+import { arrayOf, firstOf, type Item } from './shapes.ts';
 
 const one = { keys: [1, 1, 1], group: 'list', since: 3 } as const;
 const two = { keys: [1, 2, 1], group: 'list', since: 3 } as const;
@@ -105,7 +107,7 @@ export const listCommands: readonly RespCommand[] = [
     run(call) {
       const [from, to] = [parseInteger(word(call, 2)), parseInteger(word(call, 3))];
       if (from === null || to === null) return NOT_AN_INTEGER;
-      return ask(call, { op: 'lrange', key: word(call, 1), from, to });
+      return askList(call, { op: 'lrange', key: word(call, 1), from, to });
     },
   },
   {
@@ -116,7 +118,13 @@ export const listCommands: readonly RespCommand[] = [
     summary: 'Returns the element at an index.',
     run(call) {
       const index = parseInteger(word(call, 2));
-      if (index === null) return NOT_AN_INTEGER;
+      if (index === null) {
+        // Redis looks at the index only if the key holds a list.
+        return ask(call, { op: 'size', key: word(call, 1), type: 'list' }, (result, plain) => {
+          if (result.kind !== 'integer') return plain(result);
+          return result.value === 0 ? nil(call.connection.protocol) : NOT_AN_INTEGER;
+        });
+      }
       return ask(call, { op: 'lrange', key: word(call, 1), from: index, to: index }, onlyValue);
     },
   },
@@ -254,9 +262,9 @@ function find(call: Call): string | null {
     count: count ?? 1,
     most,
   } as const;
-  return ask(call, query, (result, plain) => {
-    if (result.kind !== 'values') return plain(result);
-    const found = result.values.map((index) => integer(Number(index)));
-    return count === null ? (found[0] ?? nil(call.connection.protocol)) : array(found);
-  });
+  return askList(call, query, count === null ? firstOf(asIndex) : arrayOf(asIndex));
+}
+
+function asIndex(item: Item): string {
+  return integer(Number(item));
 }

@@ -78,11 +78,16 @@ export function parseRange(by: By, min: string, max: string): Range | string {
   }
   const open = { min: min.startsWith('('), max: max.startsWith('(') };
   if (by === 'score') {
-    const [least, most] = [parseScore(min.slice(+open.min)), parseScore(max.slice(+open.max))];
+    const [least, most] = [parseBound(min.slice(+open.min)), parseBound(max.slice(+open.max))];
     return least === null || most === null ? NO_SCORE : { by, min: least, max: most, open };
   }
   if (![min, max].every((end) => /^(?:[-+]$|[[(])/.test(end))) return NO_MEMBER;
   // Nothing is behind the last, or before the first.
   if (min === '+' || max === '-') return { by, min: '', max: '', open: { min: true, max: true } };
   return { by, min: min === '-' ? null : min.slice(1), max: max === '+' ? null : max.slice(1), open };
+}
+
+/** Redis reads an empty bound as 0. */
+function parseBound(text: string): number | null {
+  return text === '' ? 0 : parseScore(text);
 }

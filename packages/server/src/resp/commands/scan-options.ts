@@ -3,7 +3,7 @@ import { failure } from '../reply.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
 import { SYNTAX } from './set-options.ts';
 
-const INVALID_CURSOR = failure('ERR invalid cursor');
+export const INVALID_CURSOR = failure('ERR invalid cursor');
 const DEFAULT_COUNT = 10;
 /** Keys that one call looks at, at most, whatever it asks for: it holds the event loop meanwhile. */
 const MAX_COUNT = 10_000;

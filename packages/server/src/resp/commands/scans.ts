@@ -1,11 +1,13 @@
-import { type KvMachine, type KvQuery, type KvResult, type MemberScan, MemberScans } from '@smalti/keyspace';
-import { array, bulk, double, failure } from '../reply.ts';
-import { ask } from './calls.ts';
+import { type KvMachine, type KvQuery, type KvResult, type KvStream, MemberScans } from '@smalti/keyspace';
+import { bulk, double, failure, type Reply, sharing } from '../reply.ts';
+import { inSlices } from '../time-slices.ts';
+import { rendererOf } from './calls.ts';
 import type { Call, RespCommand } from './command.ts';
-import { isEveryKey, matchesKey } from './glob.ts';
-import { inSlices } from './in-slices.ts';
-import { cursorOf, parseScanOptions, type ScanOptions } from './scan-options.ts';
+import { matchesKey } from './glob.ts';
+import { readMachine } from './reads.ts';
+import { cursorOf, INVALID_CURSOR, parseScanOptions } from './scan-options.ts';
 import { SYNTAX } from './set-options.ts';
+import { itemsOf } from './shapes.ts';
 
 type Type = 'hash' | 'set' | 'zset';
 
@@ -47,31 +49,35 @@ export const scanCommands: readonly RespCommand[] = [
   },
 ];
 
-/** Scans that are under way, of each machine. */
+/** The scans in progress, for each machine. */
 const scansOf = new WeakMap<KvMachine, MemberScans>();
 
 function scan(call: Call, type: Type): string | null {
   const [, key = '', cursor = ''] = call.words;
   const options = parseScanOptions(call.words.slice(1));
-  if (typeof options === 'string') return options;
-  if (options.type !== null) return SYNTAX;
-  call.weigh(Math.min(options.count * MEMBER_BYTES, PAGE_BYTES));
-  return ask(call, { op: 'size', key, type }, (result, plain) => {
-    if (result.kind !== 'integer') return plain(result);
-    const { machine } = call.connection.service;
-    if (result.value <= SMALL) {
-      const members = machine.query({ op: 'members', key, type, after: null, count: SMALL });
-      const found = members.kind === 'values' ? members.values.filter((each) => each !== null) : [];
-      const whole = itemsOf(machine, key, type, found, options);
-      if (typeof whole !== 'string') return page(null, whole);
-    }
+  if (options === INVALID_CURSOR) return options;
+  const { count } = typeof options === 'string' ? { count: 1 } : options;
+  call.weigh(Math.min(count * MEMBER_BYTES, PAGE_BYTES));
+  return readMachine(call, (machine) => {
+    const size = machine.query({ op: 'size', key, type });
+    if (size.kind !== 'integer') return rendererOf(call)(size);
+    // Redis looks at the options only if the key exists.
+    if (size.value === 0) return page(null, []);
+    if (typeof options === 'string') return options;
+    if (options.type !== null) return SYNTAX;
+    const pageOf = (next: number | null, members: readonly string[]): Reply => {
+      const asked = members.filter((member) => matchesKey(options.pattern, member));
+      return pageReply(machine.read(lookAt(key, type, asked)), type, asked, next);
+    };
+    const all = size.value <= SMALL ? allMembers(machine, key, type) : null;
+    if (all !== null) return pageOf(null, all);
     const scans = scansOf.get(machine) ?? new MemberScans(machine);
     scansOf.set(machine, scans);
     const order = scans.open(key, type, cursor === '0');
-    const answer = (): string => {
-      const { reply, over } = nextPage(machine, key, type, order, options);
-      if (over) scans.close(key);
-      return reply;
+    const answer = (): Reply => {
+      const { keys, next } = order.page(options.from, count, PAGE_BYTES);
+      if (next === null) scans.close(key);
+      return pageOf(next, keys);
     };
     if (order.grow(MEMBERS_A_LOOK)) return answer();
     void inSlices(() => order.grow(MEMBERS_A_LOOK)).then(() => call.reply(answer()));
@@ -79,38 +85,15 @@ function scan(call: Call, type: Type): string | null {
   });
 }
 
-/** A page that is too long is tried again with fewer members. */
-function nextPage(
-  machine: KvMachine,
-  key: string,
-  type: Type,
-  order: MemberScan,
-  options: ScanOptions,
-): { readonly reply: string; readonly over: boolean } {
-  for (let { count } = options; ; count = Math.ceil(count / 2)) {
-    const { keys, next } = order.page(options.from, count, PAGE_BYTES);
-    const items = itemsOf(machine, key, type, keys, options);
-    if (typeof items !== 'string') return { reply: page(next, items), over: next === null };
-    if (count === 1) return { reply: items, over: false };
-  }
-}
-
-function page(next: number | null, items: readonly string[]): string {
-  return array([bulk(cursorOf(next)), array(items)]);
-}
-
-/** Those of the members that are there and match, with what belongs to them; or the reply that says why not. */
-function itemsOf(
-  machine: KvMachine,
-  key: string,
-  type: Type,
-  members: readonly string[],
-  { pattern }: ScanOptions,
-): readonly string[] | string {
-  const every = isEveryKey(pattern);
-  const asked = every ? members : members.filter((member) => matchesKey(pattern, member));
-  const found = machine.query(lookAt(key, type, asked));
-  return found.kind === 'error' ? failure(found.message) : itemsIn(found, type, asked);
+/** Returns the members of a small collection, those of a sorted set by score as Redis does; null if they are too long for one result. */
+function allMembers(machine: KvMachine, key: string, type: Type): readonly string[] | null {
+  const found = machine.query(
+    type === 'zset'
+      ? { op: 'zrange', key, range: { by: 'rank', from: 0, to: -1 }, direction: 'up', offset: 0, count: null }
+      : { op: 'members', key, type, after: null, count: SMALL },
+  );
+  if (found.kind === 'scored') return found.members.map((each) => each?.member ?? '');
+  return found.kind === 'values' ? found.values.map((each) => each ?? '') : null;
 }
 
 function lookAt(key: string, type: Type, members: readonly string[]): KvQuery {
@@ -118,13 +101,53 @@ function lookAt(key: string, type: Type, members: readonly string[]): KvQuery {
   return { op: type === 'set' ? 'shas' : 'zget', key, members };
 }
 
-function itemsIn(found: KvResult, type: Type, members: readonly string[]): readonly string[] {
+function page(next: number | null, items: readonly string[]): string {
+  return pageHead(next, items.length) + items.join('');
+}
+
+function pageHead(next: number | null, length: number): string {
+  return `*2\r\n${bulk(cursorOf(next))}*${length}\r\n`;
+}
+
+/** @param found is the result of {@link lookAt} for `members`. */
+function pageReply(
+  found: KvResult | KvStream,
+  type: Type,
+  members: readonly string[],
+  next: number | null,
+): Reply {
+  if (found.kind === 'error') return failure(found.message);
+  if (found.kind !== 'stream') return page(next, encodeEntries(found, type, members, 0));
+  function* pieces(stream: KvStream): Generator<string, undefined> {
+    // The header counts the members that still exist. Until they are written, the pieces share their values with the state.
+    const parts: string[] = [];
+    let [from, length] = [0, 0];
+    for (const each of stream.pages()) {
+      const items = encodeEntries(each, type, members, from);
+      parts.push(sharing('', items));
+      from += itemsOf(each).length;
+      length += items.length;
+      yield '';
+    }
+    yield pageHead(next, length);
+    while (parts.length > 0) yield parts.shift() ?? '';
+  }
+  return { pieces: pieces(found), memory: members.length * MEMBER_BYTES, release: () => found.release() };
+}
+
+/** Encodes the members that exist, each with its value or score. @param from is the index in `members` of the first result. */
+function encodeEntries(
+  found: KvResult,
+  type: Type,
+  members: readonly string[],
+  from: number,
+): readonly string[] {
   if (found.kind === 'scored') {
     return found.members.flatMap((each) => (each === null ? [] : [bulk(each.member), double(each.score, 2)]));
   }
   if (found.kind !== 'values') return [];
   return found.values.flatMap((value, at) => {
     if (value === null) return [];
-    return type === 'set' ? [bulk(value)] : [bulk(members[at] ?? ''), bulk(value)];
+    return type === 'set' ? [bulk(value)] : [bulk(members[from + at] ?? ''), bulk(value)];
   });
 }

@@ -1,4 +1,5 @@
 const NUMBER = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
+const HEX = /^([+-]?)0x(?=\.?[\da-f])([\da-f]{0,32})(?:\.([\da-f]{0,32}))?(?:p([+-]?\d{1,4}))?$/i;
 const INFINITY = /^([+-]?)inf(?:inity)?$/i;
 /** A digit that is not 0, before the exponent. */
 const NOT_ZERO = /^[^e]*[1-9]/i;
@@ -7,7 +8,23 @@ const NOT_ZERO = /^[^e]*[1-9]/i;
 export function parseScore(text: string): number | null {
   const infinite = INFINITY.exec(text);
   if (infinite !== null) return infinite[1] === '-' ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
-  if (!NUMBER.test(text)) return null;
+  if (!NUMBER.test(text)) return parseHexFloat(text);
   const number = Number(text);
   return Number.isFinite(number) && (number !== 0 || !NOT_ZERO.test(text)) ? number : null;
+}
+
+/** Reads a hexadecimal number such as `0x10` or `0x1.8p3`, which Redis accepts because C's `strtod` does. Returns null for anything else. */
+function parseHexFloat(text: string): number | null {
+  const found = HEX.exec(text);
+  if (found === null) return null;
+  const [, sign, whole = '', fraction = '', power = '0'] = found;
+  const digits = Number(`0x${whole}${fraction}`);
+  const size = digits === 0 ? 0 : digits * 2 ** (Number(power) - 4 * fraction.length);
+  if (!Number.isFinite(size) || (size === 0 && digits !== 0)) return null;
+  return sign === '-' ? -size : size;
+}
+
+/** Returns the increment of `INCRBYFLOAT` in the decimal notation that the state machine reads. */
+export function decimalIncrement(text: string): string {
+  return String(parseHexFloat(text) ?? text);
 }

@@ -1,17 +1,6 @@
 import { timeOf } from '@smalti/node/internal';
 import type { ConnectionState } from '../connection-state.ts';
-import {
-  array,
-  bulk,
-  failure,
-  integer,
-  map,
-  nullArray,
-  type Protocol,
-  set,
-  simple,
-  verbatim,
-} from '../reply.ts';
+import { array, bulk, failure, integer, map, nil, type Protocol, set, simple, verbatim } from '../reply.ts';
 import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from './command.ts';
 import { matchesGlob } from './glob.ts';
 import { infoText } from './info.ts';
@@ -97,7 +86,7 @@ function command(call: Call, table: Table): string {
 
 /** What Redis says of a command: name, arity, flags, keys, and four lists that are empty here. */
 function describe(each: RespCommand | undefined, protocol: Protocol): string {
-  if (each === undefined) return nullArray(protocol);
+  if (each === undefined) return nil(protocol);
   const [first, last, step] = each.keys;
   return array([
     bulk(each.name),
@@ -144,6 +133,7 @@ function settings({ service, server }: ConnectionState): Record<string, string> 
     maxclients: String(server.maxConnections),
     maxmemory: String(service.memory?.use.limit ?? 0),
     'maxmemory-policy': 'noeviction',
+    'notify-keyspace-events': '',
     port: service.node.resp.slice(service.node.resp.lastIndexOf(':') + 1),
     save: '',
     timeout: '0',

@@ -1,11 +1,12 @@
 import { parseInteger } from '@smalti/keyspace';
-import { array, failure, integer } from '../reply.ts';
+import { failure, integer } from '../reply.ts';
 import { seed } from './by-chance.ts';
-import { ask, onlyValue, submit } from './calls.ts';
-import { type Call, type Render, type RespCommand, word } from './command.ts';
+import { inShape, onlyValue, submit } from './calls.ts';
+import { type Call, type RespCommand, word } from './command.ts';
 import { NOT_AN_INTEGER, toNatural } from './integers.ts';
+import { ask, askList } from './reads.ts';
 import { SYNTAX } from './set-options.ts';
-import { asSet } from './shapes.ts';
+import { arrayOf, COUNT, SET } from './shapes.ts';
 
 const one = { keys: [1, 1, 1], group: 'set', since: 3 } as const;
 const several = { keys: [1, -1, 1], group: 'set', since: 3 } as const;
@@ -82,11 +83,7 @@ export const setCommands: readonly RespCommand[] = [
     arity: -3,
     flags: ['readonly', 'fast'],
     summary: 'Tells of each of several members whether it is there.',
-    run(call) {
-      return ask(call, { op: 'shas', key: word(call, 1), members: call.words.slice(2) }, (result, plain) => {
-        return result.kind === 'values' ? array(result.values.map(isThere)) : plain(result);
-      });
-    },
+    run: (call) => askList(call, { op: 'shas', key: word(call, 1), members: call.words.slice(2) }, FLAGS),
   },
   {
     ...one,
@@ -157,7 +154,9 @@ export const setCommands: readonly RespCommand[] = [
   },
 ];
 
-function isThere(member: string | null | undefined): string {
+const FLAGS = arrayOf(isThere);
+
+function isThere(member: unknown): string {
   return integer(member == null ? 0 : 1);
 }
 
@@ -166,7 +165,11 @@ function pop(call: Call): string | null {
   if (more.length > 0) return SYNTAX;
   const count = number === undefined ? null : toNatural(number);
   if (typeof count === 'string') return count;
-  return submit(call, { op: 'spop', key, seed: seed(), count }, count === null ? onlyValue : asSet(call));
+  return submit(
+    call,
+    { op: 'spop', key, seed: seed(), count },
+    count === null ? onlyValue : inShape(call, SET),
+  );
 }
 
 function random(call: Call): string | null {
@@ -174,11 +177,11 @@ function random(call: Call): string | null {
   if (more.length > 0) return SYNTAX;
   if (number === undefined) return ask(call, { op: 'srandom', key, seed: seed(), count: null }, onlyValue);
   const count = parseInteger(number);
-  return count === null ? NOT_AN_INTEGER : ask(call, { op: 'srandom', key, seed: seed(), count });
+  return count === null ? NOT_AN_INTEGER : askList(call, { op: 'srandom', key, seed: seed(), count });
 }
 
 function combine(call: Call, how: Combination): string | null {
-  return ask(call, { op: 'scombine', how, keys: call.words.slice(1), limit: 0 }, asSet(call));
+  return askList(call, { op: 'scombine', how, keys: call.words.slice(1), limit: 0 }, SET);
 }
 
 function store(call: Call, how: Combination): string | null {
@@ -200,11 +203,7 @@ function countCommon(call: Call): string | null {
   const limit = none ? 0 : toNatural(text ?? '', "ERR LIMIT can't be negative");
   return typeof limit === 'string'
     ? limit
-    : ask(call, { op: 'scombine', how: 'inter', keys, limit }, countOf);
+    : askList(call, { op: 'scombine', how: 'inter', keys, limit }, COUNT);
 }
 
 const NO_KEYS = 'ERR numkeys should be greater than 0';
-
-const countOf: Render = (result, plain) => {
-  return result.kind === 'values' ? integer(result.values.length) : plain(result);
-};

@@ -1,42 +1,97 @@
-import { array, bulk, double, nil, sharing, sharingArray } from '../reply.ts';
-import { tooLong } from './calls.ts';
-import type { Call, Render } from './command.ts';
+import type { KvPage, KvScored } from '@smalti/keyspace';
+import { bulk, double, integer, nil, type Protocol } from '../reply.ts';
 
-/** Keys and values in turn, as a map where RESP3 has one. */
-export function asMap(call: Call): Render {
-  return inShape(call, (length) => `%${length / 2}`);
+/** An item of a result that is a list. */
+export type Item = string | KvScored | null;
+
+/** How a list is encoded as a reply. The header and the items are separate, so that a long reply can be sent in pieces. */
+export interface Shape {
+  /** Encodes the beginning of the reply to a list of `length` items. */
+  head(length: number, protocol: Protocol): string;
+  /** Encodes the item at `index`. Absent if the reply is only the header. */
+  item?(item: Item, protocol: Protocol, index: number): string;
 }
 
-/** Values without an order, as a set where RESP3 has one. */
-export function asSet(call: Call): Render {
-  return inShape(call, (length) => `~${length}`);
+function arrayHead(length: number): string {
+  return `*${length}\r\n`;
 }
 
-function inShape({ connection }: Call, head: (length: number) => string): Render {
-  return (result, plain) => {
-    const { protocol, server } = connection;
-    if (result.kind !== 'values' || protocol === 2) return plain(result);
-    const { values } = result;
-    if (bytesOf(values) > server.maxReplyBytes) return tooLong(server.maxReplyBytes);
-    const items = values.map((value) => (value === null ? nil(protocol) : bulk(value)));
-    return sharing(`${head(values.length)}\r\n`, items);
+/** Encodes a value, or the name of a member of a sorted set. */
+export function nameOrNil(item: Item, protocol: Protocol): string {
+  return item === null ? nil(protocol) : bulk(typeof item === 'string' ? item : item.member);
+}
+
+/** Encodes the score of a member of a sorted set. */
+export function scoreOrNil(item: Item, protocol: Protocol): string {
+  return item === null || typeof item === 'string' ? nil(protocol) : double(item.score, protocol);
+}
+
+/** Returns the shape of an array with one element for each item. */
+export function arrayOf(item: NonNullable<Shape['item']>): Shape {
+  return { head: arrayHead, item };
+}
+
+/** Returns the shape of the first item alone, or nil if the list is empty. */
+export function firstOf(item: NonNullable<Shape['item']>): Shape {
+  return {
+    head: (length, protocol) => (length === 0 ? nil(protocol) : ''),
+    item: (each, protocol, index) => (index === 0 ? item(each, protocol, index) : ''),
   };
 }
 
-/** Members of a sorted set: alone, each with its score behind it, or as pairs of both, which RESP2 has not. */
-export function asMembers({ connection }: Call, form: 'alone' | 'flat' | 'pairs'): Render {
-  return (result, plain) => {
-    if (result.kind !== 'scored') return plain(result);
-    const { protocol, server } = connection;
-    const members = result.members.filter((each) => each !== null);
-    if (bytesOf(members.map(({ member }) => member)) > server.maxReplyBytes)
-      return tooLong(server.maxReplyBytes);
-    if (form === 'alone') return sharingArray(members.map(({ member }) => bulk(member)));
-    const pairs = members.map((each) => [bulk(each.member), double(each.score, protocol)]);
-    return form === 'pairs' && protocol === 3 ? sharingArray(pairs.map(array)) : sharingArray(pairs.flat());
-  };
+/** An array of values, or of members without their scores. */
+export const ARRAY: Shape = arrayOf(nameOrNil);
+
+/** Only the number of items. */
+export const COUNT: Shape = { head: integer };
+
+/** Keys and values in turn; a map in RESP3. */
+export const MAP: Shape = {
+  head: (length, protocol) => (protocol === 3 ? `%${length / 2}\r\n` : arrayHead(length)),
+  item: nameOrNil,
+};
+
+/** Values without an order; a set in RESP3. */
+export const SET: Shape = {
+  head: (length, protocol) => (protocol === 3 ? `~${length}\r\n` : arrayHead(length)),
+  item: nameOrNil,
+};
+
+/** Members of a sorted set and their scores in turn. */
+export const FLAT_SCORES: Shape = {
+  head: (length) => arrayHead(2 * length),
+  item: (item, protocol) => nameOrNil(item, protocol) + scoreOrNil(item, protocol),
+};
+
+/** Members of a sorted set with their scores: pairs in RESP3, and in turn in RESP2. */
+export const PAIRED_SCORES: Shape = {
+  head: (length, protocol) => arrayHead(protocol === 3 ? length : 2 * length),
+  item: (item, protocol) =>
+    (protocol === 3 ? arrayHead(2) : '') + nameOrNil(item, protocol) + scoreOrNil(item, protocol),
+};
+
+/** The fields of a list of fields and values. */
+export const FIELDS: Shape = {
+  head: (length) => arrayHead(length / 2),
+  item: (item, protocol, index) => (index % 2 === 0 ? nameOrNil(item, protocol) : ''),
+};
+
+/** Fields with their values: pairs in RESP3, and in turn in RESP2. */
+export const PAIRED_FIELDS: Shape = {
+  head: (length, protocol) => arrayHead(protocol === 3 ? length / 2 : length),
+  item: (item, protocol, index) =>
+    (protocol === 3 && index % 2 === 0 ? arrayHead(2) : '') + nameOrNil(item, protocol),
+};
+
+export function itemsOf(page: KvPage): readonly Item[] {
+  return page.kind === 'values' ? page.values : page.members;
 }
 
-function bytesOf(values: readonly (string | null)[]): number {
-  return values.reduce((sum, value) => sum + (value?.length ?? 0), 0);
+/** Encodes a whole list. Concatenation shares long values with the state, where `join` would copy them. */
+export function encodeList(items: readonly Item[], shape: Shape, protocol: Protocol): string {
+  let text = shape.head(items.length, protocol);
+  if (shape.item === undefined) return text;
+  for (let index = 0; index < items.length; index++)
+    text += shape.item(items[index] ?? null, protocol, index);
+  return text;
 }

@@ -1,15 +1,17 @@
-import { array, bulk, double, nil, nullArray } from '../reply.ts';
-import { ask, submit } from './calls.ts';
+import { array, bulk, double, nullArray } from '../reply.ts';
+import { inShape, submit } from './calls.ts';
 import { type Call, type Render, type RespCommand, word } from './command.ts';
 import { toNatural } from './integers.ts';
 import { type By, parseRange, parseRangeOptions, type RangeCommand } from './ranges.ts';
+import { ask, askList } from './reads.ts';
 import { parseScore } from './scores.ts';
 import { SYNTAX } from './set-options.ts';
 import { parseSeveral } from './several-keys.ts';
-import { asMembers } from './shapes.ts';
+import { ARRAY, arrayOf, FLAT_SCORES, PAIRED_SCORES, scoreOrNil } from './shapes.ts';
 import { NO_FLOAT, parseZadd } from './zadd.ts';
 
 const one = { keys: [1, 1, 1], group: 'sorted-set', since: 3 } as const;
+const SCORES = arrayOf(scoreOrNil);
 const ALWAYS = { nx: false, xx: false, gt: false, lt: false };
 
 /** Commands that read and change sorted sets. */
@@ -61,7 +63,9 @@ export const sortedSetCommands: readonly RespCommand[] = [
     summary: 'Returns the score of a member.',
     run(call) {
       return ask(call, { op: 'zget', key: word(call, 1), members: [word(call, 2)] }, (result, plain) => {
-        return result.kind === 'scored' ? scoreOf(call, result.members[0]) : plain(result);
+        return result.kind === 'scored'
+          ? scoreOrNil(result.members[0] ?? null, call.connection.protocol)
+          : plain(result);
       });
     },
   },
@@ -71,12 +75,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     arity: -3,
     flags: ['readonly', 'fast'],
     summary: 'Returns the scores of members.',
-    run(call) {
-      return ask(call, { op: 'zget', key: word(call, 1), members: call.words.slice(2) }, (result, plain) => {
-        if (result.kind !== 'scored') return plain(result);
-        return array(result.members.map((member) => scoreOf(call, member)));
-      });
-    },
+    run: (call) => askList(call, { op: 'zget', key: word(call, 1), members: call.words.slice(2) }, SCORES),
   },
   {
     ...one,
@@ -157,7 +156,7 @@ function ranges(name: string, summary: string, command: RangeCommand): RespComma
       if (typeof options === 'string') return options;
       const { range, direction, offset, count, scores } = options;
       const query = { op: 'zrange', key: word(call, 1), range, direction, offset, count } as const;
-      return ask(call, query, asMembers(call, scores ? 'pairs' : 'alone'));
+      return askList(call, query, scores ? PAIRED_SCORES : ARRAY);
     },
   };
 }
@@ -199,8 +198,8 @@ function pop(call: Call, side: 'min' | 'max'): string | null {
   if (more.length > 0) return SYNTAX;
   const count = number === undefined ? 1 : toNatural(number);
   if (typeof count === 'string') return count;
-  const form = number === undefined ? 'flat' : 'pairs';
-  return submit(call, { op: 'zpop', keys: [key], side, count }, asMembers(call, form));
+  const shape = number === undefined ? FLAT_SCORES : PAIRED_SCORES;
+  return submit(call, { op: 'zpop', keys: [key], side, count }, inShape(call, shape));
 }
 
 /** The key, and an array of what was taken there. */
@@ -213,8 +212,4 @@ export function membersWithKey({ connection }: Call): Render {
     });
     return array([bulk(result.key), array(pairs)]);
   };
-}
-
-function scoreOf({ connection }: Call, member: { readonly score: number } | null | undefined): string {
-  return member == null ? nil(connection.protocol) : double(member.score, connection.protocol);
 }

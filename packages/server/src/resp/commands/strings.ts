@@ -1,9 +1,11 @@
 import { type KvInteger, parseInteger } from '@smalti/keyspace';
 import { failure, integer } from '../reply.ts';
-import { ask, submit } from './calls.ts';
+import { submit } from './calls.ts';
 import { type Call, type RespCommand, word, wrongArity } from './command.ts';
 import { expiringBy, NOT_AN_INTEGER, parseLifetime, type Unit } from './integers.ts';
+import { ask, askList } from './reads.ts';
 import { refuseVersion } from './refuse-command.ts';
+import { decimalIncrement } from './scores.ts';
 import { ExpiryOptions, parseSetOptions, SYNTAX } from './set-options.ts';
 
 const one = { keys: [1, 1, 1], group: 'string' } as const;
@@ -81,7 +83,7 @@ export const stringCommands: readonly RespCommand[] = [
     keys: [1, -1, 1],
     group: 'string',
     summary: 'Returns the values of keys, all of one moment.',
-    run: (call) => ask(call, { op: 'mget', keys: call.words.slice(1) }),
+    run: (call) => askList(call, { op: 'mget', keys: call.words.slice(1) }),
   },
   {
     name: 'mset',
@@ -151,7 +153,8 @@ export const stringCommands: readonly RespCommand[] = [
     differs:
       'Adds decimal numbers exactly, with up to 17 digits behind the point, where Redis counts in binary.',
     since: 3,
-    run: (call) => submit(call, { op: 'incrbyfloat', key: word(call, 1), delta: word(call, 2) }),
+    run: (call) =>
+      submit(call, { op: 'incrbyfloat', key: word(call, 1), delta: decimalIncrement(word(call, 2)) }),
   },
   {
     ...one,
@@ -240,8 +243,14 @@ function getAndExpire(call: Call): string | null {
     at += taken;
   }
   const expiry = options.read('keep');
-  if (typeof expiry === 'string') return expiry;
   const key = word(call, 1);
+  if (typeof expiry === 'string') {
+    if (call.number !== undefined) return expiry;
+    // Redis looks at the time only if the key holds a string.
+    return ask(call, { op: 'get', key }, (result, plain) => {
+      return result.kind === 'value' && result.value !== null ? expiry : plain(result);
+    });
+  }
   if (expiry.at === null && expiry.expiry === 'keep') return ask(call, { op: 'get', key });
   return submit(call, { op: 'getex', key, ...expiry }, expiringBy('getex'));
 }

@@ -1,15 +1,20 @@
 import { invariant } from '@smalti/core';
-import type { KvResult, KvStep } from '@smalti/keyspace';
+import type { KeyWatch, KvCondition, KvResult, KvStep } from '@smalti/keyspace';
+import { errorReply } from '../error-reply.ts';
 import { array, failure, isFailure, nullArray, OK, sharingArray, simple } from '../reply.ts';
 import type { QueuedCommand } from '../transaction.ts';
-import { ask, rendererOf, submit } from './calls.ts';
+import { rendererOf, submit } from './calls.ts';
 import type { Call, RespCommand } from './command.ts';
 import { endsWhenRefused } from './ends-when-refused.ts';
+import { READ_BARRIER, readMachine } from './reads.ts';
 
 const QUEUED = simple('QUEUED');
 const ABORTED = failure('EXECABORT Transaction discarded because of previous errors.');
 /** More than any connection may have outstanding: nothing behind such a request is begun before it is answered. */
 const ALL_BYTES = 2 ** 40;
+
+/** The machine version that has the `guard` command. */
+const GUARDS_SINCE = 4;
 
 const common = { keys: [0, 0, 0], group: 'transactions', inTransaction: 'now' } as const;
 const flags = ['noscript', 'loading', 'stale', 'fast'];
@@ -58,8 +63,7 @@ export const transactionCommands: readonly RespCommand[] = [
     flags,
     keys: [1, -1, 1],
     summary: 'Lets the next transaction happen only if keys stay as they are.',
-    differs:
-      'A string that was changed and changed back counts as unchanged; a collection does not. If it is refused, the connection ends.',
+    differs: 'See [transactions](#transactions-and-watch). If it is refused, the connection ends.',
     run: watch,
   },
   {
@@ -102,18 +106,14 @@ export function spoil({ connection }: Call, name: string, problem: string): stri
   return problem.replace(/^-ERR /, '-EXECABORT Transaction discarded because of: ');
 }
 
-/**
- * Looks at what the keys hold; the entry of the transaction says so, and is not carried out where they hold anything else.
- * Nothing behind this is begun before: what the client reads next is what they held here, or newer.
- */
+/** Later requests wait until the keys are watched, so that they cannot read an older state than the watch. */
 function watch(call: Call): string | null {
-  const { connection } = call;
-  const { transaction, server, service } = connection;
+  const { transaction, server } = call.connection;
   if (transaction.open) return failure('ERR WATCH inside MULTI is not allowed');
   call.weigh(ALL_BYTES);
   const keys = call.words.slice(1);
-  return ask(call, { op: 'dbsize' }, () => {
-    if (transaction.watch(keys.map((key) => service.machine.conditionOn(key)))) return OK;
+  return readMachine(call, (machine) => {
+    if (transaction.watch(machine, keys, server.machineVersion >= GUARDS_SINCE)) return OK;
     return failure(
       `ERR the watched keys hold more than maxCommandBytes, ${server.maxCommandBytes}: watch fewer, or a key that changes with them`,
     );
@@ -122,18 +122,72 @@ function watch(call: Call): string | null {
 
 function execute(call: Call): string | null {
   const { connection } = call;
-  const { open, spoiled, bytes, conditions, commands } = connection.transaction;
+  const { transaction } = connection;
+  const { open, spoiled, bytes, commands } = transaction;
   if (!open) return failure('ERR EXEC without MULTI');
+  const watched = spoiled ? null : transaction.takeWatch();
   connection.endTransaction();
   if (spoiled) return ABORTED;
   const steps: KvStep[] = [];
   const answers = commands.map((each) => prepare(call, each, steps));
-  if (steps.length === 0 && conditions.length === 0) return array(answers.map((answer) => answer([])));
-  call.weigh(bytes);
-  return submit(call, { op: 'transaction', conditions, steps }, (result, plain) => {
-    if (result.kind === 'results') return sharingArray(answers.map((answer) => answer(result.results)));
-    return result.kind === 'value' ? nullArray(connection.protocol) : plain(result);
-  });
+  if (steps.length === 0 && watched === null) return array(answers.map((answer) => answer([])));
+  const send = (conditions: readonly KvCondition[]): string | null => {
+    call.weigh(bytes);
+    return submit(call, { op: 'transaction', conditions, steps }, (result, plain) => {
+      if (result.kind === 'results') return sharingArray(answers.map((answer) => answer(result.results)));
+      return result.kind === 'value' ? nullArray(connection.protocol) : plain(result);
+    });
+  };
+  if (watched === null) return send([]);
+  const { changed, unversionedKeys } = watched;
+  if (!changed && unversionedKeys.length > 0 && connection.isServed) {
+    sendUnlessChanged(call, watched, send);
+    return null;
+  }
+  watched.release();
+  return changed ? nullArray(connection.protocol) : send(watched.conditions);
+}
+
+/**
+ * Guards the watched strings and absent keys, and then sends the transaction unless this node has seen a write to one of them. Where the group
+ * refuses guards (before machine version 4, or out of memory), a read barrier takes their place, and the transaction compares values. That
+ * misses only a change that is made and undone between the barrier and the transaction.
+ */
+function sendUnlessChanged(
+  call: Call,
+  watched: KeyWatch,
+  send: (conditions: readonly KvCondition[]) => string | null,
+): void {
+  const { connection } = call;
+  // Later requests must not overtake the transaction.
+  call.weigh(ALL_BYTES);
+  const letGo = connection.retainHandle();
+  const finish = (reply: string | null): null => {
+    watched.release();
+    letGo();
+    if (reply !== null) call.reply(reply);
+    return null;
+  };
+  const decide = (conditions: readonly KvCondition[]): null =>
+    finish(watched.changed ? nullArray(connection.protocol) : send(conditions));
+  const withoutGuards = (): void => {
+    connection.handle?.ask(READ_BARRIER, (error, found) =>
+      found === null ? finish(errorReply(error)) : decide(watched.conditions),
+    );
+  };
+  const guarding: Call = {
+    words: call.words,
+    connection,
+    weigh() {},
+    hold() {},
+    hangUp() {},
+    reply: withoutGuards,
+  };
+  const guard = { op: 'guard', keys: watched.unversionedKeys } as const;
+  const sent =
+    connection.server.machineVersion >= GUARDS_SINCE &&
+    submit(guarding, guard, (result) => decide(watched.guardedConditions(result))) === null;
+  if (!sent) withoutGuards();
 }
 
 /** Makes a queued command a step, unless it needs no machine. @returns what renders its reply, given all results. */

@@ -1,5 +1,5 @@
 import type { KvCommand, KvResult } from '@smalti/keyspace';
-import { nullArray, type Protocol } from '../reply.ts';
+import { nullArray, type Protocol, type Reply } from '../reply.ts';
 import { submit } from './calls.ts';
 import type { Call, Render } from './command.ts';
 
@@ -124,7 +124,7 @@ class Waiter {
     if (!this.#asking) this.#finish(this.#nothing);
   }
 
-  #finish(text: string): void {
+  #finish(text: Reply): void {
     clearTimeout(this.#timer);
     this.#leave?.();
     this.#call.reply(text);

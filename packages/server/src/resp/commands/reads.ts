@@ -1,0 +1,130 @@
+import type { KvMachine, KvPage, KvQuery, KvResult, KvStream } from '@smalti/keyspace';
+import { errorReply } from '../error-reply.ts';
+import type { Protocol, Reply, StreamedReply } from '../reply.ts';
+import { inShape, LOADING, rendererOf } from './calls.ts';
+import type { Call, Render } from './command.ts';
+import { ARRAY, itemsOf, nameOrNil, type Shape } from './shapes.ts';
+
+/** A query that costs nothing. It waits for the position at which a read is linearizable. */
+export const READ_BARRIER: KvQuery = Object.freeze({ op: 'exists', keys: [] });
+
+/** The size of the pieces of a streamed reply. A longer value is cut into pieces of this size. */
+const PIECE_BYTES = 256 * 1024;
+
+/** Answers a query whose cost is bounded. `render` is called while the machine is at the position of the result. */
+export function ask(call: Call, query: KvQuery, render?: Render): null | string {
+  if (call.collect !== undefined && query.op !== 'scan') {
+    call.collect(query, render ?? ((result, plain) => plain(result)));
+    return null;
+  }
+  return runQuery(call, query, (result) => {
+    if (render !== undefined) return render(result, rendererOf(call));
+    if (result.kind !== 'value' || (result.value?.length ?? 0) <= PIECE_BYTES)
+      return rendererOf(call)(result);
+    return { pieces: bulkPieces(result.value ?? ''), memory: 0, release: () => {} };
+  });
+}
+
+/** Answers a query whose result is a list of any length. A long reply is streamed, except in a transaction. */
+export function askList(
+  call: Call,
+  query: Exclude<KvQuery, { op: 'scan' }>,
+  shape: Shape = ARRAY,
+): null | string {
+  if (call.collect !== undefined) {
+    call.collect(query, inShape(call, shape));
+    return null;
+  }
+  const { protocol } = call.connection;
+  return readMachine(call, (machine) => {
+    const found = machine.read(query, call.backlogged);
+    if (found.kind === 'stream') return streamedList(found, shape, protocol);
+    return inShape(call, shape, protocol)(found, rendererOf(call));
+  });
+}
+
+/** Calls `look` while the machine is at the position of the read. It returns the reply, or null if it gives the reply later. */
+export function readMachine(call: Call, look: (machine: KvMachine) => Reply | null): null | string {
+  return runQuery(call, READ_BARRIER, () => look(call.connection.service.machine));
+}
+
+/** Runs the query after all writes that were acknowledged anywhere; after `READONLY`, only after those of the connection. */
+function runQuery(call: Call, query: KvQuery, render: (result: KvResult) => Reply | null): null | string {
+  const { connection } = call;
+  const { handle } = connection;
+  if (handle === null) return LOADING;
+  if (!connection.readonly) {
+    handle.ask(query, (error, found) => {
+      const reply = found === null ? errorReply(error) : render(found.result);
+      if (reply !== null) call.reply(reply);
+    });
+    return null;
+  }
+  connection.weakReads.read(() => {
+    // The handle answers too late to render the reply, after later writes of the pipeline. It only checks that this node may answer.
+    const reply = render(connection.service.machine.query(query));
+    handle.query(READ_BARRIER, 'weak').then(
+      () => {
+        if (reply !== null) call.reply(reply);
+      },
+      (error: unknown) => {
+        if (typeof reply === 'object') reply?.release();
+        call.reply(errorReply(error));
+      },
+    );
+  });
+  return null;
+}
+
+/** Returns a reply that encodes the stream while the socket takes it. The reply owns the stream. */
+export function streamedList(stream: KvStream, shape: Shape, protocol: Protocol): StreamedReply {
+  return {
+    pieces: listPieces(stream, shape, protocol),
+    memory: stream.memory,
+    release: () => stream.release(),
+  };
+}
+
+/** The header needs the number of items. That takes a pass of its own, unless the list ends within the first piece. */
+function* listPieces(stream: KvStream, shape: Shape, protocol: Protocol): Generator<string, undefined> {
+  const body = itemPieces(stream.pages(), shape, protocol);
+  let first = '';
+  let length: number | null = null;
+  while (shape.item !== undefined && length === null && first.length < PIECE_BYTES) {
+    const next = body.next();
+    if (next.done === true) length = next.value;
+    else first += next.value;
+    yield '';
+  }
+  const ended = length !== null || shape.item === undefined;
+  for (const counting = stream.count(); length === null; yield '') length = counting.next().value ?? null;
+  yield shape.head(length, protocol) + first;
+  if (!ended) yield* body;
+}
+
+/** Yields at least one piece for each page, and returns the number of items. */
+function* itemPieces(pages: Iterable<KvPage>, shape: Shape, protocol: Protocol): Generator<string, number> {
+  let index = 0;
+  for (const page of pages) {
+    let text = '';
+    for (const item of itemsOf(page)) {
+      if (typeof item === 'string' && item.length > PIECE_BYTES && shape.item === nameOrNil) {
+        yield text;
+        text = '';
+        yield* bulkPieces(item);
+      } else {
+        text += shape.item?.(item, protocol, index) ?? '';
+      }
+      index++;
+    }
+    yield text;
+  }
+  return index;
+}
+
+/** Yields a bulk string in slices, which share their bytes with the value. */
+function* bulkPieces(value: string): Generator<string, undefined> {
+  yield `$${value.length}\r\n`;
+  for (let at = 0; at < value.length; at += PIECE_BYTES) yield value.slice(at, at + PIECE_BYTES);
+  yield '\r\n';
+}
