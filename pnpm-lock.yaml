@@ -1296,6 +1296,9 @@ importers:
       '@smalti/log-replay':
         specifier: workspace:^
         version: link:../../packages/log-replay
+      '@smalti/node':
+        specifier: workspace:^
+        version: link:../../packages/node
       '@smalti/node-cluster':
         specifier: workspace:^
         version: link:../../apps/node-cluster

@@ -2,6 +2,7 @@
 export * from './audit/index.ts';
 export * from './embedded/adapt-telemetry.ts';
 export * from './embedded/member-options.ts';
+export * from './gateway/index.ts';
 export * from './memory/index.ts';
 export * from './metrics/all-metrics.ts';
 export * from './metrics/index.ts';

@@ -29,7 +29,7 @@ export type {
   ReadyOptions,
   SmaltiNode,
 } from './api/group.ts';
-export type { GroupMemory, MemoryUse } from './api/memory.ts';
+export type { FreeMemory, GroupMemory, MemoryUse } from './api/memory.ts';
 export type {
   CallOptions,
   LeaseOptions,

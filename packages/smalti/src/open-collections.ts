@@ -1,13 +1,7 @@
-import {
-  type CallOptions,
-  Collections,
-  type KeyspaceClient,
-  type KvCommand,
-  type KvMachine,
-  needsVersion,
-} from '@smalti/collections';
+import { Collections, type KeyspaceClient, type KvMachine } from '@smalti/collections';
 import type { Clock, Logger, Random } from '@smalti/core';
-import { adaptTracer, type KvGroup, type KvTracer, type OpenTelemetryTracer } from '@smalti/node';
+import { adaptTracer, type KvGroup, type KvTracer, type Member, type OpenTelemetryTracer } from '@smalti/node';
+import { gatewayOf, TypedCalls } from '@smalti/node/internal';
 
 /** What collections need of the machine that they run on. */
 export interface CollectionsPlatform {
@@ -17,9 +11,6 @@ export interface CollectionsPlatform {
   /** A `Tracer` of `@opentelemetry/api`: commands and queries get spans. */
   readonly tracer?: OpenTelemetryTracer;
 }
-
-/** How long a command waits for a new group to know all that its members do, in milliseconds: that comes by itself. */
-const VERSION_MS = 10_000;
 
 /**
  * The collections of a group that a program has joined by itself, with `createNode` and a `KvMachine`, which has to be the one that it
@@ -32,47 +23,29 @@ export function openCollections(
 ): Collections {
   const { tracer } = platform;
   const spans = tracer === undefined ? null : adaptTracer(tracer, group.status().id);
-  return new Collections(clientOf(group, machine, platform, spans));
+  const calls = new TypedCalls(group, gatewayOf({ group, machine }), platform.clock);
+  return new Collections(clientOf({ group, machine, calls, tracer: spans }, platform));
+}
+
+/** The parts of a member that the typed API runs on. */
+interface ClientDeps {
+  readonly group: KvGroup;
+  readonly machine: KvMachine;
+  readonly calls: Member['calls'];
+  readonly tracer: Pick<KvTracer, 'ofProgram'> | null;
 }
 
 export function clientOf(
-  group: KvGroup,
-  machine: KvMachine,
+  { group, machine, calls, tracer }: ClientDeps,
   { clock, random, logger }: CollectionsPlatform,
-  tracer: Pick<KvTracer, 'ofProgram'> | null = null,
 ): KeyspaceClient {
-  let known = 0;
-  const end = new AbortController();
-  // That place is never reached.
-  group.when.reaches('applied', Number.MAX_SAFE_INTEGER).catch(() => end.abort());
-  const isKnown = (command: KvCommand): boolean => {
-    const needed = needsVersion(command);
-    if (needed > known) known = group.status().machineVersion.inForce;
-    return needed <= known;
-  };
-  /** A new group begins with the first version, and all members say within moments what they know. */
-  const whenKnown = async (
-    command: KvCommand,
-    { signal, timeoutMs: mostMs = VERSION_MS }: CallOptions,
-  ): Promise<void> => {
-    const end = clock.now() + Math.min(VERSION_MS, mostMs);
-    while (!isKnown(command)) {
-      const timeoutMs = end - clock.now();
-      // The command itself then tells what is missing.
-      if (timeoutMs <= 0) return;
-      const options = signal === undefined ? { timeoutMs } : { timeoutMs, signal };
-      await group.when.advanced('applied', options).catch(() => {});
-      signal?.throwIfAborted();
-    }
-  };
   return {
-    async execute(command, options = {}) {
-      if (!isKnown(command)) await whenKnown(command, options);
-      const execute = () => group.execute(command, options);
-      return await (tracer === null ? execute() : tracer.ofProgram(command.op, execute));
+    execute: (command, options) => {
+      const execute = () => calls.execute(command, options);
+      return tracer === null ? execute() : tracer.ofProgram(command.op, execute);
     },
     query: (query, consistency, options) => {
-      const ask = () => group.query(query, consistency, options);
+      const ask = () => calls.query(query, consistency, options);
       return tracer === null ? ask() : tracer.ofProgram(query.op, ask);
     },
     peek: (query) => machine.query(query),
@@ -88,7 +61,7 @@ export function clientOf(
     random,
     logger,
     time: () => group.time,
-    ended: end.signal,
+    ended: calls.ended,
     applied: () => group.status().applied.index,
     reaches: (at, options) => group.when.reaches('applied', at, options),
   };

@@ -1,6 +1,7 @@
 import { type CloseOptions, Collections } from '@smalti/collections';
 import type { Logger, SmaltiError } from '@smalti/core';
 import type { KvGroup, Member } from '@smalti/node';
+import { gatewayOf, guardedGroup } from '@smalti/node/internal';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import { clientOf } from './open-collections.ts';
 
@@ -22,9 +23,9 @@ export class Smalti extends Collections implements AsyncDisposable {
   /** For `openSmalti`. */
   constructor(member: Member, logger: Logger) {
     const platform = { clock: nodeClock, random: nodeRandom, logger };
-    super(clientOf(member.group, member.machine, platform, member.tracer));
+    super(clientOf(member, platform));
     const { resp, http } = member.node;
-    this.group = member.group;
+    this.group = guardedGroup(member.group, gatewayOf(member));
     this.servers = { redis: resp || null, http: http || null };
     this.failed = Promise.race([member.failed, member.removed]);
     this.#member = member;

@@ -1,5 +1,5 @@
 import type { KvPlainCommand } from '@smalti/keyspace';
-import type { KvService } from '@smalti/node/internal';
+import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal';
 
 /** How often some are sent, in milliseconds, and how many. */
 const EVERY_MS = 20;
@@ -15,12 +15,12 @@ const PADDING = 'smalti '.repeat(1_000);
 
 /** Writes what a small shop might, so that there is something to see: some hundred commands and 3 MB a second, of which 30 MB are there at a time. */
 export class SteadyWrites {
-  readonly #service: Pick<KvService, 'group'>;
+  readonly #service: KvService;
   #timer: NodeJS.Timeout | null = null;
   #open = 0;
   #sent = 0;
 
-  constructor(service: Pick<KvService, 'group'>) {
+  constructor(service: KvService) {
     this.#service = service;
   }
 
@@ -32,9 +32,11 @@ export class SteadyWrites {
 
   #send(): void {
     const { group } = this.#service;
-    for (let left = AT_A_TIME; left > 0 && group !== null && this.#open < MOST_OPEN; left--) {
+    if (group === null) return;
+    const handle = guardedHandle(group, gatewayOf(this.#service));
+    for (let left = AT_A_TIME; left > 0 && this.#open < MOST_OPEN; left--) {
       this.#open++;
-      group.submit(orderOf(this.#sent++), () => {
+      handle.submit(orderOf(this.#sent++), () => {
         this.#open--;
       });
     }

@@ -71,6 +71,12 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
       'As much as the node may keep in memory waits already, or as many connections are open. Nothing was sent.',
     advice: 'Try again after `retryAfterMs`, or await `ready()` before each call. `bound` names the limit.',
   },
+  OUT_OF_MEMORY: {
+    about: 'calls',
+    meaning: 'A voter has too little memory left for this write. The write was not applied.',
+    advice:
+      'Delete keys, let workers drain the queues, or give all nodes more memory. The message names the node.',
+  },
   GROUP_CLOSED: {
     about: 'calls',
     meaning: 'The group, or this handle of it, was closed on this node.',

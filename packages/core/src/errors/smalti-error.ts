@@ -55,6 +55,7 @@ export type ErrorCode =
   | 'OVERTAKEN'
   | 'ABORTED'
   | 'OVERLOADED'
+  | 'OUT_OF_MEMORY'
   | 'GROUP_CLOSED'
   | 'MACHINE_FAILED'
   | 'REJECTED'

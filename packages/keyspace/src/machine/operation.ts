@@ -10,6 +10,12 @@ export type Fields = Readonly<Record<string, Field<unknown>>>;
 
 type ValuesOf<F extends Fields> = { readonly [Name in keyof F]: ValueOf<F[Name]> };
 
+/**
+ * How a command is queued during a burst of calls. A `renewal` extends a lease and may overtake other calls. A `completion` ends a lease: it
+ * has reserved capacity but keeps call order, so that an earlier write cannot land under the next holder.
+ */
+export type Priority = 'renewal' | 'completion' | 'normal';
+
 /** An operation is one row of the machine's table: a command or a query. A released row keeps its bytes and its behaviour. */
 export interface Operation<Op extends string, F extends Fields> {
   readonly op: Op;
@@ -19,6 +25,8 @@ export interface Operation<Op extends string, F extends Fields> {
   readonly since: 1 | 2 | 3 | 4;
   /** Set if the operation can make the state larger, so that it is refused while a voter is out of memory. */
   readonly grows?: true;
+  /** Default: `normal`. */
+  priority?(operation: ValuesOf<F>): Priority;
   /** False if the operation cannot be a step of a transaction. */
   readonly step?: false;
   readonly fields: F;
@@ -27,6 +35,8 @@ export interface Operation<Op extends string, F extends Fields> {
     encode(number: number, operation: ValuesOf<F>): Uint8Array;
     decode(reader: Latin1Reader): { readonly op: NoInfer<Op> } & ValuesOf<F>;
   };
+  /** Returns the older operation that is sent instead while `since` is not in force. */
+  fallback?(operation: ValuesOf<F>): { readonly op: string };
   /** Must be deterministic: it uses only the database and the operation. An error result means that nothing was changed. */
   run(database: Database, operation: ValuesOf<F>): KvResult;
   /**

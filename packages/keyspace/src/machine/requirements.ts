@@ -1,5 +1,5 @@
 import { operationOf } from './operations.ts';
-import type { KvCommand, KvCondition } from './types.ts';
+import type { KvCommand, KvCondition, KvStep } from './types.ts';
 
 /** Returns true if the command can make the state larger. As in Redis, that includes storing a shorter value, but not setting an expiry. */
 export function needsMemory(command: KvCommand): boolean {
@@ -17,6 +17,18 @@ export function needsVersion(command: KvCommand): number {
   for (const condition of command.conditions) version = Math.max(version, versionOf(condition));
   for (const { op } of command.steps) version = Math.max(version, operationOf(op).since);
   return version;
+}
+
+/** Replaces each operation that machine version `version` lacks by its fallback, if it has one. */
+export function downgrade(command: KvCommand, version: number): KvCommand {
+  if (command.op !== 'transaction') return fallbackOf(command, version);
+  if (needsVersion(command) <= version) return command;
+  return { ...command, steps: command.steps.map((step) => fallbackOf(step, version)) };
+}
+
+function fallbackOf<Step extends KvStep>(step: Step, version: number): Step {
+  const { since, fallback } = operationOf(step.op);
+  return since <= version || fallback === undefined ? step : (fallback(step) as Step);
 }
 
 function versionOf(condition: KvCondition): number {

@@ -85,6 +85,7 @@ const settle = operation({
   op: 'settle',
   number: 114,
   since: 3,
+  priority: ({ how }) => (how === 'keep' ? 'renewal' : 'completion'),
   fields: {
     name: text,
     id: text,

@@ -25,6 +25,7 @@ const acquire = operation({
   op: 'acquire',
   number: 110,
   since: 3,
+  priority: ({ when }) => (when === 'held' ? 'renewal' : 'normal'),
   // It needs no room while memory is full: who cannot renew a lock does its work for nothing.
   step: false,
   fields: {
@@ -56,6 +57,7 @@ const release = operation({
   op: 'release',
   number: 111,
   since: 3,
+  priority: () => 'completion',
   step: false,
   fields: { name: text, holder: text },
   run({ system }, { name, holder }) {

@@ -1,3 +1,4 @@
+import type { TypedCalls } from '../gateway/index.ts';
 import { KvNode, type NodeParts } from '../node/index.ts';
 import type { KvGroup } from '../service/index.ts';
 import { keysOf, type MemberOptions, memberSettings } from './member-options.ts';
@@ -5,7 +6,7 @@ import { errorInOptions, loggerInOptions } from './option-names.ts';
 import { StartLogger, waitForGroup } from './wait-for-group.ts';
 
 /** A node whose group is there. */
-export type Member = KvNode & { readonly group: KvGroup };
+export type Member = KvNode & { readonly group: KvGroup; readonly calls: TypedCalls };
 
 /**
  * Has this process be a member of a group, opens the servers that it is to have, and waits until the group can be read and written.

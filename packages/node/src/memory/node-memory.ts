@@ -1,138 +1,200 @@
 import type { Clock, Logger, Timer } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
-import type { MemoryUse } from '@smalti/raft';
+import type { FreeMemory, MemoryUse } from '@smalti/raft';
 import type { KvGroup, KvMemory } from '../service/index.ts';
 import type { Heap } from './heap.ts';
 import { HeapMeter } from './heap-meter.ts';
+import { ProcessMeter } from './process-meter.ts';
 
 /**
- * The part of a limit that may be used. From 80 % of its heap on V8 ends a process that collects more than it works, and
- * what was begun before the limit still has to find its place.
+ * The share of the heap, or of the machine, that may be used. From 80 % of its heap on, V8 ends a process that collects more than it works,
+ * and commands that were admitted earlier still need room.
  */
 const SHARE = 3 / 4;
-/** How often the group is told, in milliseconds. */
-const EVERY_MS = 200;
-/** How soon V8 is asked to collect again while there is none left, at first and at most, in milliseconds. */
-const ASK_MS = 5_000;
-const MOST_ASK_MS = 60_000;
-/** How often it is said that writes are refused, in milliseconds. */
-const SAY_EVERY_MS = 60_000;
+/** The share of the machine or container that the whole process may use. */
+const PROCESS_SHARE = 0.85;
+const REPORT_EVERY_MS = 200;
+/** The node also reports at once when its state has changed by this share of the limit. */
+const REPORT_SHARE = 1 / 128;
+/** While the node is full, it asks V8 to collect at intervals that double between these bounds. */
+const MIN_COLLECT_MS = 5_000;
+const MAX_COLLECT_MS = 60_000;
+const WARN_EVERY_MS = 60_000;
 const MIB = 1024 * 1024;
-/** Of the heap, what the state may use to be written faster during checkpoints: this part, and at most so many bytes. */
+/** The state may use this share of the heap, up to this many bytes, to be written faster during checkpoints. */
 const SPARE_SHARE = 1 / 16;
-const MOST_SPARE_BYTES = 40 * MIB;
+const MAX_SPARE_BYTES = 40 * MIB;
 
-/** What {@link NodeMemory} looks at. */
-export interface NodeMemoryParts {
+export interface NodeMemoryDeps {
   readonly heap: Heap;
-  /** Says how much memory it takes, in the heap and outside. */
+  /** Its `memory` counts bytes both in the heap and outside. */
   readonly state: Pick<KvMachine, 'memory' | 'allowHeap'>;
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
   readonly logger: Logger;
-  /** What the operator lets the node use, in bytes; null for what there is. */
+  /** `maxMemoryBytes`, or null if it is not set. */
   readonly limit: number | null;
 }
 
-/** Tells the group how much memory this node has, and whoever writes whether a member has none left. */
+/**
+ * Measures this node's memory against three limits (the heap, the state and the whole process), reports the tightest to the group, and
+ * provides the gateway with the free memory of the voters.
+ */
 export class NodeMemory implements KvMemory {
-  readonly #parts: NodeMemoryParts;
-  readonly #meter: HeapMeter;
-  readonly #stop: () => void;
+  readonly #deps: NodeMemoryDeps;
+  readonly #heapMeter: HeapMeter;
+  readonly #processMeter: ProcessMeter;
+  readonly #stopObserving: () => void;
+  readonly #closed = new AbortController();
   #group: KvGroup | null = null;
   #timer: Timer;
-  #wasFull = false;
-  #askAt = 0;
-  #askMs = ASK_MS;
-  #saidAt = Number.NEGATIVE_INFINITY;
+  #collectAt = 0;
+  #collectMs = MIN_COLLECT_MS;
+  #stateAtCollect = 0;
+  #warnedAt = Number.NEGATIVE_INFINITY;
+  /** The node reports again as soon as the size of its state leaves this range. */
+  #reportBelow = 0;
+  #reportAbove = 0;
+  /** The group's last figure, and a size of the state that it is known to include. */
+  #reported: FreeMemory | null = null;
+  #reportedState = 0;
+  #stateAtLastTick = 0;
 
-  constructor(parts: NodeMemoryParts) {
-    this.#parts = parts;
-    this.#meter = new HeapMeter(parts.heap, parts.state);
-    parts.state.allowHeap(Math.min(this.#heapLimit * SPARE_SHARE, MOST_SPARE_BYTES));
-    this.#stop = parts.heap.collected(() => {
-      this.#meter.collected();
-      this.#tell();
+  constructor(deps: NodeMemoryDeps) {
+    this.#deps = deps;
+    this.#heapMeter = new HeapMeter(deps.heap, deps.state);
+    this.#processMeter = new ProcessMeter(deps.heap, deps.state);
+    deps.state.allowHeap(Math.min(this.#heapLimit * SPARE_SHARE, MAX_SPARE_BYTES));
+    this.#stopObserving = deps.heap.collected(() => {
+      this.#heapMeter.collected();
+      this.#report();
     });
-    this.#timer = this.#later();
+    this.#timer = this.#scheduleTick();
   }
 
-  /** From now on that group is told. */
+  /** Starts reporting to the group. */
   serve(group: KvGroup): void {
     this.#group = group;
-    this.#tell();
+    this.#report();
+    void this.#followState(group);
   }
 
-  /**
-   * Strings of more than a megabyte are not in the heap: what the state takes counts by itself too, against the memory that
-   * the machine has. What is closer to its limit is told.
-   */
+  /** The use that is closest to its limit. The whole process is shown only when it is what would stop writes first. */
   get use(): MemoryUse {
-    const { heap, state, limit } = this.#parts;
-    const most = limit ?? Number.MAX_SAFE_INTEGER;
-    const inHeap = { used: this.#meter.needed, limit: this.#heapLimit };
-    const inAll = { used: state.memory, limit: Math.min(most, heap.machine * SHARE) };
-    const { used, limit: of } = inHeap.used / inHeap.limit >= inAll.used / inAll.limit ? inHeap : inAll;
-    return { used: Math.round(used), limit: Math.floor(of) };
-  }
-
-  get #heapLimit(): number {
-    const { heap, limit } = this.#parts;
-    return Math.min(limit ?? Number.MAX_SAFE_INTEGER, heap.limit * SHARE);
+    const uses = this.#uses();
+    const [heap, state, whole] = uses;
+    if (tightestOf(uses) === whole) return whole;
+    return heap.used / heap.limit >= state.used / state.limit ? heap : state;
   }
 
   get full(): readonly string[] {
-    const { used, limit } = this.use;
-    // The others may know a moment later, and this node need not.
-    if (used >= limit !== this.#wasFull) this.#tell();
+    this.#reportIfChanged();
     return this.#group?.memory.full ?? [];
+  }
+
+  /** A report takes time to arrive. All replicas grow alike, so the growth of this one since the report is deducted. */
+  get tightest(): FreeMemory | null {
+    const reported = this.#group?.memory.tightest ?? null;
+    const { memory } = this.#deps.state;
+    if (reported !== this.#reported) {
+      this.#reported = reported;
+      this.#reportedState = memory;
+    }
+    if (reported === null || memory <= this.#reportedState) return reported;
+    return { voter: reported.voter, bytes: reported.bytes - (memory - this.#reportedState) };
   }
 
   close(): void {
     this.#timer.cancel();
-    this.#stop();
+    this.#stopObserving();
+    this.#closed.abort();
   }
 
-  #later(): Timer {
-    return this.#parts.clock.setTimer(EVERY_MS, () => {
-      this.#meter.look();
-      this.#ask();
-      this.#tell();
-      this.#timer = this.#later();
+  get #heapLimit(): number {
+    const { heap, limit } = this.#deps;
+    return Math.min(limit ?? Number.MAX_SAFE_INTEGER, heap.limit * SHARE);
+  }
+
+  /** Short strings, and those of more than a megabyte, are outside the heap, so the state has a limit of its own. */
+  #uses(): readonly [heap: MemoryUse, state: MemoryUse, whole: MemoryUse] {
+    const { heap, state, limit } = this.#deps;
+    return [
+      useOf(this.#heapMeter.needed, this.#heapLimit),
+      useOf(state.memory, Math.min(limit ?? Number.MAX_SAFE_INTEGER, heap.machine * SHARE)),
+      useOf(this.#processMeter.needed, heap.machine * PROCESS_SHARE),
+    ];
+  }
+
+  /** Writes that enter at other nodes can fill this one between two ticks. */
+  async #followState(group: KvGroup): Promise<void> {
+    for await (const _ of group.when.advances('applied', { signal: this.#closed.signal }))
+      this.#reportIfChanged();
+  }
+
+  #scheduleTick(): Timer {
+    return this.#deps.clock.setTimer(REPORT_EVERY_MS, () => {
+      // A voter that has not reported for a whole interval had no news.
+      this.#reportedState = Math.max(this.#reportedState, this.#stateAtLastTick);
+      this.#stateAtLastTick = this.#deps.state.memory;
+      this.#heapMeter.look();
+      this.#report();
+      this.#collectIfFull();
+      this.#timer = this.#scheduleTick();
     });
   }
 
-  /**
-   * What filled the heap may be gone, as buffers of clients are. Nobody would know: where writes are refused, there is little
-   * that makes V8 collect.
-   */
-  #ask(): void {
-    const { clock, heap } = this.#parts;
+  /** Garbage may be what fills the node, and V8 has little reason to collect it while writes are refused. */
+  #collectIfFull(): void {
+    const { clock, heap } = this.#deps;
     const now = clock.now();
-    if (this.#meter.needed < this.#heapLimit) {
-      this.#askMs = ASK_MS;
-      this.#askAt = now;
-    } else if (now >= this.#askAt) {
+    const [inHeap, , whole] = this.#uses();
+    if (inHeap.used < inHeap.limit && whole.used < whole.limit) {
+      this.#collectMs = MIN_COLLECT_MS;
+      this.#collectAt = now;
+    } else if (now >= this.#collectAt) {
       heap.collect();
-      this.#askAt = now + this.#askMs;
-      this.#askMs = Math.min(MOST_ASK_MS, 2 * this.#askMs);
+      this.#stateAtCollect = this.#deps.state.memory;
+      this.#collectAt = now + this.#collectMs;
+      this.#collectMs = Math.min(MAX_COLLECT_MS, 2 * this.#collectMs);
     }
   }
 
-  #tell(): void {
-    const { use } = this;
-    this.#wasFull = use.used >= use.limit;
-    this.#group?.memory.report(use);
-    if (this.#wasFull) this.#say(use);
+  #reportIfChanged(): void {
+    const { memory } = this.#deps.state;
+    if (memory >= this.#reportAbove || memory <= this.#reportBelow) this.#report();
   }
 
-  #say({ used, limit }: MemoryUse): void {
-    const { clock, logger } = this.#parts;
-    if (clock.now() - this.#saidAt < SAY_EVERY_MS) return;
-    this.#saidAt = clock.now();
+  #report(): void {
+    this.#processMeter.measure();
+    const use = tightestOf(this.#uses());
+    const { memory } = this.#deps.state;
+    const free = use.limit - use.used;
+    const step = use.limit * REPORT_SHARE;
+    // Crossing the limit is always reported, in either direction.
+    this.#reportAbove = memory + (free > 0 ? Math.min(step, free) : step);
+    this.#reportBelow = memory - (free > 0 ? step : Math.min(step, 1 - free));
+    this.#group?.memory.report(use);
+    if (free > 0) return;
+    this.#warn(use);
+    // Deleted data stays in the process until it is collected, so deletes bring the next collection forward.
+    if (memory <= this.#stateAtCollect - step) this.#collectAt = 0;
+  }
+
+  #warn({ used, limit }: MemoryUse): void {
+    const { clock, logger } = this.#deps;
+    if (clock.now() - this.#warnedAt < WARN_EVERY_MS) return;
+    this.#warnedAt = clock.now();
     logger.warn(
       'no memory is left for a larger state: the group refuses writes that need some, if this node votes. Delete keys, or ' +
-        'give the node more (--max-old-space-size of Node.js, or --max-memory)',
+        'give the node more (a larger container, --max-old-space-size of Node.js, or --max-memory)',
       { usedMiB: Math.round(used / MIB), limitMiB: Math.round(limit / MIB) },
     );
   }
+}
+
+function useOf(used: number, limit: number): MemoryUse {
+  return { used: Math.round(used), limit: Math.floor(limit) };
+}
+
+function tightestOf(uses: readonly MemoryUse[]): MemoryUse {
+  return uses.reduce((a, b) => (b.limit - b.used < a.limit - a.used ? b : a));
 }

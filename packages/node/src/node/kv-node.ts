@@ -4,6 +4,7 @@ import { NodeScheduler, nodePlatform } from '@smalti/platform-node';
 import type { Order, Platform } from '@smalti/raft';
 import type { WsTransport } from '@smalti/transport-ws';
 import { AuditLog } from '../audit/index.ts';
+import { gatewayOf, TypedCalls } from '../gateway/index.ts';
 import { NodeMemory, processHeap } from '../memory/index.ts';
 import { NodeMetrics } from '../metrics/index.ts';
 import { ClusterOverview } from '../overview/cluster-overview.ts';
@@ -66,6 +67,8 @@ export class KvNode implements KvService {
   readonly scheduler = new NodeScheduler();
   checkpoints: KvService['checkpoints'] = null;
   memory: NodeMemory | null = null;
+  /** The calls of the typed API; null until the log is open. */
+  calls: TypedCalls | null = null;
   readonly overview = new ClusterOverview(this);
   readonly times = new CommandTimes();
   readonly metrics = new NodeMetrics(this);
@@ -158,7 +161,7 @@ export class KvNode implements KvService {
   }
 
   /**
-   * Lets another node lead, answers what clients ask until they are let go, leaves the group, and lets go of everything.
+   * Flushes the typed API's writes, lets another node lead, answers what clients ask until they are let go, leaves the group, and lets go of everything.
    * Idempotent.
    */
   close(): Promise<void> {
@@ -168,6 +171,7 @@ export class KvNode implements KvService {
 
   async #close(): Promise<void> {
     for (const done of this.#early) done();
+    await this.calls?.flush();
     await this.#handOver();
     await this.#servers?.drain(DRAIN_MS);
     const failures: unknown[] = [];
@@ -293,6 +297,7 @@ export class KvNode implements KvService {
     const since = clock.now();
     this.#aliveMs = () => clock.now() - since;
     this.group = group;
+    this.calls = new TypedCalls(group, gatewayOf(this), clock);
     this.memory?.serve(group);
     this.overview.serve(group);
     void tellAll(group.events(), [this.overview, this.metrics]);

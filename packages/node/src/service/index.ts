@@ -2,7 +2,7 @@ export { Access, isLoopback } from './access.ts';
 export { type Address, splitAddress } from './address.ts';
 export { FOLLOWED, followedMembers, membersAsLed } from './followed-members.ts';
 export type { KvCheckpoints, KvLease } from './kv-checkpoints.ts';
-export { type KvMemory, memoryTrouble } from './kv-memory.ts';
+export { type KvMemory, MEMORY_ADVICE, memoryTrouble } from './kv-memory.ts';
 export {
   type KvAudit,
   type KvGroup,

@@ -1,20 +1,21 @@
 import type { MemoryUse } from '@smalti/raft';
 
-/** Memory, as far as the servers of a node need to know. */
+/** The memory of a node and of its group's voters. */
 export interface KvMemory {
-  /** Of this node. */
+  /** The use and limit of this node. */
   readonly use: MemoryUse;
-  /** Voters that have none left for a larger state: as long as there is one, writes that need memory are refused. */
+  /** The voters that have reached their limit. While there is one, writes that need memory are refused. */
   readonly full: readonly string[];
+  /** The voter with the least free memory, and its free bytes; null or absent if that is unknown. */
+  readonly tightest?: { readonly voter: string; readonly bytes: number } | null;
 }
 
-/** Why writes that need memory are refused, and what to do; null if they are not. */
-export function memoryTrouble(memory: KvMemory | null | undefined): string | null {
+export const MEMORY_ADVICE = 'delete keys, let workers drain the queues, or give the node more memory';
+
+/** Returns why writes that need memory are refused and what to do, or null if no voter is full. */
+export function memoryTrouble(memory: Pick<KvMemory, 'full'> | null | undefined): string | null {
   const full = memory?.full ?? [];
   if (full.length === 0) return null;
   const have = full.length === 1 ? 'has' : 'have';
-  return (
-    `${full.join(', ')} ${have} no memory left for a larger state, so writes that need some are refused: delete keys, or give ` +
-    'the node more memory'
-  );
+  return `${full.join(', ')} ${have} no memory left for a larger state, so writes that need some are refused: ${MEMORY_ADVICE}`;
 }

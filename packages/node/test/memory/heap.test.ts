@@ -4,23 +4,34 @@ import { lastingLimit, processHeap } from '../../src/memory/heap.ts';
 const MIB = 1024 * 1024;
 
 describe('the heap of a process', () => {
+  const [NODE_22, NODE_24] = ['12.4.254.21-node.33', '13.6.233.10-node.28'];
+
   it.each([
-    // As these versions tell it, with --max-old-space-size=512.
-    [560, [], '12.4.254.21-node.33', 512],
-    [704, [], '13.6.233.10-node.28', 512],
-    [560, ['--max-semi-space-size=16'], '13.6.233.10-node.28', 512],
-    [704, ['--max-old-space-size=512', '--max_semi_space_size=64'], '11.3.244.8-node.30', 512],
-    // What cannot be is not believed.
-    [560, ['--max-semi-space-size=1000'], '13.6.233.10-node.28', 140],
-  ])('has for what lasts what is left of %d MiB with %j, V8 %s', (limit, options, v8, lasting) => {
-    expect(lastingLimit(limit * MIB, options, v8)).toBe(lasting * MIB);
-  });
+    // These limits were read from Node.js: on a large machine with --max-old-space-size=512, and in containers without it.
+    [560, 24_000, [], NODE_22, 512],
+    [704, 24_000, [], NODE_24, 512],
+    [560, 24_000, ['--max-semi-space-size=16'], NODE_24, 512],
+    [704, 24_000, ['--max-old-space-size=512', '--max_semi_space_size=64'], NODE_22, 512],
+    [259, 256, [], NODE_24, 256],
+    [259, 512, [], NODE_24, 256],
+    [560, 1_024, [], NODE_24, 512],
+    [1_120, 2_048, [], NODE_24, 1_024],
+    [524, 1_024, [], NODE_22, 512],
+    // An impossible semi-space leaves a quarter of the limit.
+    [560, 24_000, ['--max-semi-space-size=1000'], NODE_24, 140],
+  ])(
+    'finds the old generation in a limit of %d MiB on %d MiB with %j, V8 %s',
+    (limit, machine, options, v8, old) => {
+      expect(lastingLimit(limit * MIB, options, v8, machine * MIB)).toBe(old * MIB);
+    },
+  );
 
   it('is measured', () => {
     expect(processHeap.lasting).toBeGreaterThan(MIB);
     expect(processHeap.used).toBeGreaterThanOrEqual(processHeap.lasting);
     expect(processHeap.limit).toBeGreaterThan(processHeap.used);
     expect(processHeap.machine).toBeGreaterThan(MIB);
+    expect(Math.min(processHeap.resident, processHeap.allocated)).toBeGreaterThan(MIB);
     processHeap.collected(() => {})();
     processHeap.collect();
   });

@@ -10,6 +10,8 @@ const heap = {
   lasting: 100,
   limit: 1_600,
   machine: 80_000,
+  resident: 0,
+  allocated: 0,
   collected: (look: () => void) => collect(look),
   collect: () => void asked.push(now),
 };
@@ -21,6 +23,8 @@ const asked: number[] = [];
 let told: MemoryUse[];
 let warned: string[];
 let memory: NodeMemory;
+let tightest: { voter: string; bytes: number } | null;
+let applied: () => void;
 
 function collect(look: () => void): () => void {
   looks = look;
@@ -53,14 +57,21 @@ function group(): KvGroup {
     get full() {
       return full();
     },
+    get tightest() {
+      return tightest;
+    },
   };
-  return { memory: members } as unknown as KvGroup;
+  async function* advances() {
+    for (;;) yield await new Promise<void>((resolve) => (applied = resolve));
+  }
+  return { memory: members, when: { advances } } as unknown as KvGroup;
 }
 
 beforeEach(() => {
   [now, told, warned] = [0, [], []];
   asked.length = 0;
-  Object.assign(heap, { used: 100, lasting: 100, limit: 1_600 });
+  Object.assign(heap, { used: 100, lasting: 100, limit: 1_600, resident: 0, allocated: 0 });
+  tightest = null;
   state.memory = 0;
   memory = make(LIMIT);
   memory.serve(group());
@@ -133,6 +144,44 @@ describe('the memory of a node', () => {
     now += 200;
     timer?.();
     expect(asked).toHaveLength(8);
+  });
+
+  it('reports growth when it is applied, without waiting for the timer', async () => {
+    state.memory = 500;
+    applied();
+    await vi.waitFor(() => expect(told.at(-1)).toEqual({ used: 600, limit: LIMIT }), { interval: 1 });
+  });
+
+  it('deducts the growth that the report of another voter cannot include yet', () => {
+    tightest = { voter: 'n2', bytes: 300 };
+    expect(memory.tightest?.bytes).toBe(300);
+    state.memory = 200;
+    expect(memory.tightest).toEqual({ voter: 'n2', bytes: 100 });
+    timer?.();
+    expect(memory.tightest?.bytes).toBe(100);
+    timer?.();
+    expect(memory.tightest?.bytes).toBe(300);
+  });
+
+  it('is full when the whole process nears the container limit, until deletes free memory that stays resident', () => {
+    memory = make(null);
+    memory.serve(group());
+    const measure = (figures: { state: number; resident: number; allocated: number }) => {
+      state.memory = figures.state;
+      Object.assign(heap, { resident: figures.resident, allocated: figures.allocated });
+      timer?.();
+      return memory.full;
+    };
+    expect(measure({ state: 30_000, resident: 67_000, allocated: 50_000 })).toEqual([]);
+    expect(measure({ state: 31_000, resident: 69_000, allocated: 52_000 })).toEqual(['n1']);
+    expect([memory.use, asked.length]).toEqual([{ used: 69_000, limit: 68_000 }, 1]);
+    // The deleted data is garbage, so V8 is asked to collect again at once.
+    expect(measure({ state: 10_000, resident: 69_000, allocated: 52_000 })).toEqual(['n1']);
+    expect(asked).toHaveLength(2);
+    expect(measure({ state: 10_000, resident: 69_000, allocated: 31_000 })).toEqual([]);
+    expect(measure({ state: 15_000, resident: 69_000, allocated: 36_000 })).toEqual([]);
+    // The allocator takes new memory instead of reusing the freed memory.
+    expect(measure({ state: 16_000, resident: 70_000, allocated: 37_000 })).toEqual(['n1']);
   });
 
   it('says once a minute that none is left, and nothing after its end', () => {

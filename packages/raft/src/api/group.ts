@@ -263,6 +263,14 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
    * with `ABORTED`, `TIMEOUT`, `GROUP_CLOSED`, `MACHINE_FAILED` or `STOPPED`.
    */
   ready(options?: ReadyOptions): Promise<void>;
+  /**
+   * Returns false if a call made right now would be refused with `OVERLOADED`. Unlike {@link ready} it is synchronous, so a caller that
+   * queues its calls can keep them in order.
+   *
+   * @param bytes the size of the encoded command, or null for a strong query.
+   * @param timeoutMs the timeout that the call will have. Default 10,000.
+   */
+  hasRoom?(bytes: number | null, timeoutMs?: number): boolean;
 }
 
 /** A group on this node. Joining the same group twice gives the same one. */

@@ -42,4 +42,13 @@ export interface GroupMemory {
    * that is gone counts for ten minutes more: it is to find a state for which it has room when it was started again.
    */
   readonly full: readonly PeerId[];
+  /** The voter with the least free memory, or null if no voter has reported. The object is replaced only when its figures change. */
+  readonly tightest?: FreeMemory | null;
+}
+
+/** How far a voter is from its memory limit. */
+export interface FreeMemory {
+  readonly voter: PeerId;
+  /** The limit minus the use, as last reported. It is 0 or less if the voter is full. */
+  readonly bytes: number;
 }

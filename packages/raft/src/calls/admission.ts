@@ -171,6 +171,20 @@ export class Admission {
     this.#take(share, waiting, bytes);
   }
 
+  /** Returns true if {@link admit} would accept the command. */
+  hasRoomForCommand(share: Amount, bytes: number, timeoutMs: number): boolean {
+    return (
+      this.#ofHandle.hasRoom(share, bytes, false) &&
+      this.#ofGroup.hasRoom(this.#commands, bytes, share.calls > 0) &&
+      !(this.#isFull && this.#backlog.refusal(this.#commands.calls + 1, timeoutMs) !== null)
+    );
+  }
+
+  /** Returns true if {@link takeRead} would accept a read. */
+  hasRoomForRead(share: Amount): boolean {
+    return this.#ofHandle.hasRoom(share, 0, false) && this.#ofGroup.hasRoom(this.#reads, 0, share.calls > 0);
+  }
+
   /** A command waits that nobody refuses, and no handle waits for. */
   take(bytes: number): void {
     this.#commands.take(bytes);

@@ -1,4 +1,5 @@
 import { type Codec, type Cursor, type Outcome, SmaltiError, type StateMachine } from '@smalti/core';
+import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
 import { callError, handleClosed } from '../api/errors.ts';
 import type {
   Answer,
@@ -21,7 +22,7 @@ import type { Commands } from './commands.ts';
 import type { EndedCalls } from './ended-calls.ts';
 import { HandleCalls } from './handle-calls.ts';
 import type { Reads } from './reads.ts';
-import { checkedId, type RequestKind, type Settle, type Settlement } from './request.ts';
+import { checkedId, ENVELOPE_BYTES, type RequestKind, type Settle, type Settlement } from './request.ts';
 
 /** What handles need of their group. */
 export interface HandlePort<Command, Query, Result> {
@@ -153,6 +154,14 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   ready(options: ReadyOptions = {}): Promise<void> {
     const refusal = this.#refusal('none');
     return refusal === null ? this.#port.admission.ready(this.#calls, options) : Promise.reject(refusal);
+  }
+
+  hasRoom(bytes: number | null, timeoutMs = DEFAULT_TIMEOUT_MS): boolean {
+    const { admission } = this.#port;
+    const { share } = this.#calls;
+    return bytes === null
+      ? admission.hasRoomForRead(share)
+      : admission.hasRoomForCommand(share, bytes + ENVELOPE_BYTES, timeoutMs);
   }
 
   /** Why nothing can be done on this node any more, or null. */

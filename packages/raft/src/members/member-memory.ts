@@ -1,6 +1,6 @@
 import { type Bond, type MemberKey, memberId, type PeerId, SmaltiError } from '@smalti/core';
 import type { Memory } from '@smalti/wire';
-import type { GroupMemory, MemoryUse } from '../api/memory.ts';
+import type { FreeMemory, GroupMemory, MemoryUse } from '../api/memory.ts';
 import { isVoter, votersOf } from '../engine/quorum.ts';
 import { type Bonds, keyOfBond } from '../group/bonds.ts';
 import type { GroupContext } from '../group/context.ts';
@@ -41,6 +41,7 @@ export class MemberMemory implements GroupMemory {
   #told: Omit<Memory, 'type'> | null = null;
   /** False if nobody can be full: asked with every command. */
   #some = false;
+  tightest: FreeMemory | null = null;
 
   constructor(
     context: Pick<GroupContext, 'self' | 'platform' | 'consensus'>,
@@ -106,6 +107,7 @@ export class MemberMemory implements GroupMemory {
     const keys = [this.#context.self, ...this.#heard.keys()];
     this.#some =
       keys.some((key) => this.#isFull(key)) || [...this.#heard.values()].some(({ full }) => full.length > 0);
+    this.#findTightest();
     if (this.#own === null) return;
     const news = this.#news(this.#own);
     if (!this.#isNews(news)) return;
@@ -134,13 +136,28 @@ export class MemberMemory implements GroupMemory {
     return bond.protocol < MEMORY_SINCE || this.#wire.sendControl(bond, { type: 'memory', ...news });
   }
 
-  /** Null if it has not told this node. One that is gone will find what was added since. */
+  #findTightest(): void {
+    let found: FreeMemory | null = null;
+    for (const key of votersOf(this.#context.consensus.configuration)) {
+      const bytes = this.#freeBytes(key);
+      if (bytes !== null && (found === null || bytes < found.bytes)) found = { voter: memberId(key), bytes };
+    }
+    if (found?.voter !== this.tightest?.voter || found?.bytes !== this.tightest?.bytes) this.tightest = found;
+  }
+
+  /** Returns null if the member has not reported to this node. */
   #isFull(key: MemberKey): boolean | null {
-    if (key === this.#context.self) return this.#own === null ? null : this.#own.used >= this.#own.limit;
+    const bytes = this.#freeBytes(key);
+    return bytes === null ? null : bytes <= 0;
+  }
+
+  /** A member that is gone is charged for this node's growth since then, because it must apply those entries when it returns. */
+  #freeBytes(key: MemberKey): number | null {
+    if (key === this.#context.self) return this.#own === null ? null : this.#own.limit - this.#own.used;
     const heard = this.#heard.get(key);
     if (heard === undefined) return null;
     const added = heard.gone === null ? 0 : (this.#own?.used ?? 0) - heard.gone.used;
-    return heard.used + Math.max(0, added) >= heard.limit;
+    return heard.limit - heard.used - Math.max(0, added);
   }
 
   /** Somebody whom this node hears has heard so of one that it does not. */

@@ -65,7 +65,8 @@ export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorWords
   },
   OUT_OF_MEMORY: {
     meaning: 'A voter has no memory left for a larger state.',
-    advice: 'Delete keys, or give all nodes more memory. The message names the node.',
+    advice:
+      'Delete keys, let workers drain the queues, or give all nodes more memory. The message names the node.',
   },
   INTERNAL: { meaning: 'The server has a bug.', advice: 'Its log has the details.' },
 };

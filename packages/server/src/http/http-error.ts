@@ -60,6 +60,7 @@ const STATUS: ReadonlyMap<ErrorCode, ContentfulStatusCode> = new Map([
   ['REPLY_GONE', 410],
   ['INDEX_PASSED', 410],
   ['TIMEOUT', 504],
+  ['OUT_OF_MEMORY', 507],
   ['MACHINE_FAILED', 500],
   ['MEMBERSHIP_REFUSED', 409],
   ['SKIP_REFUSED', 409],

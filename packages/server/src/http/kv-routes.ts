@@ -1,6 +1,6 @@
 import type { ClientSessionId, Cursor } from '@smalti/core';
-import { type KvCommand, type KvResult, needsMemory } from '@smalti/keyspace';
-import { type KvGroup, type KvService, memoryTrouble } from '@smalti/node/internal';
+import type { KvCommand, KvResult } from '@smalti/keyspace';
+import { gatewayOf, guardedHandle, type KvGroup, type KvService } from '@smalti/node/internal';
 import type { CommandOptions, Consistency } from '@smalti/raft';
 import type { Context } from 'hono';
 import { Hono } from 'hono';
@@ -83,14 +83,9 @@ function inPieces(value: string): ReadableStream<Uint8Array> {
 }
 
 async function execute(context: Context<HttpEnv>, service: KvService, command: KvCommand): Promise<KvResult> {
-  const group = await openGroup(service);
-  const trouble = needsMemory(command) ? memoryTrouble(service.memory) : null;
-  if (trouble !== null) {
-    service.metrics?.meter.count('group.errors', 1, { code: 'OUT_OF_MEMORY' });
-    throw new HttpError(507, 'OUT_OF_MEMORY', trouble, 'not-applied');
-  }
+  const handle = guardedHandle(handleOf(context, await openGroup(service)), gatewayOf(service));
   const { result, at } = await traced(context, service, command.op, () =>
-    handleOf(context, group).execute(command, numberOf(context)),
+    handle.execute(command, numberOf(context)),
   );
   mark(context, at);
   return result;

@@ -1,5 +1,5 @@
 import type { KvCommand } from '@smalti/keyspace';
-import type { Access, KvHandle, KvService } from '@smalti/node/internal';
+import type { Access, Gateway, KvHandle, KvService } from '@smalti/node/internal';
 import type { CommandOptions } from '@smalti/raft';
 import { CommandRun } from './command-run.ts';
 import type { HttpWarning } from './http-warning.ts';
@@ -117,6 +117,7 @@ export interface ServerFacts {
   readonly maxCommandBytes: number;
   /** Of the state machine: the version that is in force here. */
   readonly machineVersion: number;
+  readonly gateway: Gateway;
   readonly httpWarning: HttpWarning;
   readonly sharedRuns: SharedRuns;
   readonly access: Access;

@@ -3,6 +3,8 @@ import type { Logger } from '@smalti/core';
 import {
   Access,
   boundAddress,
+  type Gateway,
+  gatewayOf,
   type KvService,
   listenOn,
   type NodeTls,
@@ -38,6 +40,7 @@ export class RespServer implements ServerFacts {
   readonly startedAt = performance.now();
   readonly httpWarning: HttpWarning;
   readonly access: Access;
+  readonly gateway: Gateway;
   readonly sharedRuns: SharedRuns;
   readonly #service: KvService;
   readonly #logger: Logger;
@@ -49,7 +52,6 @@ export class RespServer implements ServerFacts {
   readonly #connections = new Set<RespConnection>();
   readonly #memory: ClientMemory;
   #closed: Promise<void> | null = null;
-  #machineVersion = 1;
   #totalConnections = 0;
   #refused = 0;
   /** Of the last connection that is served, as `CLIENT ID` tells it. */
@@ -69,6 +71,7 @@ export class RespServer implements ServerFacts {
     this.access = access;
     this.httpWarning = new HttpWarning(logger);
     this.#limits = { ...DEFAULT_RESP_LIMITS, ...limits };
+    this.gateway = gatewayOf(service);
     this.sharedRuns = new SharedRuns(service, this.#limits);
     this.#reserve = new DescriptorReserve(logger);
     this.#memory = new ClientMemory(this.#limits.maxClientBytes, this.#connections, logger);
@@ -100,12 +103,7 @@ export class RespServer implements ServerFacts {
   }
 
   get machineVersion(): number {
-    const { group, machine } = this.#service;
-    // It is never lowered: nobody is asked any more once it is the newest.
-    if (this.#machineVersion < machine.version) {
-      this.#machineVersion = group?.status().machineVersion.inForce ?? 1;
-    }
-    return this.#machineVersion;
+    return this.gateway.version;
   }
 
   get totalConnections(): number {

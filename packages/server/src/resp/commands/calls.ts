@@ -1,4 +1,5 @@
-import { type KvCommand, type KvResult, needsMemory } from '@smalti/keyspace';
+import type { KvCommand, KvResult } from '@smalti/keyspace';
+import type { Gateway, Refusal } from '@smalti/node/internal';
 import { errorReply } from '../error-reply.ts';
 import { bulk, double, failure, integer, nil, OK, type Protocol } from '../reply.ts';
 import type { Answered } from '../steps.ts';
@@ -17,19 +18,26 @@ export function submit(call: Call, command: KvCommand, render: Render = asItIs):
     return null;
   }
   const { connection } = call;
-  const { service, run } = connection;
+  const { gateway } = connection.server;
   if (!connection.isServed) return LOADING;
-  if (service.memory != null && service.memory.full.length > 0 && needsMemory(command)) {
-    service.metrics?.meter.count('group.errors', 1, { code: 'OUT_OF_MEMORY' });
-    const aborted = command.op === 'transaction' ? 'EXECABORT Transaction discarded because of: ' : '';
-    return failure(aborted + OUT_OF_MEMORY);
-  }
+  // Each command is admitted by itself, before it joins a batch: a refused SET must not fail the DEL beside it.
+  const verdict = gateway.admit(command);
+  if (verdict.refused !== null) return refusalReply(gateway, command, verdict);
   const numbered = call.number !== undefined;
   const answered: Answered = (error, result) => {
+    gateway.release(verdict);
     answer(call, result === null ? errorReply(error, numbered) : render(result, rendererOf(call)));
   };
-  if (numbered || !run.take(command, call.words, answered)) connection.submit(command, answered, call.number);
+  if (numbered || !connection.run.take(verdict.command, call.words, answered))
+    connection.submit(verdict.command, answered, call.number);
   return null;
+}
+
+function refusalReply(gateway: Gateway, command: KvCommand, refusal: Refusal): string {
+  if (refusal.refused !== 'memory') return errorReply(gateway.errorOf(refusal));
+  gateway.count(refusal);
+  const aborted = command.op === 'transaction' ? 'EXECABORT Transaction discarded because of: ' : '';
+  return failure(aborted + OUT_OF_MEMORY);
 }
 
 function answer(call: Call, reply: string | null): void {

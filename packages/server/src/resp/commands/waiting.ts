@@ -130,7 +130,7 @@ class Waiter {
     this.#call.reply(text);
   }
 
-  /** By a handle of its own: that of the connection is closed. */
+  /** Uses its own handle, because the connection's is closed. It bypasses the memory check: a refusal would lose the element. */
   #putBack(taken: KvResult): void {
     const command = this.#taking.putBack(taken);
     const handle = command === null ? undefined : this.#call.connection.service.group?.handle();

@@ -1,0 +1,312 @@
+import type { Clock, Outcome, SmaltiError, Timer } from '@smalti/core';
+import {
+  downgrade,
+  type KvCommand,
+  type KvQuery,
+  type KvResult,
+  needsMemory,
+  needsVersion,
+  sizeOf,
+} from '@smalti/keyspace';
+import {
+  type Answer,
+  type CallOptions,
+  type Consistency,
+  type Executed,
+  GroupError,
+  Overloaded,
+} from '@smalti/raft';
+import type { KvHandle } from '../service/index.ts';
+import type { Admitted, Gateway, Refusal } from './gateway.ts';
+
+/** A call without `timeoutMs` fails when no call of its queue has succeeded for this long. It waits for a machine version no longer. */
+const DEFAULT_TIMEOUT_MS = 10_000;
+/** While calls wait, the queue checks deadlines, the machine version and the group's capacity at this interval. */
+const POLL_MS = 10;
+/** Bounds the commands that were sent and have not settled. A lease renewal enters the log behind no more than these. */
+const MAX_IN_FLIGHT_BYTES = 8 * 1024 * 1024;
+/** The memory of a waiting call besides its arguments: its record, promises and closures. */
+const CALL_BYTES = 512;
+/** Completions may exceed the queue's bound by this share of it. */
+const RESERVED_SHARE = 1 / 8;
+/** The last machine version whose operations have no fallbacks. */
+const FALLBACK_VERSION = 3;
+
+type Request =
+  | { readonly command: KvCommand; readonly query?: undefined }
+  | { readonly command?: undefined; readonly query: KvQuery; readonly consistency: Consistency };
+
+/** A call from when it is made until it has settled. Waiting calls form a doubly linked list, so that any of them can leave at once. */
+interface Call {
+  readonly request: Request;
+  readonly options: CallOptions;
+  readonly bytes: number;
+  readonly calledAt: number;
+  readonly resolve: (value: never) => void;
+  readonly reject: (error: unknown) => void;
+  previous: Call | null;
+  next: Call | null;
+}
+
+/** The calls that wait with one signal. They share a listener, because Node.js takes linear time to add one. */
+interface Listening {
+  readonly calls: Set<Call>;
+  readonly onAbort: () => void;
+}
+
+export interface CallQueueDeps {
+  readonly gateway: Gateway;
+  readonly handle: KvHandle;
+  readonly clock: Pick<Clock, 'now' | 'setTimer'>;
+  /** Bounds the memory of the waiting calls. A call beyond it fails with `OVERLOADED`. */
+  readonly maxWaitingBytes: number;
+}
+
+/** Sends commands and strong reads through one handle in call order. A call waits here until the group has capacity for it. */
+export class CallQueue {
+  readonly #deps: CallQueueDeps;
+  #first: Call | null = null;
+  #last: Call | null = null;
+  #waitingBytes = 0;
+  #inFlightBytes = 0;
+  readonly #signals = new Map<AbortSignal, Listening>();
+  #timer: Timer | null = null;
+  #isSendDue = false;
+  /** No waiting call expires before this time. */
+  #nextDeadline = Number.POSITIVE_INFINITY;
+  /** When the queue last made progress while calls were waiting. */
+  #progressAt = Number.NEGATIVE_INFINITY;
+  #ended: SmaltiError | null = null;
+
+  constructor(deps: CallQueueDeps) {
+    this.#deps = deps;
+  }
+
+  /** True if a read would be sent without waiting. */
+  get takesRead(): boolean {
+    return this.#first === null && this.#deps.handle.hasRoom?.(null) !== false;
+  }
+
+  /** @param isReserved lets the command use the reserved capacity. */
+  execute(command: KvCommand, options: CallOptions, isReserved: boolean): Promise<Executed<KvResult>> {
+    return this.#call({ command }, options, isReserved);
+  }
+
+  query(query: KvQuery, consistency: Consistency, options: CallOptions): Promise<Answer<KvResult>> {
+    return this.#call({ query, consistency }, options, false);
+  }
+
+  /** Fails all waiting and later calls, because the group has ended on this node. */
+  end(reason: SmaltiError): void {
+    this.#ended = reason;
+    while (this.#first !== null) this.#fail(this.#first, endError(reason, this.#first));
+  }
+
+  #call<T>(request: Request, options: CallOptions, isReserved: boolean): Promise<T> {
+    return new Promise<T>((resolve, reject) => {
+      const bytes = sizeOf(request.command ?? request.query);
+      const calledAt = this.#deps.clock.now();
+      const call: Call = { request, options, bytes, calledAt, resolve, reject, previous: null, next: null };
+      if (this.#ended !== null) throw endError(this.#ended, call);
+      if (options.signal?.aborted) throw abortError(call);
+      checkTimeout(call);
+      if (this.#first === null && this.#trySend(call, calledAt)) return;
+      this.#checkBound(call, isReserved);
+      this.#add(call);
+    });
+  }
+
+  #checkBound(call: Call, isReserved: boolean): void {
+    const limit = Math.floor(this.#deps.maxWaitingBytes * (isReserved ? 1 + RESERVED_SHARE : 1));
+    const inUse = this.#waitingBytes;
+    if (inUse === 0 || inUse + call.bytes + CALL_BYTES <= limit) return;
+    const facts = { bound: 'maxWaitingBytes', limit, inUse, retryAfterMs: 10 * POLL_MS };
+    throw new Overloaded('the queue of waiting calls', facts, outcomeOf(call));
+  }
+
+  /** Sends the call, or rejects it for good. Returns false if it has to wait. */
+  #trySend(call: Call, now: number): boolean {
+    const { gateway, handle } = this.#deps;
+    const { request, bytes } = call;
+    const timeoutMs = Math.max(0, this.#deadlineOf(call) - now);
+    // The group shares one deadline among the calls of a turn that name none.
+    const options = now === call.calledAt ? call.options : { ...call.options, timeoutMs };
+    if (request.command === undefined) {
+      if (handle.hasRoom?.(null) === false) return false;
+      const { query, consistency } = request;
+      handle.ask(query, (error, answer) => this.#settle(call, error, answer), { ...options, consistency });
+      return true;
+    }
+    if (this.#inFlightBytes > 0 && this.#inFlightBytes + bytes > MAX_IN_FLIGHT_BYTES) return false;
+    if (handle.hasRoom?.(bytes, timeoutMs) === false) return false;
+    const verdict = this.#admit(request.command);
+    if (verdict.refused !== null) {
+      if (this.#mayPassLater(call, verdict, now)) return false;
+      this.#progressAt = now;
+      call.reject(gateway.errorOf(verdict));
+      return true;
+    }
+    this.#inFlightBytes += bytes;
+    const done = (error: SmaltiError | null, executed: Executed<KvResult> | null): void => {
+      this.#inFlightBytes -= bytes;
+      gateway.release(verdict);
+      this.#settle(call, error, executed);
+    };
+    handle.submit(verdict.command, done, options);
+    return true;
+  }
+
+  /** Falls back to older operations while the group lacks the version, or if they need no memory and the group has none. */
+  #admit(command: KvCommand): Admitted | Refusal {
+    const { gateway } = this.#deps;
+    const verdict = gateway.admit(command);
+    if (verdict.refused === null || needsVersion(command) <= FALLBACK_VERSION) return verdict;
+    if (verdict.refused === 'version') return gateway.admit(downgrade(command, gateway.version));
+    const older = downgrade(command, FALLBACK_VERSION);
+    return needsMemory(older) ? verdict : gateway.admit(older);
+  }
+
+  /** A new group reaches the newest version within moments. Writes in flight may need less memory than is reserved for them. */
+  #mayPassLater(call: Call, { refused }: Refusal, now: number): boolean {
+    if (refused === 'memory') return this.#inFlightBytes > 0;
+    return now < call.calledAt + Math.min(DEFAULT_TIMEOUT_MS, call.options.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+  }
+
+  #settle(call: Call, error: SmaltiError | null, value: unknown): void {
+    if (value === null) call.reject(error);
+    else call.resolve(value as never);
+    if (this.#first === null) return;
+    if (value !== null) this.#progressAt = this.#deps.clock.now();
+    this.#sendSoon();
+  }
+
+  /** The group settles calls while it applies entries, and must not be re-entered then. */
+  #sendSoon(): void {
+    if (this.#isSendDue) return;
+    this.#isSendDue = true;
+    void Promise.resolve().then(() => {
+      this.#isSendDue = false;
+      this.#sendWaiting();
+    });
+  }
+
+  #sendWaiting(): void {
+    const now = this.#deps.clock.now();
+    for (let call = this.#first; call !== null; call = this.#first) {
+      if (this.#deadlineOf(call) <= now) this.#expire(call, now);
+      else if (this.#trySend(call, now)) this.#remove(call);
+      else break;
+    }
+    if (now < this.#nextDeadline) return;
+    this.#nextDeadline = Number.POSITIVE_INFINITY;
+    for (let call = this.#first, next = call; call !== null; call = next) {
+      next = call.next;
+      const deadline = this.#deadlineOf(call);
+      if (deadline <= now) this.#expire(call, now);
+      else this.#nextDeadline = Math.min(this.#nextDeadline, deadline);
+    }
+  }
+
+  #deadlineOf({ calledAt, options: { timeoutMs } }: Call): number {
+    return timeoutMs === undefined
+      ? Math.max(calledAt, this.#progressAt) + DEFAULT_TIMEOUT_MS
+      : calledAt + timeoutMs;
+  }
+
+  #expire(call: Call, now: number): void {
+    const { gateway } = this.#deps;
+    const { command } = call.request;
+    const verdict = command === undefined ? null : this.#admit(command);
+    if (verdict?.refused === null) gateway.release(verdict);
+    if (verdict?.refused === 'version') {
+      // The calls behind this one were held up by it, not by the group.
+      this.#progressAt = now;
+      this.#fail(call, gateway.errorOf(verdict));
+      return;
+    }
+    const text = `timed out after ${Math.round(now - call.calledAt)} ms waiting behind earlier calls; the call was not sent`;
+    this.#fail(call, new GroupError('TIMEOUT', text, { outcome: outcomeOf(call), retryable: true }));
+  }
+
+  #fail(call: Call, error: SmaltiError): void {
+    this.#remove(call);
+    call.reject(error);
+  }
+
+  #add(call: Call): void {
+    const { signal } = call.options;
+    if (signal !== undefined) (this.#signals.get(signal) ?? this.#listen(signal)).calls.add(call);
+    call.previous = this.#last;
+    if (this.#last === null) this.#first = call;
+    else this.#last.next = call;
+    this.#last = call;
+    this.#waitingBytes += call.bytes + CALL_BYTES;
+    this.#nextDeadline = Math.min(this.#nextDeadline, this.#deadlineOf(call));
+    this.#poll();
+  }
+
+  #remove(call: Call): void {
+    const { previous, next } = call;
+    if (previous === null) this.#first = next;
+    else previous.next = next;
+    if (next === null) this.#last = previous;
+    else next.previous = previous;
+    call.previous = null;
+    call.next = null;
+    this.#waitingBytes -= call.bytes + CALL_BYTES;
+    this.#unlisten(call);
+    if (this.#first !== null) return;
+    this.#timer?.cancel();
+    this.#timer = null;
+  }
+
+  #poll(): void {
+    this.#timer ??= this.#deps.clock.setTimer(POLL_MS, () => {
+      this.#timer = null;
+      this.#sendWaiting();
+      if (this.#first !== null) this.#poll();
+    });
+  }
+
+  #listen(signal: AbortSignal): Listening {
+    const calls = new Set<Call>();
+    const onAbort = (): void => {
+      for (const call of calls) this.#fail(call, abortError(call));
+      this.#sendSoon();
+    };
+    signal.addEventListener('abort', onAbort);
+    this.#signals.set(signal, { calls, onAbort });
+    return { calls, onAbort };
+  }
+
+  #unlisten(call: Call): void {
+    const { signal } = call.options;
+    const listening = signal && this.#signals.get(signal);
+    if (signal === undefined || listening === undefined) return;
+    listening.calls.delete(call);
+    if (listening.calls.size > 0) return;
+    signal.removeEventListener('abort', listening.onAbort);
+    this.#signals.delete(signal);
+  }
+}
+
+function outcomeOf({ request }: Call): Outcome {
+  return request.command === undefined ? 'none' : 'not-applied';
+}
+
+function abortError(call: Call): SmaltiError {
+  return new GroupError('ABORTED', 'the call was aborted by its caller', { outcome: outcomeOf(call) });
+}
+
+function endError({ code, message, cause }: SmaltiError, call: Call): SmaltiError {
+  return new GroupError(code, message, { outcome: outcomeOf(call), cause });
+}
+
+/** The group checks the same, but only when a call is sent. */
+function checkTimeout(call: Call): void {
+  const { timeoutMs } = call.options;
+  if (timeoutMs === undefined || (Number.isFinite(timeoutMs) && timeoutMs >= 0)) return;
+  const text = `option timeoutMs is ${String(timeoutMs)}, and must be a finite number of milliseconds of at least 0`;
+  const details = { option: 'timeoutMs', value: timeoutMs };
+  throw new GroupError('BAD_OPTION', text, { outcome: outcomeOf(call), details });
+}

@@ -1,0 +1,99 @@
+import type { Clock, SmaltiError } from '@smalti/core';
+import { type KvCommand, type KvQuery, type KvResult, priorityOf } from '@smalti/keyspace';
+import type { Answer, CallOptions, Consistency, Executed } from '@smalti/raft';
+import { processHeap } from '../memory/index.ts';
+import type { KvGroup, KvHandle } from '../service/index.ts';
+import { CallQueue } from './call-queue.ts';
+import type { Gateway } from './gateway.ts';
+
+/** Waiting calls may take this share of the heap limit. */
+const WAITING_SHARE = 1 / 8;
+/** A flush ends after this time at the latest. */
+const MAX_FLUSH_MS = 10_000;
+/** A flush also ends if no write settles within this time, which is long enough for an election. */
+const FLUSH_STALL_MS = 2_500;
+
+/** The way of the typed API into a group: one queue in call order, and a second one in which lease renewals overtake it. */
+export class TypedCalls {
+  readonly #group: KvGroup;
+  readonly #clock: Pick<Clock, 'now' | 'setTimer'>;
+  readonly #ordered: CallQueue;
+  /** Renewals have their own handle, and so their own client session and credit. */
+  readonly #renewals: CallQueue;
+  readonly #end = new AbortController();
+  /** The writes of the ordered queue that have not settled. */
+  readonly #writes = new Set<Promise<unknown>>();
+
+  constructor(
+    group: KvGroup,
+    gateway: Gateway,
+    clock: Pick<Clock, 'now' | 'setTimer'>,
+    maxWaitingBytes = processHeap.limit * WAITING_SHARE,
+  ) {
+    const queueOn = (handle: KvHandle) => new CallQueue({ gateway, handle, clock, maxWaitingBytes });
+    this.#group = group;
+    this.#clock = clock;
+    this.#ordered = queueOn(group);
+    this.#renewals = queueOn(group.handle());
+    // This index is never reached, so the wait ends with the group.
+    group.when.reaches('applied', Number.MAX_SAFE_INTEGER).catch((reason: SmaltiError) => {
+      this.#ordered.end(reason);
+      this.#renewals.end(reason);
+      this.#end.abort();
+    });
+  }
+
+  /** Aborts when the group has ended on this node. */
+  get ended(): AbortSignal {
+    return this.#end.signal;
+  }
+
+  execute(command: KvCommand, options: CallOptions = {}): Promise<Executed<KvResult>> {
+    const priority = priorityOf(command);
+    if (priority === 'renewal') return this.#renewals.execute(command, options, true);
+    const write = this.#ordered.execute(command, options, priority === 'completion');
+    const forget = (): void => void this.#writes.delete(write);
+    this.#writes.add(write);
+    write.then(forget, forget);
+    return write;
+  }
+
+  /** A read that may be answered from local state does not wait. A strong read sees the earlier writes of this process. */
+  query(query: KvQuery, consistency: Consistency, options: CallOptions = {}): Promise<Answer<KvResult>> {
+    if (this.#ordered.takesRead || this.#isLocal(consistency))
+      return this.#group.query(query, consistency, options);
+    return this.#ordered.query(query, consistency, options);
+  }
+
+  /** Waits for the writes that were called before now, as long as they make progress and for {@link MAX_FLUSH_MS} at most. */
+  flush(): Promise<void> {
+    let left = this.#writes.size;
+    if (left === 0) return Promise.resolve();
+    const clock = this.#clock;
+    const end = clock.now() + MAX_FLUSH_MS;
+    let progressAt = clock.now();
+    return new Promise((resolve) => {
+      const check = (): void => {
+        const waitMs = Math.min(end, progressAt + FLUSH_STALL_MS) - clock.now();
+        if (waitMs <= 0) resolve();
+        else timer = clock.setTimer(waitMs, check);
+      };
+      let timer = clock.setTimer(FLUSH_STALL_MS, check);
+      const settled = (): void => {
+        progressAt = clock.now();
+        if (--left > 0) return;
+        timer.cancel();
+        resolve();
+      };
+      for (const write of this.#writes) write.then(settled, settled);
+    });
+  }
+
+  #isLocal(consistency: Consistency): boolean {
+    if (consistency === 'strong') return false;
+    // The group rejects an invalid consistency at once.
+    if (typeof consistency !== 'object' || !(consistency?.maxAgeMs >= 0)) return true;
+    const { ageMs } = this.#group.status();
+    return ageMs !== null && ageMs <= consistency.maxAgeMs;
+  }
+}

@@ -1,0 +1,38 @@
+import type { Heap } from './heap.ts';
+
+/**
+ * Estimates the memory that the whole process needs. Resident memory alone would not do: it may stay high after deletes, although the
+ * allocator will reuse what was freed. So memory that was freed since the resident peak is deducted. If the process grows beyond that peak
+ * instead of reusing it, the deduction ends.
+ */
+export class ProcessMeter {
+  readonly #heap: Pick<Heap, 'resident' | 'allocated'>;
+  readonly #state: { readonly memory: number };
+  #peak = 0;
+  /** Resident minus allocated memory at the peak: code, stacks and fragmentation. */
+  #overhead = 0;
+  #needed = 0;
+  /** The size of the state at the last measurement. */
+  #stateThen = 0;
+
+  constructor(heap: Pick<Heap, 'resident' | 'allocated'>, state: { readonly memory: number }) {
+    this.#heap = heap;
+    this.#state = state;
+    this.measure();
+  }
+
+  /** The last measurement plus the growth of the state since then, in bytes. */
+  get needed(): number {
+    return this.#needed + Math.max(0, this.#state.memory - this.#stateThen);
+  }
+
+  measure(): void {
+    const { resident, allocated } = this.#heap;
+    if (resident > this.#peak) {
+      this.#peak = resident;
+      this.#overhead = Math.max(0, resident - allocated);
+    }
+    this.#needed = Math.min(resident, allocated + this.#overhead);
+    this.#stateThen = this.#state.memory;
+  }
+}
