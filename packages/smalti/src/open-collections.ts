@@ -1,6 +1,12 @@
 import { Collections, type KeyspaceClient, type KvMachine } from '@smalti/collections';
 import type { Clock, Logger, Random } from '@smalti/core';
-import { adaptTracer, type KvGroup, type KvTracer, type Member, type OpenTelemetryTracer } from '@smalti/node';
+import {
+  adaptTracer,
+  type KvGroup,
+  type KvTracer,
+  type Member,
+  type OpenTelemetryTracer,
+} from '@smalti/node';
 import { gatewayOf, TypedCalls } from '@smalti/node/internal';
 
 /** What collections need of the machine that they run on. */
