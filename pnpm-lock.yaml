@@ -1415,6 +1415,9 @@ importers:
         specifier: 'catalog:'
         version: 1.2.19
     devDependencies:
+      '@opentelemetry/api':
+        specifier: 'catalog:'
+        version: 1.10.0
       '@smalti/auto-sync':
         specifier: workspace:^
         version: link:../../packages/auto-sync

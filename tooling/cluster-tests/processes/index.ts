@@ -6,6 +6,7 @@ export { type Answer, answerTo } from './connection.ts';
 export { type HttpAnswer, http } from './http.ts';
 export { canMakeNamespaces, Namespaces } from './namespaces.ts';
 export { Operator, tokenFlags } from './operator.ts';
+export { freePort } from './ports.ts';
 export { type Exit, PROGRAM } from './program.ts';
 export { residentBytes } from './resident-bytes.ts';
 export { ErrorReply, type Reply, RespClient } from './resp-client.ts';

@@ -1,7 +1,9 @@
 import { type ClusterNode, ErrorReply, type Reply, RespClient } from '@smalti/cluster-tests/processes';
+import type { Stored } from '../released/0.2.0/library/stored.ts';
 
 /** What is at a key. Keys and values are latin1, a character a byte. */
 export interface Item {
+  /** A collection is its type and its elements, as JSON. */
   readonly value: string;
   /** When it expires, in milliseconds since 1970 and about; null for never. */
   readonly expires: number | null;
@@ -21,6 +23,8 @@ export interface StoredFacts {
   readonly summary: string;
   readonly stored: Content;
   readonly backedUp: Content;
+  /** If the release has a library: its state in the checkpoint and the backup, and its state in the log after the checkpoint. */
+  readonly library?: { readonly checkpoint: Stored; readonly log: Stored };
 }
 
 /** Whatever a byte can be, in keys and in values. */
@@ -47,10 +51,32 @@ export async function asClient<T>(node: ClusterNode, run: (client: RespClient) =
 export function readContent(node: ClusterNode): Promise<Content> {
   return asClient(node, async (client) => {
     const keys = (await call(client, 'KEYS', '*')) as readonly string[];
-    const items = [...keys].sort().map(async (key): Promise<[string, Item]> => {
-      const [value, left] = await Promise.all([call(client, 'GET', key), call(client, 'PTTL', key)]);
-      return [key, { value: String(value), expires: Number(left) < 0 ? null : Date.now() + Number(left) }];
-    });
+    // The library program checks its short-lived keys itself.
+    const items = keys
+      .filter((key) => !key.endsWith(':short-lived'))
+      .sort()
+      .map(async (key): Promise<[string, Item]> => {
+        const [value, left] = await Promise.all([readValue(client, key), call(client, 'PTTL', key)]);
+        return [key, { value, expires: Number(left) < 0 ? null : Date.now() + Number(left) }];
+      });
     return Object.fromEntries(await Promise.all(items));
   });
+}
+
+/** The command that reads a whole collection, with the arguments after the key. */
+const READ_COLLECTION: Readonly<Record<string, readonly string[]>> = {
+  hash: ['HGETALL'],
+  list: ['LRANGE', '0', '-1'],
+  set: ['SMEMBERS'],
+  zset: ['ZRANGE', '0', '-1', 'WITHSCORES'],
+};
+
+async function readValue(client: RespClient, key: string): Promise<string> {
+  // GET comes first because release 0.1.0 has no TYPE.
+  const value = await client.call('GET', key);
+  if (!(value instanceof ErrorReply)) return String(value);
+  if (value.code !== 'WRONGTYPE') throw value;
+  const type = String(await call(client, 'TYPE', key));
+  const [command = '', ...args] = READ_COLLECTION[type] ?? [];
+  return JSON.stringify([type, await call(client, command, key, ...args)]);
 }

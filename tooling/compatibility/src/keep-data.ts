@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,14 +10,16 @@ import {
   tokenFlags,
   until,
 } from '@smalti/cluster-tests/processes';
+import type { Stored } from '../released/0.2.0/library/stored.ts';
 import { ALL_BYTES, asClient, call, readContent, type StoredFacts } from './content.ts';
-import { keptFile, pack, type Release, releasedProgram } from './released.ts';
+import { LibraryProcess, releasedMember } from './library-process.ts';
+import { hasLibrary, keptFile, pack, type Release, releasedProgram } from './released.ts';
 
 const YEARS_MS = 100 * 365 * 86_400_000;
 /** Longer than it takes to keep all this: whoever opens it later finds that it has expired meanwhile. */
 const SOON_MS = 10 * 60_000;
 /** A checkpoint every few hundred commands, and nothing kept that need not be. */
-const CHECKPOINTS = { everyBytes: 8_192, keepBytes: 0 };
+const CHECKPOINTS = { everyBytes: 16_384, keepBytes: 0 };
 
 /**
  * Has the kept program of the release make the directories of a group of three, and a backup, and keeps them with what is
@@ -32,7 +35,7 @@ export async function keepData(release: Release): Promise<void> {
   try {
     const folder = join(scratch, 'data');
     mkdirSync(folder);
-    await makeData(cluster, releasedProgram(release, scratch), folder);
+    await makeData(release, cluster, scratch, folder);
     pack(folder, keptFile(release, 'data.tar.gz'));
   } finally {
     await cluster[Symbol.asyncDispose]();
@@ -40,7 +43,8 @@ export async function keepData(release: Release): Promise<void> {
   }
 }
 
-async function makeData(cluster: Cluster, program: string, folder: string): Promise<void> {
+async function makeData(release: Release, cluster: Cluster, scratch: string, folder: string): Promise<void> {
+  const program = releasedProgram(release, scratch);
   const [first, second, third] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   const operator = new Operator(cluster, program);
   for (const node of cluster.nodes) node.program = program;
@@ -48,6 +52,7 @@ async function makeData(cluster: Cluster, program: string, folder: string): Prom
   await first.ready();
   const session = await asClient(first, async (client) => {
     await writeMany(client);
+    if (hasLibrary(release)) await writeCollections(client);
     return await writeAllSorts(client);
   });
   // Both join a group whose log was cut: they begin with a checkpoint.
@@ -57,6 +62,21 @@ async function makeData(cluster: Cluster, program: string, folder: string): Prom
   await Promise.all([second.ready(), third.ready()]);
   await operator.does('promote', 'n2', 'n3');
 
+  /** Writes through the release's library, from a process that crashes while it holds locks and jobs. */
+  const storeThroughLibrary = async (prefix: string): Promise<Stored | null> => {
+    if (!hasLibrary(release)) return null;
+    await using writer = await LibraryProcess.observe(
+      releasedMember(release, scratch),
+      cluster,
+      `${prefix}-writer`,
+    );
+    const stored = await writer.call('store', prefix);
+    await writer.kill();
+    await operator.does('remove', `${prefix}-writer`);
+    return stored;
+  };
+
+  const checkpoint = await storeThroughLibrary('checkpoint');
   const backup = join(folder, 'state.backup');
   const summary = await operator.does('backup', backup, '--fresh', '--json');
   const backedUp = await readContent(third);
@@ -70,6 +90,13 @@ async function makeData(cluster: Cluster, program: string, folder: string): Prom
     await call(client, 'SMALTI.EXEC', session, '2', '1', 'INCRBY', 'counted once', '10');
   });
   await operator.does('promote', 'n3');
+  const log = await storeThroughLibrary('log');
+  const newest = await operator.does('backup', join(scratch, 'newest.backup'), '--json');
+  assert.equal(
+    JSON.parse(newest).index,
+    JSON.parse(summary).index,
+    'a later checkpoint covers the entries that are to be replayed',
+  );
   const [status] = await cluster.agree();
   const stored = await readContent(third);
   // One ends as it is told to, the others as in a loss of power.
@@ -79,7 +106,15 @@ async function makeData(cluster: Cluster, program: string, folder: string): Prom
   for (const { id, place } of cluster.nodes) cpSync(place.data, join(folder, id), { recursive: true });
   cpSync(cluster.keyFile, join(folder, 'group.key'));
   const { cluster: id = null } = status ?? {};
-  const facts: StoredFacts = { at: Date.now(), cluster: id, session, summary, stored, backedUp };
+  const facts: StoredFacts = {
+    at: Date.now(),
+    cluster: id,
+    session,
+    summary,
+    stored,
+    backedUp,
+    ...(checkpoint && log && { library: { checkpoint, log } }),
+  };
   writeFileSync(join(folder, 'facts.json'), JSON.stringify(facts));
 }
 
@@ -92,6 +127,22 @@ function launchHidden(cluster: Cluster, node: ClusterNode, ...more: readonly str
 async function writeMany(client: RespClient): Promise<void> {
   const writes = Array.from({ length: 200 }, (_, i) => call(client, 'SET', `key ${i}`, `value ${i}`));
   await Promise.all(writes);
+}
+
+/** Writes each type of collection through the Redis port: one that is small and has a TTL, and one with many elements. */
+async function writeCollections(client: RespClient): Promise<void> {
+  const many = Array.from({ length: 300 }, (_, i) => i);
+  const commands: Readonly<Record<string, (element: string, i: number) => string[]>> = {
+    HSET: (element, i) => [element, `value ${i}`],
+    RPUSH: (element) => [element],
+    SADD: (element) => [element],
+    ZADD: (element, i) => [String(i / 4 - 10), element],
+  };
+  for (const [command, args] of Object.entries(commands)) {
+    await call(client, command, `small ${command}`, ...args(ALL_BYTES, 0), ...args('', 1));
+    await call(client, 'PEXPIRE', `small ${command}`, String(YEARS_MS));
+    await call(client, command, `large ${command}`, ...many.flatMap((i) => args(`element ${i}`, i)));
+  }
 }
 
 /** Gives the name of a client session that has used number 1. */

@@ -2,32 +2,87 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { Entry, EntryKind, GroupLog, HardState, Index, LogStore, LogWrite, Term } from '@smalti/core';
+import {
+  type Entry,
+  type EntryKind,
+  type GroupLog,
+  type HardState,
+  type Index,
+  type LogStore,
+  type LogWrite,
+  type Term,
+  toPeerId,
+} from '@smalti/core';
 import { readLogs, told } from './log-content.ts';
-import { keptFile, pack, type Release } from './released.ts';
+import { addedUpTo, keptFile, pack, type Release } from './released.ts';
 
 /** The smallest there is: a log of some kilobytes is in several. */
 export const SEGMENT_BYTES = 8_192;
 
+/** The node record in the samples. Stores have one from 0.2.0 on. */
+export const RECORD = Uint8Array.from({ length: 300 }, (_, i) => i);
+
+/** The storage packages of a release, or today's. */
+export interface StoragePackages {
+  readonly 'platform-node': () => Promise<typeof import('@smalti/platform-node')>;
+  readonly 'storage-wal': () => Promise<typeof import('@smalti/storage-wal')>;
+  readonly 'storage-sqlite': () => Promise<typeof import('@smalti/storage-sqlite')>;
+}
+
+/** A kind of log store, with the archive that holds a sample of it. */
+export interface StoreKind {
+  readonly archive: string;
+  open(packages: StoragePackages, folder: string): Promise<LogStore>;
+}
+
+const node = toPeerId('n1');
+
+/** The kinds of log stores, by the release that added each. */
+export const STORES: Readonly<Record<string, StoreKind>> = {
+  '0.1.0': {
+    archive: 'log.tar.gz',
+    async open(packages, folder) {
+      const [{ nodePlatform, openDisk }, { openWal }] = await Promise.all([
+        packages['platform-node'](),
+        packages['storage-wal'](),
+      ]);
+      const disk = await openDisk(join(folder, 'log'));
+      return await openWal({ ...nodePlatform(), disk, node, options: { segmentBytes: SEGMENT_BYTES } });
+    },
+  },
+  '0.2.0': {
+    archive: 'sqlite.tar.gz',
+    async open(packages, folder) {
+      const [{ nodePlatform }, { openSqlite }] = await Promise.all([
+        packages['platform-node'](),
+        packages['storage-sqlite'](),
+      ]);
+      return await openSqlite({ ...nodePlatform(), file: join(folder, 'log', 'n1.db'), node });
+    },
+  },
+};
+
 /**
- * Has the storage of the release write a log in which everything happens that can happen to one, and keeps its directory
- * with what it read there: several segments and groups, entries that were cut, pruned, and copied to a new segment.
+ * Writes a sample with each log store of the release, and keeps it with the content that the release read back. The sample has several
+ * segments and groups, and entries that were truncated, compacted and copied to a new segment.
  */
 export async function keepLog(release: Release, source: string): Promise<void> {
+  for (const kind of addedUpTo(release, STORES)) await keepStore(release, source, kind);
+}
+
+async function keepStore(release: Release, source: string, kind: StoreKind): Promise<void> {
   const load = (name: string) =>
     import(pathToFileURL(join(source, 'packages', name, 'dist', 'index.js')).href);
-  const [core, node, wal] = await Promise.all(['core', 'platform-node', 'storage-wal'].map(load));
+  const packages: StoragePackages = {
+    'platform-node': () => load('platform-node'),
+    'storage-wal': () => load('storage-wal'),
+    'storage-sqlite': () => load('storage-sqlite'),
+  };
+  const [core, { nodeHasher }] = await Promise.all([load('core'), packages['platform-node']()]);
   const folder = mkdtempSync(join(tmpdir(), 'smalti-log-'));
-  const log = join(folder, 'log');
-  mkdirSync(log);
-  const open = async (): Promise<LogStore> =>
-    wal.openWal({
-      ...node.nodePlatform(),
-      disk: await node.openDisk(log),
-      node: core.toPeerId('n1'),
-      options: { segmentBytes: SEGMENT_BYTES },
-    });
-  const framer = new core.Framer(core.toClusterId('c1'.repeat(16)), node.nodeHasher);
+  mkdirSync(join(folder, 'log'));
+  const open = (): Promise<LogStore> => kind.open(packages, folder);
+  const framer = new core.Framer(core.toClusterId('c1'.repeat(16)), nodeHasher);
 
   let store = await open();
   await fill(
@@ -35,13 +90,15 @@ export async function keepLog(release: Release, source: string): Promise<void> {
     ['a1', 'b2'].map((id) => core.toGroupId(id.repeat(32))),
     framer,
   );
+  const { record } = store;
+  if (record !== undefined) await told<void>((done) => record.replace(RECORD, done));
   await told((done) => store.close(done));
   store = await open();
   const contents = await readLogs(store);
   writeFileSync(join(folder, 'content.json'), JSON.stringify(contents.map(([, content]) => content)));
   for (const [each] of contents) await told((done) => each.close(done));
   await told((done) => store.close(done));
-  pack(folder, keptFile(release, 'log.tar.gz'));
+  pack(folder, keptFile(release, kind.archive));
   rmSync(folder, { recursive: true });
 }
 

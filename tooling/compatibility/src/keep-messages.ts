@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { GROUP_MESSAGES, HANDSHAKES } from './message-samples.ts';
-import { keptFile, type Release } from './released.ts';
+import { GROUP_MESSAGES, HANDSHAKES, PROTOCOL_2_MESSAGES } from './message-samples.ts';
+import { isAtLeast, keptFile, type Release } from './released.ts';
 
 /** A message, and the bytes in hex that the release sent for it. */
 export interface KeptMessage {
@@ -13,6 +13,8 @@ export interface KeptMessage {
 
 export interface KeptMessages {
   readonly group: readonly KeptMessage[];
+  /** Release 0.2.0 added these. */
+  readonly protocol2?: readonly KeptMessage[];
   readonly handshake: readonly KeptMessage[];
 }
 
@@ -31,12 +33,15 @@ export function withBytes(value: unknown): unknown {
 export async function keepMessages(release: Release, source: string): Promise<void> {
   const load = (name: string) =>
     import(pathToFileURL(join(source, 'packages', name, 'dist', 'index.js')).href);
-  const { encodeGroupMessage } = await load('wire');
+  const { encodeGroupMessage, encodeMessage } = await load('wire');
   const { encodeHandshake } = await load('core');
   const keep = (all: readonly object[], encode: (message: unknown) => Uint8Array): KeptMessage[] =>
     all.map((message) => ({ message, bytes: Buffer.from(encode(withBytes(message))).toString('hex') }));
   const kept: KeptMessages = {
     group: keep(GROUP_MESSAGES, (message) => encodeGroupMessage(CLUSTER, message)),
+    ...(isAtLeast(release, '0.2.0') && {
+      protocol2: keep(PROTOCOL_2_MESSAGES, (message) => encodeMessage(CLUSTER, message)),
+    }),
     handshake: keep(HANDSHAKES, encodeHandshake),
   };
   writeFileSync(keptFile(release, 'messages.json'), `${JSON.stringify(kept, null, 2)}\n`);

@@ -3,14 +3,24 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { publishedPackages, readRepository } from '@smalti/checks';
 import { publicManifest } from '@smalti/scripts/release';
-import { keptFile, pack, type Release } from './released.ts';
+import { hasLibrary, keptFile, pack, type Release } from './released.ts';
 
-/** Keeps all packages as they were published, without the sources and what leads to them. */
+/** Plugins and their suites need none of these. `program.tar.gz` has the command and the library. */
+const OMITTED = [
+  'smalti',
+  '@smalti/server',
+  '@smalti/collections',
+  '@smalti/node-cluster',
+  'create-smalti-plugin',
+];
+
+/** Keeps the packages as they were published, without sources and source maps. */
 export async function keepPackages(release: Release, source: string): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'smalti-packages-'));
   const repository = readRepository(source);
   const isNeeded = (path: string): boolean => !path.endsWith('.map');
   for (const each of publishedPackages(repository)) {
+    if (hasLibrary(release) && OMITTED.includes(each.manifest.name)) continue;
     const to = join(folder, each.manifest.name);
     mkdirSync(to, { recursive: true });
     for (const name of ['bin', 'dist'].filter((part) => (each.manifest.files as string[]).includes(part))) {

@@ -2,26 +2,30 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { rolldown } from 'rolldown';
-import { keptFile, pack, type Release } from './released.ts';
+import { hasLibrary, keptFile, pack, type Release } from './released.ts';
 
-/** It is loaded with `require` of a name that a bundler does not follow. */
+/** Release 0.1.0 loads this library with a `require` call that a bundler does not follow. */
 const REQUIRED = 'sorted-btree';
 
-/** Keeps `smalti`, with all its libraries and their licenses, as one small program. */
+/** Bundles the `smalti` command, and the library if the release has one, with their dependencies and licenses. */
 export async function keepProgram(release: Release, source: string): Promise<void> {
   const program = mkdtempSync(join(tmpdir(), 'smalti-program-'));
-  const app = join(source, 'apps', 'node-cluster');
-  const made = await rolldown({ input: join(app, 'dist', 'main.js'), platform: 'node' });
-  const { output } = await made.write({
-    file: join(program, 'dist', 'main.js'),
-    format: 'esm',
-    minify: true,
-  });
-  // The program tells its version from there.
+  const app = hasLibrary(release) ? join(source, 'packages', 'smalti') : join(source, 'apps', 'node-cluster');
+  const entries = hasLibrary(release) ? ['main', 'index'] : ['main'];
+  const input = Object.fromEntries(entries.map((name) => [name, join(app, 'dist', `${name}.js`)]));
+  const made = await rolldown({ input, platform: 'node' });
+  const { output } = await made.write({ dir: join(program, 'dist'), format: 'esm', minify: true });
+  // The program reads its version from the manifest, and its `exports` let a file in this folder import `smalti`.
   cpSync(join(app, 'package.json'), join(program, 'package.json'));
-  const required = join(program, 'node_modules', REQUIRED);
-  const runs = (path: string): boolean => !/\.(d\.ts|min\.js|md)$/.test(path);
-  cpSync(join(app, 'node_modules', REQUIRED), required, { recursive: true, dereference: true, filter: runs });
+  if (!hasLibrary(release)) {
+    const required = join(program, 'node_modules', REQUIRED);
+    const runs = (path: string): boolean => !/\.(d\.ts|min\.js|md)$/.test(path);
+    cpSync(join(app, 'node_modules', REQUIRED), required, {
+      recursive: true,
+      dereference: true,
+      filter: runs,
+    });
+  }
   const modules = output.flatMap((each) => (each.type === 'chunk' ? each.moduleIds : []));
   for (const folder of new Set(modules.flatMap(libraryOf))) keepLicense(folder, join(program, 'licenses'));
   pack(program, keptFile(release, 'program.tar.gz'));

@@ -12,7 +12,7 @@ export async function keepSurface(release: Release): Promise<void> {
     await using cluster = await startKeptGroup(release, releasedProgram(release, scratch));
     writeFileSync(
       keptFile(release, 'surface.json'),
-      `${JSON.stringify(await seeSurface(cluster), null, 2)}\n`,
+      `${JSON.stringify(await seeSurface(release, cluster), null, 2)}\n`,
     );
   } finally {
     rmSync(scratch, { recursive: true });

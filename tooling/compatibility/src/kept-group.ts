@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@smalti/cluster-tests/processes';
 import type { StoredFacts } from './content.ts';
-import { keptFile, type Release, unpack } from './released.ts';
+import { isAtLeast, keptFile, type Release, unpack } from './released.ts';
 
 /** The token of its operator. */
 export const TOKEN = 'token-of-the-operator';
@@ -12,7 +12,7 @@ const MIB = 1024 * 1024;
 /** How long a start may take on a busy machine, in milliseconds. */
 export const PATIENCE_MS = 50_000;
 
-/** Every name that a configuration file can have, but for those that a cluster gives each node by flags. */
+/** Every setting of a configuration file in 0.1.0, except those that the test cluster passes as flags. */
 const CONFIGURATION = {
   network: 'smalti',
   preference: 'normal',
@@ -50,12 +50,22 @@ const CONFIGURATION = {
   },
 };
 
+/** Returns every setting that the release has. */
+function configurationOf(release: Release): object {
+  if (!isAtLeast(release, '0.2.0')) return CONFIGURATION;
+  return {
+    ...CONFIGURATION,
+    'max-memory': 256,
+    limits: { ...CONFIGURATION.limits, maxClientBytes: 64 * MIB },
+  };
+}
+
 /** Starts a program on the directories that are kept, configured in every way there is, and waits until all are ready. */
 export async function startKeptGroup(release: Release, program: string): Promise<Cluster> {
   const cluster = await Cluster.plan({ env: () => ({ SMALTI_TOKEN: TOKEN }) });
   try {
     unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
-    writeFileSync(cluster.config, JSON.stringify(CONFIGURATION));
+    writeFileSync(cluster.config, JSON.stringify(configurationOf(release)));
     for (const node of cluster.nodes) node.program = program;
     cluster.launch();
     await cluster.ready(PATIENCE_MS);

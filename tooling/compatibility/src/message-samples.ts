@@ -107,3 +107,48 @@ export const HANDSHAKES: readonly object[] = [
   { kind: 'bonded', proof: hex(id('06', 32)) },
   { kind: 'refuse', code: 'WRONG_CLUSTER', detail: 'another cluster', quiet: true },
 ];
+
+/** The messages and fields that protocol 2 added, in the form that `encodeMessage` takes. */
+export const PROTOCOL_2_MESSAGES: readonly object[] = [
+  { type: 'greeting', known: { number: 7, nonce: id('e1', 8) }, term: 3, founders: ['n1', 'n2', 'n3'] },
+  { type: 'greeting', known: null, term: 0, founders: [] },
+  { type: 'mark', number: 8, nonce: id('e2', 8), of: `n2@${id('2d', 16)}` },
+  { type: 'memory', used: 1_000_000, limit: FAR, full: [`n3@${id('3d', 16)}`] },
+  { type: 'question', id: 9, bytes: hex('0c0d') },
+  { type: 'question-reply', id: 9, bytes: hex('0e0f') },
+  { type: 'birth', entry: hex('040506'), member: true },
+  {
+    type: 'heartbeat',
+    term: 3,
+    commit: 10,
+    leaderCommit: 11,
+    round: 12,
+    logEnd: 13,
+    heard: 11,
+    confirmed: 10,
+    rest: true,
+    time: 1_700_000_000_000,
+  },
+  {
+    type: 'heartbeat-reply',
+    term: 3,
+    round: 12,
+    match: 10,
+    received: 11,
+    session: 6,
+    rest: true,
+    clock: 1_700_000_000_001,
+  },
+  { type: 'vote-reply', term: 4, granted: true, doubtful: true, clock: 1_700_000_000_002 },
+  { type: 'forward-reply', term: 4, id: 5, first: 0, full: true },
+  {
+    type: 'member-request',
+    id: 3,
+    changes: [{ kind: 1, id: 'n4', incarnation: id('4d', 16), address: '127.0.0.1:9004', preference: 1 }],
+    force: false,
+    transfer: false,
+    to: null,
+    own: true,
+    asOf: 600,
+  },
+];

@@ -1,21 +1,19 @@
 /**
- * Has the release and what there is today run side by side, for longer than the tests do. The packages of the release are
- * installed from a registry on this machine, as they were published. Then
+ * Runs each release beside today's code, for longer than the tests do:
  *
- * - a group on data of the release is upgraded node by node, brought back as far as that can be, and upgraded for good, each time
- *   through its leader, while clients write. Nothing may be lost, and nobody may wait for longer than a change of leader takes;
- * - the plugins of the release pass today's suites, and most of their own, with today's core and host;
- * - new plugins of all kinds pass theirs with the packages of the release.
+ * - A group on the release's data is upgraded node by node, rolled back as far as possible and upgraded again, while clients write. The
+ *   leader is restarted each time. No write may be lost, and no client may wait longer than a change of leader takes.
+ * - The release's plugins pass today's suites, and most of their own, with today's core and host.
+ * - New plugins of every kind pass their suites with the release's packages, which are installed from a registry on this machine.
  *
- * Usage: pnpm old-beside-new [--clients 8] [--rounds 2]
+ * Usage: pnpm old-beside-new [--release 0.2.0] [--clients 8] [--rounds 2]
  */
-import { copyFileSync, cpSync, mkdirSync } from 'node:fs';
+import { copyFileSync, cpSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { readRepository, repositoryRoot } from '@smalti/checks';
 import { type ClusterNode, PROGRAM } from '@smalti/cluster-tests/processes';
 import {
-  installIn,
   LocalRegistry,
   Machine,
   nameIn,
@@ -25,7 +23,7 @@ import {
   withPath,
 } from '@smalti/scripts/release';
 import { MixedGroup } from './mixed-group.ts';
-import { findRelease } from './released.ts';
+import { findRelease, RELEASES, type Release, releasedProgram } from './released.ts';
 import { installOldPlugins, unpackPackages } from './released-packages.ts';
 
 /** So long that no busy machine passes for a dead leader. Nobody waits for it: who stops hands over. */
@@ -36,39 +34,60 @@ const DELIBERATE = join(import.meta.dirname, '..', 'deliberate-changes.json');
 /** Of the release's own suites. Those of state sync take the longest, and are nearly the same today. */
 const OWN_CASES = ['log-store/*', 'snapshot-store/*', 'state-sync/gap', 'transport/*'];
 
-/** What makes new plugins: the release had none of that name. */
+/** Today's package creates the new plugins. */
 const CREATE = 'create-smalti-plugin';
 
 const { values } = parseArgs({
-  options: { clients: { type: 'string', default: '8' }, rounds: { type: 'string', default: '2' } },
+  options: {
+    release: { type: 'string' },
+    clients: { type: 'string', default: '8' },
+    rounds: { type: 'string', default: '2' },
+  },
 });
 
-const release = findRelease('0.1.0');
-using machine = new Machine('old-beside-new');
-try {
-  const packages = join(machine.place, 'packages');
-  const old = unpackPackages(release, packages);
-  const staged = stagePackages(repositoryRoot, readRepository(), join(machine.place, 'today'));
-  for (const folder of staged.filter((each) => nameIn(each) === CREATE))
-    cpSync(folder, join(packages, CREATE), { recursive: true });
-  const names = new Set([CREATE, ...old.map(nameIn)]);
-  const elsewhere = machine.env.npm_config_registry ?? '';
-  await using registry = await LocalRegistry.start(elsewhere, (name) => names.has(name));
-  const env = await publishTo(registry, machine, packages, withPath(machine.env, dirname(process.execPath)));
-  const installed = await installIn(machine, 'program', 'npm', ['@smalti/node-cluster'], env);
-  await upgradeAndBack(join(installed, 'node_modules', '@smalti', 'node-cluster', 'dist', 'main.js'));
-  await Promise.all([
-    tryOldPlugins('new'),
-    tryOldPlugins('old', '--deliberate', DELIBERATE, ...OWN_CASES),
-    tryPlugins(machine, env, release.version),
-  ]);
-} catch (error) {
-  machine.keep = true;
-  console.log(`FAILED: ${(error as Error).message}\nall of it is in ${machine.place}`);
-  process.exitCode = 1;
+for (const release of values.release === undefined ? RELEASES : [findRelease(values.release)])
+  await tryRelease(release);
+
+async function tryRelease(release: Release): Promise<void> {
+  using machine = new Machine('old-beside-new');
+  try {
+    await upgradeAndBack(release, releasedProgram(release, machine.place));
+    const packages = join(machine.place, 'packages');
+    const old = unpackPackages(release, packages);
+    const staged = stagePackages(repositoryRoot, readRepository(), join(machine.place, 'today'));
+    for (const folder of staged.filter((each) => nameIn(each) === CREATE))
+      cpSync(folder, join(packages, CREATE), { recursive: true });
+    const names = new Set([CREATE, ...old.map(nameIn)]);
+    const elsewhere = machine.env.npm_config_registry ?? '';
+    await using registry = await LocalRegistry.start(elsewhere, (name) => names.has(name));
+    const env = await publishTo(
+      registry,
+      machine,
+      packages,
+      withPath(machine.env, dirname(process.execPath)),
+    );
+    // The manifests at a release's commit may still have the previous version.
+    const { version } = JSON.parse(readFileSync(join(packages, '@smalti', 'core', 'package.json'), 'utf8'));
+    await Promise.all([
+      tryOldPlugins(release, machine, 'new'),
+      tryOldPlugins(release, machine, 'old', '--deliberate', DELIBERATE, ...OWN_CASES),
+      tryPlugins(machine, env, version),
+    ]);
+  } catch (error) {
+    machine.keep = true;
+    console.log(
+      `FAILED with ${release.version}: ${(error as Error).message}\nthe files are in ${machine.place}`,
+    );
+    process.exitCode = 1;
+  }
 }
 
-async function tryOldPlugins(suites: 'old' | 'new', ...args: readonly string[]): Promise<void> {
+async function tryOldPlugins(
+  release: Release,
+  machine: Machine,
+  suites: 'old' | 'new',
+  ...args: readonly string[]
+): Promise<void> {
   const folder = join(machine.place, `plugins-${suites}`);
   mkdirSync(folder);
   installOldPlugins(release, folder, suites);
@@ -78,7 +97,7 @@ async function tryOldPlugins(suites: 'old' | 'new', ...args: readonly string[]):
   console.log(`plugins of ${release.version}, ${whose}:\n${said.replace(/^/gm, '  ')}`);
 }
 
-async function upgradeAndBack(released: string): Promise<void> {
+async function upgradeAndBack(release: Release, released: string): Promise<void> {
   await using group = await MixedGroup.plan(release, released, 3, Number(values.clients), TIMING);
   const nodes = group.nodes as unknown as readonly [ClusterNode, ClusterNode, ClusterNode];
   await Promise.all(nodes.map((node) => group.start(node, released)));

@@ -39,6 +39,11 @@ export function addedUpTo<T>(release: Release, table: Readonly<Record<string, T>
   return Object.entries(table).flatMap(([version, value]) => (isAtLeast(release, version) ? [value] : []));
 }
 
+/** Returns the lines of the texts in such a table. */
+export function linesUpTo(release: Release, table: Readonly<Record<string, string>>): string[] {
+  return addedUpTo(release, table).flatMap((text) => text.trim().split('\n'));
+}
+
 export function keptFile(release: Release, name: string): string {
   return join(import.meta.dirname, '..', 'released', release.version, name);
 }

@@ -1,70 +1,66 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import {
-  Framer,
-  type GroupLog,
-  type Index,
-  type LogStore,
-  type Term,
-  toClusterId,
-  toPeerId,
-} from '@smalti/core';
-import { nodeHasher, nodePlatform, openDisk } from '@smalti/platform-node';
-import { openWal } from '@smalti/storage-wal';
+import { Framer, type GroupLog, type Index, type LogStore, type Term, toClusterId } from '@smalti/core';
+import { nodeHasher } from '@smalti/platform-node';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { SEGMENT_BYTES } from '../src/keep-log.ts';
+import { RECORD, SEGMENT_BYTES, STORES, type StoragePackages } from '../src/keep-log.ts';
 import { type LogContent, readLogs, told } from '../src/log-content.ts';
-import { findRelease, keptFile, unpack } from '../src/released.ts';
+import { addedUpTo, isAtLeast, keptFile, RELEASES, unpack } from '../src/released.ts';
 
-const release = findRelease('0.1.0');
+const today: StoragePackages = {
+  'platform-node': () => import('@smalti/platform-node'),
+  'storage-wal': () => import('@smalti/storage-wal'),
+  'storage-sqlite': () => import('@smalti/storage-sqlite'),
+};
+const samples = RELEASES.flatMap((release) => addedUpTo(release, STORES).map((kind) => ({ release, kind })));
 
 let folder: string;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'smalti-log-'));
-  unpack(keptFile(release, 'log.tar.gz'), folder);
 });
 
 afterEach(() => rmSync(folder, { recursive: true }));
-
-async function open(): Promise<LogStore> {
-  const disk = await openDisk(join(folder, 'log'));
-  return openWal({ ...nodePlatform(), disk, node: toPeerId('n1'), options: { segmentBytes: SEGMENT_BYTES } });
-}
 
 async function close(store: LogStore, logs: readonly GroupLog[]): Promise<void> {
   for (const log of logs) await told<void>((done) => log.close(done));
   await told<void>((done) => store.close(done));
 }
 
-it('a log of the release is read as it was, goes on, and is read again', async () => {
-  const then = JSON.parse(readFileSync(join(folder, 'content.json'), 'utf8')) as LogContent[];
-  const store = await open();
-  const logs = await readLogs(store);
-  expect(logs.map(([, content]) => content)).toMatchObject(then);
+it.each(samples)(
+  '$kind.archive of $release.version is read unchanged, appended to and reopened',
+  async ({ release, kind }) => {
+    unpack(keptFile(release, kind.archive), folder);
+    const open = (): Promise<LogStore> => kind.open(today, folder);
+    const then = JSON.parse(readFileSync(join(folder, 'content.json'), 'utf8')) as LogContent[];
+    const store = await open();
+    const logs = await readLogs(store);
+    expect(logs.map(([, content]) => content)).toMatchObject(then);
+    expect([...(store.record?.bytes ?? [])]).toEqual(isAtLeast(release, '0.2.0') ? [...RECORD] : []);
 
-  const framer = new Framer(toClusterId('c1'.repeat(16)), nodeHasher);
-  const written = logs.map(([{ last }]) => {
-    const draft = { kind: 3, payload: new Uint8Array(SEGMENT_BYTES) } as const;
-    return framer.seal([draft], (last.index + 1) as Index, last.term as Term, 1_800_000_000_000);
-  });
-  for (const [i, [log]] of logs.entries()) {
-    await told<void>((done) => log.write({ entries: written[i] ?? [] }, done));
-  }
-  await close(
-    store,
-    logs.map(([log]) => log),
-  );
+    const framer = new Framer(toClusterId('c1'.repeat(16)), nodeHasher);
+    const written = logs.map(([{ last }]) => {
+      const draft = { kind: 3, payload: new Uint8Array(SEGMENT_BYTES) } as const;
+      return framer.seal([draft], (last.index + 1) as Index, last.term as Term, 1_800_000_000_000);
+    });
+    for (const [i, [log]] of logs.entries()) {
+      await told<void>((done) => log.write({ entries: written[i] ?? [] }, done));
+    }
+    await close(
+      store,
+      logs.map(([log]) => log),
+    );
 
-  const again = await open();
-  const found = await readLogs(again);
-  for (const [i, [, { entries }]] of found.entries()) {
-    const news = written[i]?.map(({ frame }) => Buffer.from(frame).toString('hex')) ?? [];
-    expect(entries).toEqual([...(then[i]?.entries ?? []), ...news]);
-  }
-  await close(
-    again,
-    found.map(([log]) => log),
-  );
-});
+    const again = await open();
+    const found = await readLogs(again);
+    for (const [i, [, { entries }]] of found.entries()) {
+      const news = written[i]?.map(({ frame }) => Buffer.from(frame).toString('hex')) ?? [];
+      expect(entries).toEqual([...(then[i]?.entries ?? []), ...news]);
+    }
+    await close(
+      again,
+      found.map(([log]) => log),
+    );
+  },
+);

@@ -3,14 +3,12 @@ import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { findRelease } from '../src/released.ts';
+import { RELEASES } from '../src/released.ts';
 import { installOldPlugins } from '../src/released-packages.ts';
-
-const release = findRelease('0.1.0');
 
 const SHORT = ['log-store/crash-completed', 'snapshot-store/commit', 'state-sync/gap', 'transport/bond'];
 
-it('plugins of the release run with the core and the host of today', () => {
+it.each(RELEASES)("plugins of $version run with today's core and host", (release) => {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-plugins-'));
   try {
     installOldPlugins(release, scratch, 'old');

@@ -1,14 +1,15 @@
 import { logStoreSuite, registerCases, simulatedLogStore } from '@smalti/compliance';
 import { describe, it } from 'vitest';
-import { openTinyStore } from '../released/0.1.0/programs/examples/tiny-store.ts';
+import { openTinyStore as openOf1 } from '../released/0.1.0/programs/examples/tiny-store.ts';
+import { openTinyStore as openOf2 } from '../released/0.2.0/programs/examples/tiny-store.ts';
 
-const open = simulatedLogStore({
-  abilities: ['reopen', 'crash', 'failure', 'lock', 'foreign'],
-  open: (ports, node) => openTinyStore(ports.disk, ports.random, node),
-});
+const STORES = {
+  '0.1.0': simulatedLogStore({
+    abilities: ['reopen', 'crash', 'failure', 'lock', 'foreign'],
+    open: (ports, node) => openOf1(ports.disk, ports.random, node),
+  }),
+  '0.2.0': simulatedLogStore({ open: (ports, node) => openOf2(ports.disk, { ...ports, node }) }),
+};
 
-registerCases(
-  { describe, it },
-  'a store that was written for the release',
-  logStoreSuite(open, { seeds: 3 }),
-);
+for (const [version, factory] of Object.entries(STORES))
+  registerCases({ describe, it }, `a store written against ${version}`, logStoreSuite(factory, { seeds: 3 }));

@@ -1,25 +1,40 @@
+import { linesUpTo, type Release } from '../released.ts';
 import { documentOf, type Seen } from './form.ts';
 import { run } from './run.ts';
 
 /** Commands with what programs see of them: how they end, the word for what failed, and the fields of JSON. */
-const COMMANDS = `
+const COMMANDS = {
+  '0.1.0': `
 status --json --http NODE,127.0.0.1:1
 verify nothing-there
 skip 1 --reason why --http NODE
 node --id n1
-`;
+`,
+  '0.2.0': `
+members --json --http NODE
+audit --json --http NODE
+verify DIRECTORY/state.backup --json
+doctor DIRECTORY/state.backup --json
+doctor nothing-there
+completion bash
+`,
+};
 
-export async function seeExits(program: string, node: string, token: string): Promise<Seen> {
-  const seen = COMMANDS.trim()
-    .split('\n')
-    .map(async (line): Promise<[string, Seen]> => {
-      const words = line.split(' ').map((word) => word.replace('NODE', node));
-      const { code, out, error } = await run(program, words, { SMALTI_TOKEN: token });
-      const [failure = 'nothing'] = /^smalti: [A-Z_]+/m.exec(error) ?? [];
-      return [
-        line,
-        { code, failure, ...(words.includes('--json') ? { out: documentOf(JSON.parse(out)) } : {}) },
-      ];
-    });
+export async function seeExits(
+  release: Release,
+  program: string,
+  directory: string,
+  node: string,
+  token: string,
+): Promise<Seen> {
+  const seen = linesUpTo(release, COMMANDS).map(async (line): Promise<[string, Seen]> => {
+    const words = line.split(' ').map((word) => word.replace('NODE', node).replace('DIRECTORY', directory));
+    const { code, out, error } = await run(program, words, { SMALTI_TOKEN: token });
+    const [failure = 'nothing'] = /^smalti: [A-Z_]+/m.exec(error) ?? [];
+    return [
+      line,
+      { code, failure, ...(words.includes('--json') ? { out: documentOf(JSON.parse(out)) } : {}) },
+    ];
+  });
   return Object.fromEntries(await Promise.all(seen));
 }

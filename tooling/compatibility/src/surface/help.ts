@@ -16,6 +16,8 @@ for (const command of ['', ...commands]) {
   await import(url + '?' + command);
 }`;
 const USAGE = 'Usage: smalti ';
+/** A default that is described in words is help text, which may be reworded. */
+const DEFAULT = /\(default: (\S*)\)/;
 const FLAG = /^ {2}(?:-\w, )?(--.*?) {2,}(.*)$/;
 
 /** Commands with what each is given, and its flags with their defaults, as `--help` tells them. */
@@ -42,7 +44,7 @@ function flagsIn(text: string): Seen {
   const lines = text.replace(/\n {10,}/g, ' ').split('\n');
   const flags = lines.flatMap((line): [string, Seen][] => {
     const [, flag, about = ''] = FLAG.exec(line) ?? [];
-    return flag === undefined ? [] : [[flag, /\(default: (.*)\)/.exec(about)?.[1] ?? null]];
+    return flag === undefined ? [] : [[flag, DEFAULT.exec(about)?.[1] ?? null]];
   });
   return { usage, ...Object.fromEntries(flags) };
 }

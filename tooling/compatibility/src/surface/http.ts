@@ -1,7 +1,9 @@
+import { linesUpTo, type Release } from '../released.ts';
 import { documentOf, type Seen } from './form.ts';
 
 /** Requests in an order in which each has something to say: method, path, and a body for some. */
-const REQUESTS = `
+const REQUESTS = {
+  '0.1.0': `
 POST /admin/transfer?to=n1
 GET /healthz
 GET /readyz
@@ -31,17 +33,26 @@ DELETE /admin/members/n9
 POST /admin/transfer?to=n9
 POST /admin/skip/1 {"reason":"a test"}
 GET /admin/backup
-`;
+`,
+  '0.2.0': `
+GET /status?digest=none
+POST /admin/checkpoint
+GET /admin/backup?fresh=true
+GET /audit
+GET /metrics
+GET /kv/log:map
+`,
+};
 
 /** Those headers that programs look at. */
 const HEADERS = /^(smalti-.*|content-type|allow|www-authenticate|retry-after)$/;
 
 /** What a node answers to requests, with the token of the operator. It is n1, and leads then. */
-export async function seeAnswers(address: string, token: string): Promise<Seen> {
+export async function seeAnswers(release: Release, address: string, token: string): Promise<Seen> {
   const seen: [string, Seen][] = [
     ['POST /admin/transfer without a token', await ask(address, 'POST', '/admin/transfer', '')],
   ];
-  for (const line of REQUESTS.trim().split('\n')) {
+  for (const line of linesUpTo(release, REQUESTS)) {
     const [method = '', path = '', ...body] = line.split(' ');
     const before = seen.filter(([name]) => name.startsWith(line)).length;
     seen.push([
@@ -70,8 +81,16 @@ async function ask(address: string, method: string, path: string, token: string,
     ),
   };
   if (type.includes('application/json')) return { ...seen, body: documentOf(await response.json()) };
+  if (path === '/metrics') return { ...seen, body: metricsIn(await response.text()) };
   // Events have no end.
   if (type.includes('ndjson')) ended.abort();
   else await response.arrayBuffer();
   return seen;
+}
+
+/** Returns the type of each of Smalti's metrics, by name. */
+function metricsIn(text: string): Seen {
+  return Object.fromEntries(
+    [...text.matchAll(/^# TYPE (smalti_\w+) (\w+)$/gm)].map(([, name, type]) => [name, type]),
+  );
 }

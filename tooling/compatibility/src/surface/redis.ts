@@ -1,8 +1,13 @@
 import { ErrorReply, type Reply, RespClient } from '@smalti/cluster-tests/processes';
+import { linesUpTo, type Release } from '../released.ts';
 import type { Seen } from './form.ts';
 
-/** Every command, in an order in which each has something to say. Of a command with a `?` only the kind of reply is compared. */
-const COMMANDS = `
+/**
+ * Every command, in an order in which each has something to say. Of a command with a `?` only the kind of reply is compared.
+ * Commands that are joined by `|` share a connection.
+ */
+const COMMANDS = {
+  '0.1.0': `
 FLUSHALL
 SET a 1
 SET a 2 NX
@@ -62,27 +67,168 @@ SET a 1 WRONG
 INCRBY a x
 NOSUCHCOMMAND
 QUIT
-`;
+`,
+  '0.2.0': `
+FLUSHDB
+SETEX s 100 a
+PSETEX s 100000 b
+GETSET s hello
+GETEX s PERSIST
+GETRANGE s 1 3
+SUBSTR s 0 -2
+SETRANGE s 1 EL
+GETDEL s
+MSETNX s 1 t 2
+MSETNX s 1 u 2
+INCRBYFLOAT s 0.25
+HSET h a 1 b 2
+HMSET h c 3
+HSETNX h a 9
+HGET h a
+HMGET h a nothing
+HEXISTS h a
+HSTRLEN h a
+HLEN h
+HINCRBY h a 2
+HINCRBYFLOAT h b 0.5
+HDEL h c nothing
+HGETALL h
+HKEYS h
+HVALS h
+? HRANDFIELD h
+HSCAN h 0
+GET h
+HGET s a
+RPUSH l a b c d e f g h i j k l
+LPUSH l z
+LPUSHX nothing a
+RPUSHX l m
+LPOP l
+RPOP l 2
+LMPOP 1 l LEFT COUNT 1
+LMOVE l m LEFT RIGHT
+RPOPLPUSH l m
+LINDEX l -1
+LLEN l
+LPOS l e
+LSET l 0 x
+LSET l 99 x
+LINSERT l BEFORE e y
+LREM l 0 y
+LTRIM l 0 6
+BLPOP l 1
+BRPOP l 1
+BLMPOP 1 1 l RIGHT
+BLMOVE l m LEFT LEFT 1
+BRPOPLPUSH l m 1
+BLPOP nothing 0.01
+LRANGE l 0 -1
+LRANGE m 0 -1
+SADD x a b c
+SADD y b c d
+SREM x a nothing
+SMOVE y x d
+SCARD x
+SISMEMBER x b
+SMISMEMBER x b nothing
+SMEMBERS x
+SINTER x y
+SUNION x y
+SDIFF x y
+SINTERCARD 2 x y
+SINTERSTORE w x y
+SUNIONSTORE w x y
+SDIFFSTORE w x y
+SSCAN x 0
+SRANDMEMBER w
+SPOP w
+ZADD z 1 a 2 b 3 c 4 d 5 e
+ZADD z GT CH 0 a 6 e
+ZADD z nan a
+ZINCRBY z 0.5 a
+ZCARD z
+ZSCORE z a
+ZMSCORE z a nothing
+ZRANK z b
+ZREVRANK z b
+ZRANGE z 0 -1 WITHSCORES
+ZREVRANGE z 0 1
+ZRANGEBYSCORE z (2 +inf LIMIT 0 2
+ZREVRANGEBYSCORE z 3 -inf
+ZCOUNT z 2 4
+ZADD v 0 a 0 b 0 c 0 f
+ZRANGEBYLEX v [a (c
+ZREVRANGEBYLEX v + -
+ZLEXCOUNT v - +
+ZUNION 2 z v WITHSCORES
+ZINTER 2 z v
+ZDIFF 2 z v
+ZINTERCARD 2 z v
+ZINTERSTORE o 2 z v
+ZDIFFSTORE o 2 z v
+ZRANGESTORE o z 0 1
+ZUNIONSTORE o 2 z v WEIGHTS 2 1
+? ZRANDMEMBER z
+ZSCAN z 0
+ZPOPMIN o
+ZPOPMAX o
+ZMPOP 1 o MIN
+BZPOPMIN o 1
+BZPOPMAX o 1
+BZMPOP 1 1 o MAX
+ZREM z a nothing
+ZREMRANGEBYRANK z 0 0
+ZREMRANGEBYSCORE z 3 3
+ZREMRANGEBYLEX v [a [b
+EXPIREAT h 8000000000
+EXPIRETIME h
+PEXPIREAT h 8000000000500
+PEXPIRETIME h
+TYPE h
+TYPE l
+TYPE x
+TYPE z
+TYPE nothing
+TOUCH h nothing
+COPY h h2
+RENAME h2 h3
+RENAMENX h3 h
+RENAME nothing h
+UNLINK h3
+? OBJECT ENCODING h
+SCAN 0 COUNT 100 TYPE hash
+WATCH s|MULTI|INCR t|HGET h a|LPUSH t a|EXEC
+WATCH s|SET s 2|MULTI|INCR t|EXEC
+MULTI|SET s|EXEC
+MULTI|INCR t|DISCARD|UNWATCH|GET t
+EXEC
+AUTH password
+RESET
+? TIME
+`,
+};
 
 /** What a node answers to Redis clients. */
-export async function seeReplies(address: string): Promise<Seen> {
+export async function seeReplies(release: Release, address: string): Promise<Seen> {
   const seen: [string, Seen][] = [
     ['INFO', namesIn(String(await call(address, 'INFO')))],
     ['COMMAND', commandsIn(await call(address, 'COMMAND'))],
   ];
-  for (const line of COMMANDS.trim().split('\n')) {
-    const words = line.replace(/^\? /, '').split(' ');
-    const reply = await call(address, ...words);
-    seen.push([words.join(' '), line.startsWith('? ') ? kindOf(reply) : textOf(reply)]);
+  for (const line of linesUpTo(release, COMMANDS)) {
+    const commands = line.replace(/^\? /, '');
+    const reply = await call(address, commands);
+    seen.push([commands, line.startsWith('? ') ? kindOf(reply) : textOf(reply)]);
   }
   return Object.fromEntries(seen);
 }
 
 /** On a connection of its own: what a refusal means for later commands is told by tests of the server. */
-async function call(address: string, ...words: readonly string[]): Promise<Reply> {
+async function call(address: string, commands: string): Promise<Reply> {
   const client = await RespClient.connect(address);
   try {
-    return await client.call(...words);
+    const replies: Reply[] = [];
+    for (const command of commands.split('|')) replies.push(await client.call(...command.split(' ')));
+    return replies.length === 1 ? (replies[0] as Reply) : replies;
   } finally {
     client.close();
   }
@@ -90,7 +236,8 @@ async function call(address: string, ...words: readonly string[]): Promise<Reply
 
 /** Of errors the word before the text: programs tell them apart by it. */
 function textOf(reply: Reply): string {
-  return reply instanceof ErrorReply ? `-${reply.code}` : JSON.stringify(reply);
+  if (reply instanceof ErrorReply) return `-${reply.code}`;
+  return JSON.stringify(reply, (_, each) => (each instanceof ErrorReply ? textOf(each) : each));
 }
 
 function kindOf(reply: Reply): string {

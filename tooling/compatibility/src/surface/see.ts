@@ -1,5 +1,6 @@
 import type { Cluster, ClusterNode } from '@smalti/cluster-tests/processes';
 import { TOKEN } from '../kept-group.ts';
+import type { Release } from '../released.ts';
 import { seeExits } from './exits.ts';
 import type { Seen } from './form.ts';
 import { seeFlags } from './help.ts';
@@ -7,13 +8,13 @@ import { seeAnswers } from './http.ts';
 import { seeReplies } from './redis.ts';
 
 /** What programs and operators see of `smalti`, on a group that runs in the directories that are kept. Empties it. */
-export async function seeSurface(cluster: Cluster): Promise<Seen> {
+export async function seeSurface(release: Release, cluster: Cluster): Promise<Seen> {
   const [first] = cluster.nodes as [ClusterNode];
   const { program, http, resp } = first;
   return {
     flags: await seeFlags(program),
-    http: await seeAnswers(http, TOKEN),
-    exits: await seeExits(program, http, TOKEN),
-    redis: await seeReplies(resp),
+    http: await seeAnswers(release, http, TOKEN),
+    exits: await seeExits(release, program, cluster.directory, http, TOKEN),
+    redis: await seeReplies(release, resp),
   };
 }

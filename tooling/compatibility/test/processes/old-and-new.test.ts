@@ -4,35 +4,35 @@ import { join } from 'node:path';
 import { type ClusterNode, PROGRAM } from '@smalti/cluster-tests/processes';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { MixedGroup } from '../../src/mixed-group.ts';
-import { findRelease, releasedProgram } from '../../src/released.ts';
-
-const release = findRelease('0.1.0');
+import { RELEASES, releasedProgram } from '../../src/released.ts';
 
 type Five = readonly [ClusterNode, ClusterNode, ClusterNode, ClusterNode, ClusterNode];
 
 let scratch: string;
-let released: string;
 
 beforeAll(() => {
   scratch = mkdtempSync(join(tmpdir(), 'smalti-released-'));
-  released = releasedProgram(release, scratch);
 });
 
 afterAll(() => rmSync(scratch, { recursive: true }));
 
 // `pnpm old-beside-new` upgrades a whole group, and takes its time.
-it('nodes of the release and of today are one group, whoever leads and whoever joins', async () => {
-  await using group = await MixedGroup.plan(release, released, 5, 1);
-  const [n1, n2, n3, n4, n5] = group.nodes as unknown as Five;
-  await Promise.all([group.start(n1, PROGRAM), group.start(n2, released), group.start(n3, released)]);
-  expect(await group.intrude(n1, n5, released)).toContain('smalti: STORAGE_LOCKED');
-  expect(await group.intrude(n2, n5, PROGRAM)).toContain('smalti: STORAGE_LOCKED');
-  await group.lead(n2);
-  await group.join(n4, PROGRAM);
-  await group.lead(n1);
-  await group.join(n5, released);
-  // As long as not all are upgraded, whoever was can have its old program back.
-  await group.start(n1, released);
-  await group.write();
-  await group.verify();
-});
+it.each(RELEASES)(
+  "nodes of $version and today's form one group, with either as leader or joiner",
+  async (release) => {
+    const released = releasedProgram(release, scratch);
+    await using group = await MixedGroup.plan(release, released, 5, 1);
+    const [n1, n2, n3, n4, n5] = group.nodes as unknown as Five;
+    await Promise.all([group.start(n1, PROGRAM), group.start(n2, released), group.start(n3, released)]);
+    expect(await group.intrude(n1, n5, released)).toContain('smalti: STORAGE_LOCKED');
+    expect(await group.intrude(n2, n5, PROGRAM)).toContain('smalti: STORAGE_LOCKED');
+    await group.lead(n2);
+    await group.join(n4, PROGRAM);
+    await group.lead(n1);
+    await group.join(n5, released);
+    // As long as not all are upgraded, whoever was can have its old program back.
+    await group.start(n1, released);
+    await group.write();
+    await group.verify();
+  },
+);

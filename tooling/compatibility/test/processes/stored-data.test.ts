@@ -1,18 +1,30 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, type ClusterNode, Operator, PROGRAM, QUICK } from '@smalti/cluster-tests/processes';
+import { toGroupId, toPeerId } from '@smalti/core';
+import { nodePlatform, openDisk } from '@smalti/platform-node';
+import { wentBack } from '@smalti/raft';
+import { openWal } from '@smalti/storage-wal';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Stored } from '../../released/0.2.0/library/stored.ts';
 import { asClient, call, type Item, readContent, type StoredFacts } from '../../src/content.ts';
 import { expectContent } from '../../src/expect-content.ts';
 import { factsIn, PATIENCE_MS, startKeptGroup } from '../../src/kept-group.ts';
-import { findRelease, keptFile, unpack } from '../../src/released.ts';
+import { LibraryProcess, MEMBER } from '../../src/library-process.ts';
+import { told } from '../../src/log-content.ts';
+import { hasLibrary, isAtLeast, keptFile, RELEASES, unpack } from '../../src/released.ts';
 import { goneFrom } from '../../src/surface/form.ts';
 import { seeSurface } from '../../src/surface/see.ts';
 import { deliberateChanges } from '../deliberate-changes.ts';
 
-const release = findRelease('0.1.0');
+/** Checks collections, locks and jobs through today's library, from an observer that then leaves. */
+async function checkThroughLibrary(cluster: Cluster, stored: readonly Stored[]): Promise<void> {
+  await using reader = await LibraryProcess.observe(MEMBER, cluster, 'reader');
+  await Promise.all(stored.map((each) => reader.call('check', each)));
+  await reader.call('close');
+}
 
-describe('a group in directories of the release', () => {
+describe.each(RELEASES)('a group in the data directories of $version', (release) => {
   let cluster: Cluster;
   let facts: StoredFacts;
 
@@ -49,14 +61,27 @@ describe('a group in directories of the release', () => {
     for (const node of cluster.nodes) expectContent(await readContent(node), now, facts.at);
   });
 
+  it.runIf(hasLibrary(release))(
+    "has the library's collections, locks and jobs, from the checkpoint and from the log",
+    async () => {
+      await cluster.upgraded();
+      const stored = Object.values(facts.library ?? {});
+      expect(stored).toHaveLength(2);
+      await checkThroughLibrary(cluster, stored);
+      await new Operator(cluster).does('remove', 'reader');
+    },
+  );
+
   it('answers programs and operators as the release did', async () => {
     const then = JSON.parse(readFileSync(keptFile(release, 'surface.json'), 'utf8'));
     // Whatever is found here breaks programs: CONTRIBUTING.md says what to do.
-    expect(goneFrom(then, await seeSurface(cluster)).sort()).toEqual(deliberateChanges('surface'));
+    const deliberate = deliberateChanges('surface');
+    const found = goneFrom(then, await seeSurface(release, cluster));
+    expect(found.filter((line) => !deliberate.includes(line))).toEqual([]);
   });
 });
 
-it('a backup of the release is verified, and begins a group', async () => {
+it.each(RELEASES)('a backup of $version is verified and restored', async (release) => {
   await using cluster = await Cluster.plan({ nodes: 1, joining: true, timing: QUICK });
   const [node] = cluster.nodes as [ClusterNode];
   const operator = new Operator(cluster);
@@ -71,9 +96,10 @@ it('a backup of the release is verified, and begins a group', async () => {
   node.launch(['--bootstrap']);
   await node.ready(PATIENCE_MS);
   expectContent(await readContent(node), facts.backedUp, facts.at);
+  if (facts.library !== undefined) await checkThroughLibrary(cluster, [facts.library.checkpoint]);
 });
 
-it('what one node of the release has begins a group', async () => {
+it.each(RELEASES)('a cluster is recovered from one data directory of $version', async (release) => {
   await using cluster = await Cluster.plan({ timing: QUICK });
   const operator = new Operator(cluster);
   unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
@@ -88,3 +114,30 @@ it('what one node of the release has begins a group', async () => {
   await node.ready(PATIENCE_MS);
   expectContent(await readContent(node), facts.stored, facts.at);
 });
+
+it.each(RELEASES.filter((release) => isAtLeast(release, '0.2.0')))(
+  'the node records of $version still detect a directory that was rolled back',
+  async (release) => {
+    await using cluster = await Cluster.plan({ timing: QUICK });
+    unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
+    // Without its record, n3 lacks the mark that the records of n1 and n2 remember.
+    rmSync(join(cluster.node('n3').place.data, 'node-record'));
+    cluster.launch();
+    await cluster.ready(PATIENCE_MS);
+    await cluster.agree();
+    await Promise.all(cluster.nodes.map((node) => node.stop()));
+
+    const wasRolledBack = async ({ id, place }: ClusterNode): Promise<boolean> => {
+      const store = await openWal({
+        ...nodePlatform(),
+        disk: await openDisk(place.data),
+        node: toPeerId(id),
+      });
+      const record = store.record?.bytes ?? new Uint8Array(0);
+      await told<void>((done) => store.close(done));
+      // The real group has recovered by now. The record still shows the rollback for any other group.
+      return wentBack(record, toGroupId('00'.repeat(32)));
+    };
+    expect(await Promise.all(cluster.nodes.map(wasRolledBack))).toEqual([false, false, true]);
+  },
+);

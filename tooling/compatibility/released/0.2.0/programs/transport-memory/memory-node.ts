@@ -1,0 +1,62 @@
+import type {
+  BondCredentials,
+  BondEvents,
+  BondLimits,
+  Lane,
+  PluginDescriptor,
+  SwitchboardParts,
+  Transport,
+  TransportGroup,
+} from '@smalti/core';
+import { Switchboard } from '@smalti/core';
+import type { MemoryHub } from './memory-hub.ts';
+
+/** What a handshake may take over a medium, in milliseconds, and what it takes without one. */
+const WAYS_MS = 1_000;
+const TURNS_MS = 50;
+
+/** One node's {@link Transport} on a hub. */
+export class MemoryNode implements Transport {
+  readonly descriptor: PluginDescriptor = Object.freeze({
+    name: '@smalti/transport-memory',
+    version: '0.1.0',
+    contract: 'transport',
+    contractVersion: 1,
+  });
+  readonly address: string;
+  readonly maxMessageBytes: number;
+  readonly reachedWithinMs: number;
+  /** Bytes that may wait in each lane. */
+  readonly bounds: Readonly<Record<Lane, number>>;
+  readonly board: Switchboard;
+  readonly #hub: MemoryHub;
+
+  constructor(
+    hub: MemoryHub,
+    address: string,
+    ports: Omit<SwitchboardParts, 'limits' | 'connect'>,
+    limits: BondLimits,
+  ) {
+    this.#hub = hub;
+    this.address = address;
+    this.maxMessageBytes = limits.maxMessageBytes;
+    // Without a medium nobody is kept waiting: who is not there is missed at once.
+    this.reachedWithinMs = limits.redialMaxMs + (hub.mayLose ? limits.handshakeMs + WAYS_MS : TURNS_MS);
+    this.bounds = { control: limits.controlQueueBytes, bulk: limits.bulkQueueBytes };
+    const connect: SwitchboardParts['connect'] = (to, events) => hub.connect(this, to, events);
+    this.board = new Switchboard({ ...ports, limits, connect });
+  }
+
+  attach(credentials: BondCredentials, events: BondEvents): TransportGroup {
+    return this.board.attach(credentials, events);
+  }
+
+  hasMovedFrom(listed: string): boolean {
+    return listed !== this.address;
+  }
+
+  async close(): Promise<void> {
+    this.#hub.leave(this);
+    this.board.close();
+  }
+}
