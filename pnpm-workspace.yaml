@@ -44,6 +44,7 @@ catalog:
   sorted-btree: 2.1.0
   typescript: 7.0.2
   vitest: 5.1.1
+  winston: 3.19.0
   ws: 8.23.0
   yaml: 2.9.1
 

@@ -9,7 +9,7 @@ import {
 } from '@smalti/core';
 import { nodeClock } from './clock.ts';
 import { nodeHasher } from './hasher.ts';
-import { stderrLogger } from './logger.ts';
+import { type LoggerLike, toLogger } from './logger.ts';
 import { nodeRandom } from './random.ts';
 import { NodeScheduler } from './scheduler.ts';
 
@@ -25,21 +25,21 @@ export interface NodePlatform {
 
 /** What a platform is made with. */
 export interface NodePlatformOptions {
-  /** Default: warnings and errors go to stderr. See `adaptLogger`, and `silentLogger` of `@smalti/core`. */
-  readonly logger?: Logger;
+  /** Receives the log: `console`, pino, winston or a `Logger`. Default: warnings and errors go to stderr. */
+  readonly logger?: LoggerLike;
   /** Default: counts nothing. */
   readonly meter?: Meter;
 }
 
 /** The ports on Node.js. Called once for a process: what shares a scheduler shares its turns. */
 export function nodePlatform(options: NodePlatformOptions = {}): NodePlatform {
-  const { logger = stderrLogger, meter = silentMeter } = options;
+  const { meter = silentMeter } = options;
   return {
     clock: nodeClock,
     scheduler: new NodeScheduler(),
     random: nodeRandom,
     hasher: nodeHasher,
-    logger,
+    logger: toLogger(options.logger),
     meter,
   };
 }

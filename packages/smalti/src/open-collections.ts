@@ -1,5 +1,5 @@
 import { Collections, type KeyspaceClient, type KvMachine } from '@smalti/collections';
-import type { Clock, Logger, Random } from '@smalti/core';
+import type { Clock, Random } from '@smalti/core';
 import {
   adaptTracer,
   type KvGroup,
@@ -8,12 +8,14 @@ import {
   type OpenTelemetryTracer,
 } from '@smalti/node';
 import { gatewayOf, TypedCalls } from '@smalti/node/internal';
+import { type LoggerLike, toLogger } from '@smalti/platform-node';
 
 /** What collections need of the machine that they run on. */
 export interface CollectionsPlatform {
   readonly clock: Clock;
   readonly random: Random;
-  readonly logger: Logger;
+  /** Receives the log: `console`, pino, winston or a `Logger`. */
+  readonly logger: LoggerLike;
   /** A `Tracer` of `@opentelemetry/api`: commands and queries get spans. */
   readonly tracer?: OpenTelemetryTracer;
 }
@@ -28,7 +30,7 @@ export function openCollections(
   platform: CollectionsPlatform,
 ): Collections {
   const { tracer } = platform;
-  const spans = tracer === undefined ? null : adaptTracer(tracer, group.status().id);
+  const spans = tracer == null ? null : adaptTracer(tracer, group.status().id);
   const calls = new TypedCalls(group, gatewayOf({ group, machine }), platform.clock);
   return new Collections(clientOf({ group, machine, calls, tracer: spans }, platform));
 }
@@ -65,7 +67,7 @@ export function clientOf(
     },
     clock,
     random,
-    logger,
+    logger: toLogger(logger),
     time: () => group.time,
     ended: calls.ended,
     applied: () => group.status().applied.index,

@@ -1,5 +1,5 @@
 import { type MemberOptions, openMember } from '@smalti/node';
-import { stderrLogger } from '@smalti/platform-node';
+import { toLogger } from '@smalti/platform-node';
 import { Smalti } from './smalti.ts';
 
 /** The import is dynamic, so a program that opens no client port loads no server code. */
@@ -12,5 +12,5 @@ const loadProtocols = async () => (await import('@smalti/server')).protocols;
  * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open then.
  */
 export async function openSmalti(options: MemberOptions): Promise<Smalti> {
-  return new Smalti(await openMember(options, { loadProtocols }), options.logger ?? stderrLogger);
+  return new Smalti(await openMember(options, { loadProtocols }), toLogger(options.logger));
 }

@@ -1,4 +1,5 @@
-import { checkOptions, type Logger, type OptionNames, type Preference } from '@smalti/core';
+import { checkOptions, type OptionNames, type Preference } from '@smalti/core';
+import type { LoggerLike } from '@smalti/platform-node';
 import { isWildcard } from '../service/index.ts';
 import * as checks from '../settings/checks.ts';
 import { type MemberSettings, UsageError } from '../settings/index.ts';
@@ -39,8 +40,8 @@ export interface MemberOptions extends ServerOptions {
   readonly preference?: Preference;
   /** Bytes of memory from which on writes that need more are refused. Default, and at most: three quarters of the heap of Node.js. */
   readonly maxMemoryBytes?: number;
-  /** Takes the log of this process. Default: warnings and errors on stderr. */
-  readonly logger?: Logger;
+  /** Receives the log: `console`, pino, winston, or any object with some of their methods. Default: warnings and errors on stderr. */
+  readonly logger?: LoggerLike;
   /** A `Meter` of `@opentelemetry/api`. It gets the metrics that nodes have for Prometheus. */
   readonly meter?: OpenTelemetryMeter;
   /**

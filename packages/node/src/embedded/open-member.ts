@@ -1,3 +1,4 @@
+import { toLogger } from '@smalti/platform-node';
 import type { TypedCalls } from '../gateway/index.ts';
 import { KvNode, type NodeParts } from '../node/index.ts';
 import type { KvGroup } from '../service/index.ts';
@@ -18,7 +19,7 @@ export async function openMember(options: MemberOptions, parts: NodeParts = {}):
   const [settings, keys] = [memberSettings(options), keysOf(options)];
   const { signal } = options;
   const quiet = new StartLogger();
-  const logger = loggerInOptions(options.logger ?? quiet);
+  const logger = loggerInOptions(toLogger(options.logger, quiet));
   try {
     const member = (await KvNode.start(
       settings,

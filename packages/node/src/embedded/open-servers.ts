@@ -1,6 +1,6 @@
-import { checkOptions, type Logger, type OptionNames } from '@smalti/core';
+import { checkOptions, type OptionNames } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
-import { stderrLogger } from '@smalti/platform-node';
+import { type LoggerLike, toLogger } from '@smalti/platform-node';
 import { NodeMetrics } from '../metrics/index.ts';
 import { type NodeParts, NodeServers, OnlineTracker, tellAll } from '../node/index.ts';
 import type { KvGroup, KvService, KvTraffic } from '../service/index.ts';
@@ -16,7 +16,7 @@ export interface HeldGroup {
 
 /** The servers of a program, and who is told what they do. */
 export interface LoggedServers extends ServerOptions {
-  readonly logger?: Logger;
+  readonly logger?: LoggerLike;
 }
 
 const LOGGED_OPTIONS: OptionNames<LoggedServers> = { ...SERVER_OPTIONS, logger: true };
@@ -43,12 +43,12 @@ export async function openServers(
   parts: NodeParts,
 ): Promise<OpenServers> {
   checkOptions('', given, LOGGED_OPTIONS);
-  const { logger = stderrLogger, ...options } = given;
+  const logger = toLogger(given.logger);
   const service = new HeldService(held);
   try {
     const servers = await NodeServers.open(
       service,
-      servedSettings(options),
+      servedSettings(given),
       loggerInOptions(logger),
       parts.loadProtocols,
     );

@@ -36,6 +36,15 @@ async function open(options: Partial<MemberOptions> = {}): Promise<Member> {
   return member;
 }
 
+it('keeps running with a logger that has one method, which throws', async () => {
+  const info = vi.fn(() => {
+    throw new Error('broken');
+  });
+  const member = await open({ logger: { info } });
+  expect(info).toHaveBeenCalled();
+  expect(member.online).toBe(true);
+});
+
 it('serves clients on the process of a program, as long as it is a member', async () => {
   const member = await open({ redis: '127.0.0.1:0', http: '127.0.0.1:0', password: 'secret' });
   const { resp, http } = member.node;
