@@ -1,34 +1,37 @@
 import { isThere } from '../entries/open-collection.ts';
+import type { Type } from '../entries/types.ts';
 import type { KvCapture } from '../machine/capture.ts';
 import type { Listing, Steps } from '../reads/listing.ts';
 
 /** Matching this many bytes of a key counts as one more step. */
 const KEY_BYTES_PER_STEP = 256;
 
+type TypedKey = readonly [key: string, type: Type | 'string'];
+
+/** Returns true for a key that belongs in the result. */
+export type KeyFilter = (...key: TypedKey) => boolean;
+
 /** Lists the keys of the capture that `matches` accepts: of all keys, or of those in `among`. The listing owns the capture. */
-export function listKeys(
-  capture: KvCapture,
-  matches: (key: string) => boolean,
-  among?: readonly string[],
-): Listing {
+export function listKeys(capture: KvCapture, matches: KeyFilter, among?: readonly string[]): Listing {
   function* steps(): Steps<string> {
-    for (const key of among === undefined ? allKeys(capture) : existingKeys(capture, among)) {
-      yield key !== undefined && matches(key) ? key : undefined;
-      for (let bytes = key?.length ?? 0; bytes > KEY_BYTES_PER_STEP; bytes -= KEY_BYTES_PER_STEP) yield;
+    for (const found of among === undefined ? allKeys(capture) : existingKeys(capture, among)) {
+      yield found !== undefined && matches(found[0], found[1]) ? found[0] : undefined;
+      for (let bytes = found?.[0].length ?? 0; bytes > KEY_BYTES_PER_STEP; bytes -= KEY_BYTES_PER_STEP) yield;
     }
   }
   return { kind: 'values', length: null, steps, release: () => capture.release() };
 }
 
-function* allKeys(capture: KvCapture): Steps<string> {
-  for (const [key, item] of capture.items.entries()) yield capture.holds(item) ? key : undefined;
+function* allKeys(capture: KvCapture): Steps<TypedKey> {
+  for (const [key, item] of capture.items.entries()) yield capture.holds(item) ? [key, 'string'] : undefined;
   for (const [key, collection] of capture.collections.from()) {
-    yield isThere(collection, capture.time) ? key : undefined;
+    yield isThere(collection, capture.time) ? [key, collection.type] : undefined;
   }
 }
 
-function* existingKeys(capture: KvCapture, keys: readonly string[]): Steps<string> {
+function* existingKeys(capture: KvCapture, keys: readonly string[]): Steps<TypedKey> {
   for (const key of keys) {
-    yield capture.item(key) !== undefined || capture.collection(key) !== null ? key : undefined;
+    const type = capture.item(key) === undefined ? capture.collection(key)?.type : 'string';
+    yield type === undefined ? undefined : [key, type];
   }
 }

@@ -6,7 +6,7 @@ import {
   type SnapshotStateMachine,
 } from '@smalti/core';
 import type { Changes } from '../changes/changes.ts';
-import { listKeys } from '../keys/list-keys.ts';
+import { type KeyFilter, listKeys } from '../keys/list-keys.ts';
 import { KvStream, smallResult } from '../reads/stream.ts';
 import { KeyWatch } from '../watch/key-watch.ts';
 import { KvCapture } from './capture.ts';
@@ -171,7 +171,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /** Streams the keys that exist now and that `matches` accepts: of all keys, or of those in `among`. The caller must release the stream. */
-  keys(matches: (key: string) => boolean, among?: readonly string[]): KvStream {
+  keys(matches: KeyFilter, among?: readonly string[]): KvStream {
     return new KvStream(listKeys(this.#database.capture(), matches, among));
   }
 

@@ -19,7 +19,7 @@ import { kept, scored } from './member.ts';
  * more if that would take over `MAX_SORT_PASSES`: a fixed size would make the time quadratic.
  */
 const MIN_BATCH_MEMBERS = 16_384;
-const MAX_SORT_PASSES = 16;
+const MAX_SORT_PASSES = 8;
 /** The memory of one member in a batch. Its strings are shared with the state. */
 const BATCH_MEMBER_BYTES = 80;
 

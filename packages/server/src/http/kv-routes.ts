@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import type { ClientSessionId, Cursor } from '@smalti/core';
 import type { KvCommand, KvResult } from '@smalti/keyspace';
 import { gatewayOf, guardedHandle, type KvGroup, type KvService } from '@smalti/node/internal';
@@ -74,7 +75,9 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
 function inPieces(value: string): ReadableStream<Uint8Array> {
   let at = 0;
   return new ReadableStream({
-    pull(controller) {
+    async pull(controller) {
+      // A fast client would otherwise get all pieces in one turn of the event loop.
+      await setImmediate();
       controller.enqueue(Buffer.from(value.slice(at, at + PIECE_BYTES), 'latin1'));
       at += PIECE_BYTES;
       if (at >= value.length) controller.close();

@@ -1,11 +1,15 @@
 /** How long all sliced work together may hold the event loop in one turn, in milliseconds. */
 const SLICE_MS = 4;
+/** How long the reads that are answered directly may take together in one turn, in milliseconds. */
+const MAX_DIRECT_MS = 8;
 /** How long {@link inSlices} works before it gives up, in milliseconds. */
 const MAX_WAIT_MS = 1_000;
 
 /** The steps that wait, in order. There is one queue for the process, as there is one event loop. */
 const queue = new Set<() => void>();
 let scheduled = false;
+/** The time that {@link withinTurn} has measured in this turn; null before its first call. */
+let directMs: number | null = null;
 
 /**
  * Runs a short step of some long work, once, when its turn comes. A step that has more to do schedules itself again. All steps share one time
@@ -31,6 +35,23 @@ function runSlice(): void {
     scheduled = queue.size > 0;
     if (scheduled) setImmediate(runSlice);
   }
+}
+
+/**
+ * Runs work that is short by itself, but of which a pipeline or many clients can ask for a lot at once. `overBudget` is true if such work has
+ * used up its time in this turn of the event loop; the work should then continue through {@link scheduleStep}.
+ */
+export function withinTurn<Result>(work: (overBudget: boolean) => Result): Result {
+  if (directMs === null) {
+    directMs = 0;
+    setImmediate(() => {
+      directMs = null;
+    });
+  }
+  const start = performance.now();
+  const result = work(directMs >= MAX_DIRECT_MS);
+  directMs += performance.now() - start;
+  return result;
 }
 
 /** Calls `work` in time slices, until it returns true or a second has passed. */

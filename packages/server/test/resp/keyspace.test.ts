@@ -122,6 +122,13 @@ describe('SCAN', () => {
     expect(seen.sort()).toEqual(keys.sort());
   });
 
+  it('filters a large page by pattern and type', async () => {
+    fill(2_000);
+    group.machine.apply({ op: 'sadd', key: 'key:1x', members: ['a'] }, { time: 0 });
+    expect(bulks(await answers('SCAN 0 COUNT 5000 MATCH key:1? TYPE set'))).toEqual(['0', 'key:1x']);
+    expect(bulks(await answers('SCAN 0 COUNT 5000 MATCH key:1?')).slice(1)).toHaveLength(11);
+  });
+
   it('gives what matches, of the type that there is', async () => {
     fill(30);
     expect(bulks(await answers('SCAN 0 COUNT 100 MATCH key:1?')).slice(1)).toHaveLength(10);

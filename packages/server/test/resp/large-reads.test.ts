@@ -135,6 +135,16 @@ describe('a pipeline of medium replies', () => {
     expect((await client.rest()) === `${arrayReply(values).repeat(100)}+OK\r\n`).toBe(true);
     expect(read.mock.results.filter(({ value }) => !(value instanceof KvStream)).length).toBeLessThan(10);
   });
+
+  it('is not computed in one turn, even if the replies are short', async () => {
+    fillList(Array<string>(1_000).fill('v'));
+    let now = 0;
+    vi.spyOn(performance, 'now').mockImplementation(() => now++);
+    const read = vi.spyOn(group.machine, 'read');
+    client.send(`${'LPOS list x\r\n'.repeat(100)}QUIT\r\n`);
+    expect(await client.rest()).toBe(`${'$-1\r\n'.repeat(100)}+OK\r\n`);
+    expect(read.mock.results.filter(({ value }) => !(value instanceof KvStream)).length).toBeLessThan(10);
+  });
 });
 
 describe('time slices', () => {

@@ -1,12 +1,12 @@
 import { type KvMachine, MAX_DIRECT_STEPS, parseInteger } from '@smalti/keyspace';
-import { array, bulk, failure, simple } from '../reply.ts';
+import { array, bulk, failure, type Reply, simple } from '../reply.ts';
 import { inSlices } from '../time-slices.ts';
 import { submit } from './calls.ts';
 import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from './command.ts';
 import { isEveryKey, matchesKey } from './glob.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
 import { ask, readMachine, streamedList } from './reads.ts';
-import { cursorOf, parseScanOptions, type ScanOptions } from './scan-options.ts';
+import { cursorOf, pageHead, parseScanOptions, type ScanOptions } from './scan-options.ts';
 import { SYNTAX } from './set-options.ts';
 import { ARRAY, COUNT } from './shapes.ts';
 
@@ -15,6 +15,9 @@ const none = [0, 0, 0] as const;
 /** What a page of keys takes at most, about, and each key of it as far as that is not known. */
 const PAGE_BYTES = 1024 * 1024;
 const KEY_BYTES = 1024;
+
+/** A page of `SCAN` with more keys is filtered and sent in time slices. */
+const MAX_DIRECT_PAGE_KEYS = 1_024;
 
 /** Keys between two looks at the clock. */
 const KEYS_A_LOOK = 256;
@@ -260,8 +263,8 @@ function scan(call: Call): string | null {
   if (typeof options === 'string') return options;
   call.weigh(Math.min(options.count * KEY_BYTES, PAGE_BYTES));
   return readMachine(call, (machine) => {
-    if (machine.prepareScan(KEYS_A_LOOK)) return page(machine, options);
-    void prepared(machine).then(() => call.reply(page(machine, options)));
+    if (machine.prepareScan(KEYS_A_LOOK)) return page(call, options);
+    void prepared(machine).then(() => call.reply(page(call, options)));
     return null;
   });
 }
@@ -280,8 +283,14 @@ function prepared(machine: KvMachine): Promise<void> {
   return begun;
 }
 
-function page(machine: KvMachine, { from, count, pattern, type }: ScanOptions): string {
+function page({ connection }: Call, { from, count, pattern, type }: ScanOptions): Reply {
+  const { machine } = connection.service;
   const { keys: all, next } = machine.scan(from, count);
+  if (all.length > MAX_DIRECT_PAGE_KEYS) {
+    const stream = machine.keys((key, its) => (type ?? its) === its && matchesKey(pattern, key), all);
+    const shape = { ...ARRAY, head: (length: number) => pageHead(next, length) };
+    return streamedList(stream, shape, connection.protocol);
+  }
   const every = isEveryKey(pattern);
   const found = all.filter((key) => (every || matchesKey(pattern, key)) && isOf(machine, key, type));
   return array([bulk(cursorOf(next)), array(found.map(bulk))]);

@@ -1,6 +1,7 @@
 import type { KvMachine, KvPage, KvQuery, KvResult, KvStream } from '@smalti/keyspace';
 import { errorReply } from '../error-reply.ts';
 import type { Protocol, Reply, StreamedReply } from '../reply.ts';
+import { withinTurn } from '../time-slices.ts';
 import { inShape, LOADING, rendererOf } from './calls.ts';
 import type { Call, Render } from './command.ts';
 import { ARRAY, itemsOf, nameOrNil, type Shape } from './shapes.ts';
@@ -36,11 +37,13 @@ export function askList(
     return null;
   }
   const { protocol } = call.connection;
-  return readMachine(call, (machine) => {
-    const found = machine.read(query, call.backlogged);
-    if (found.kind === 'stream') return streamedList(found, shape, protocol);
-    return inShape(call, shape, protocol)(found, rendererOf(call));
-  });
+  return readMachine(call, (machine) =>
+    withinTurn((overBudget) => {
+      const found = machine.read(query, overBudget || call.backlogged);
+      if (found.kind === 'stream') return streamedList(found, shape, protocol);
+      return inShape(call, shape, protocol)(found, rendererOf(call));
+    }),
+  );
 }
 
 /** Calls `look` while the machine is at the position of the read. It returns the reply, or null if it gives the reply later. */

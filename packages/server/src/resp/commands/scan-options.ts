@@ -1,5 +1,5 @@
 import { MAX_HASH, parseInteger } from '@smalti/keyspace';
-import { failure } from '../reply.ts';
+import { bulk, failure } from '../reply.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
 import { SYNTAX } from './set-options.ts';
 
@@ -52,6 +52,11 @@ export function parseScanOptions(words: readonly string[]): ScanOptions | string
 /** The cursor for what goes on from that hash, and 0 for what is over. Numbers stay small: some clients keep them as doubles. */
 export function cursorOf(next: number | null): string {
   return String(next === null ? 0 : next + 1);
+}
+
+/** Encodes the beginning of a page: the cursor, and the header of an array of `length` items. */
+export function pageHead(next: number | null, length: number): string {
+  return `*2\r\n${bulk(cursorOf(next))}*${length}\r\n`;
 }
 
 /** Null for what is no cursor of this program: nothing must be passed over without a word. */

@@ -5,7 +5,7 @@ import { rendererOf } from './calls.ts';
 import type { Call, RespCommand } from './command.ts';
 import { matchesKey } from './glob.ts';
 import { readMachine } from './reads.ts';
-import { cursorOf, INVALID_CURSOR, parseScanOptions } from './scan-options.ts';
+import { INVALID_CURSOR, pageHead, parseScanOptions } from './scan-options.ts';
 import { SYNTAX } from './set-options.ts';
 import { itemsOf } from './shapes.ts';
 
@@ -103,10 +103,6 @@ function lookAt(key: string, type: Type, members: readonly string[]): KvQuery {
 
 function page(next: number | null, items: readonly string[]): string {
   return pageHead(next, items.length) + items.join('');
-}
-
-function pageHead(next: number | null, length: number): string {
-  return `*2\r\n${bulk(cursorOf(next))}*${length}\r\n`;
 }
 
 /** @param found is the result of {@link lookAt} for `members`. */
