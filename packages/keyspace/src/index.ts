@@ -25,6 +25,17 @@ export { type KvPage, KvStream, MAX_DIRECT_STEPS } from './reads/stream.ts';
 export { MemberScan, MemberScans } from './scans/member-scans.ts';
 export { kept, scored } from './sorted-sets/member.ts';
 export type { KvSetIf } from './strings/set.ts';
-export { deadIn, idOf, jobsKey, shownId } from './system/kept-job.ts';
+export {
+  deadIn,
+  effectiveTerms,
+  idOf,
+  type JobTerms,
+  jobsKey,
+  NO_TERMS,
+  shownId,
+  suspectsKey,
+} from './system/kept-job.ts';
 export { leaseKey, MAX_LOCK_NAME_BYTES } from './system/leases.ts';
+export { type ExpiredLease, type TakenJob, takenIn } from './system/take-jobs.ts';
+export { waiterRefreshMs, waitersKey } from './system/waiters.ts';
 export type { KeyWatch } from './watch/key-watch.ts';

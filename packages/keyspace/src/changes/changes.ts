@@ -8,6 +8,8 @@ export interface Change {
   readonly place: number;
   /** Of the entry of the log that did it. */
   readonly index: number;
+  /** Counts the changes of that log entry from 0, across all keys. With `index` it names the change, and is the same on every node. */
+  readonly ordinal: number;
   /** The entry of a collection that was changed: `''` for a list, whose entries have no names. Null for the key as a whole. */
   readonly member: string | null;
   /** Of the collection whose entry was changed, or `string` where one was put. Null for the key as a whole otherwise. */
@@ -16,13 +18,15 @@ export interface Change {
   readonly item: KvItem | null;
 }
 
+type Position = Pick<Change, 'index' | 'ordinal'>;
+
 /** Of changes that are kept, at most, so that readers can be behind. */
 export interface ChangeLimits {
   readonly records: number;
   readonly bytes: number;
 }
 
-const LIMITS: ChangeLimits = { records: 65_536, bytes: 16 * 1024 * 1024 };
+export const CHANGE_LIMITS: ChangeLimits = { records: 65_536, bytes: 16 * 1024 * 1024 };
 /** Of a change besides what it has of the state. */
 const RECORD_BYTES = 128;
 
@@ -50,16 +54,18 @@ export class Changes {
   readonly #limits: ChangeLimits;
   readonly #holds: (key: string, type: Type) => boolean;
   readonly #trails = new Map<string, Trail>();
-  /** Keys of all changes, in their order, with the index of each. */
-  readonly #order = new Fifo<{ readonly key: string; readonly index: number }>();
+  /** The keys and positions of all changes that are kept, in order. */
+  readonly #order = new Fifo<Position & { readonly key: string }>();
   readonly #followers = new Map<string, Set<Follower>>();
   readonly #touched = new Set<string>();
   #place = 0;
   #bytes = 0;
   /** The last change before which nothing can be told of any key: what was before this, or the state was replaced. */
   #begun = 0;
-  /** Of the last entry whose changes are not all kept. */
-  #lostIndex: number;
+  /** The last change that is not kept. Its ordinal is infinite if the number of changes in that entry is unknown. */
+  #lost: Position;
+  /** The last change that was added. */
+  #last: Position = { index: -1, ordinal: 0 };
   /** The last entry before the state was replaced; null once the next has come, which tells what was in the new one. */
   #replacedAt: number | null = null;
   #waking = false;
@@ -67,10 +73,19 @@ export class Changes {
   #held: Parameters<Changes['add']>[] | null = null;
   readonly #now: () => number;
 
-  /** @param now the index of the entry that is applied, or was last. @param holds whether something of that type is at the key. */
-  constructor(now: () => number, holds: (key: string, type: Type) => boolean, limits = LIMITS) {
+  /**
+   * @param now returns the index of the entry that is being applied, or was applied last.
+   * @param holds returns whether a collection of that type is at the key.
+   * @param missed the number of changes in the last entry before this was created.
+   */
+  constructor(
+    now: () => number,
+    holds: (key: string, type: Type) => boolean,
+    limits = CHANGE_LIMITS,
+    missed = Number.POSITIVE_INFINITY,
+  ) {
     this.#now = now;
-    this.#lostIndex = now();
+    this.#lost = { index: now(), ordinal: missed - 1 };
     this.#holds = holds;
     this.#limits = limits;
   }
@@ -80,11 +95,27 @@ export class Changes {
     return this.#place;
   }
 
-  /** The place after which all comes that later entries of the log did; null if that is not known any more. */
-  placeAfter(index: number): number | null {
+  /** Returns the place after a change, or after the whole log entry if no ordinal is given. Null if a later change is not kept. */
+  placeAfter(index: number, ordinal = Number.POSITIVE_INFINITY): number | null {
     this.#lookForNext();
-    if (index < this.#lostIndex) return null;
-    return this.#place - this.#order.size + this.#order.countWhile((each) => each.index <= index);
+    const isPassed = (each: Position): boolean =>
+      each.index < index || (each.index === index && each.ordinal <= ordinal);
+    if (!isPassed(this.#lost)) return null;
+    return this.#place - this.#order.size + this.#order.countWhile(isPassed);
+  }
+
+  /**
+   * Returns the place to resume from for a reader that has seen at least one change of a log entry at the key: after the entry if that was its
+   * only change there, and otherwise before it. Null if the changes that decide this are not kept.
+   */
+  placeToResume(key: string, index: number): number | null {
+    const after = this.placeAfter(index);
+    if (after === null) return null;
+    const changes = this.#trails.get(key)?.changes;
+    const upTo = (last: number): number => changes?.countWhile((each) => each.index <= last) ?? 0;
+    // Any of the entry's changes that are not kept may have been at this key.
+    const unknown = this.#lost.index === index ? this.#lost.ordinal + 1 : 0;
+    return unknown + upTo(index) - upTo(index - 1) <= 1 ? after : this.placeAfter(index, -1);
   }
 
   /**
@@ -135,11 +166,14 @@ export class Changes {
     }
     this.#lookForNext();
     const [place, index] = [++this.#place, this.#now()];
+    const ordinal = index === this.#last.index ? this.#last.ordinal + 1 : 0;
     const trail = this.#trailOf(key);
-    const change = { place, index, member, type, item };
+    const change = { place, index, ordinal, member, type, item };
     trail.changes.add(change);
     trail.state = null;
-    this.#order.add({ key, index });
+    const position = { key, index, ordinal };
+    this.#last = position;
+    this.#order.add(position);
     this.#bytes += bytesOf(change);
     while (this.#order.size > this.#limits.records || this.#bytes > this.#limits.bytes) this.#drop();
     if (this.#followers.has(key)) this.#touch(key);
@@ -163,7 +197,7 @@ export class Changes {
     for (const trail of this.#trails.values()) trail.state = null;
     this.#begun = ++this.#place;
     this.#replacedAt = this.#now();
-    this.#lostIndex = Number.POSITIVE_INFINITY;
+    this.#lost = { index: Number.POSITIVE_INFINITY, ordinal: Number.POSITIVE_INFINITY };
     for (const key of this.#followers.keys()) this.#touch(key);
   }
 
@@ -172,7 +206,7 @@ export class Changes {
     const now = this.#now();
     if (this.#replacedAt === null || this.#replacedAt === now) return;
     this.#replacedAt = null;
-    this.#lostIndex = now - 1;
+    this.#lost = { index: now - 1, ordinal: Number.POSITIVE_INFINITY };
   }
 
   #trailOf(key: string): Trail {
@@ -187,7 +221,7 @@ export class Changes {
     const change = trail?.changes.shift();
     if (first === undefined || trail === undefined || change === undefined) return;
     this.#bytes -= bytesOf(change);
-    this.#lostIndex = first.index;
+    this.#lost = first;
     trail.lost = change.place;
     this.#forget(first.key);
   }

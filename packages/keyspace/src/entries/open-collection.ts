@@ -26,7 +26,11 @@ export function entriesOf({ entries, size }: Collection): FewEntries | Tree {
 export class OpenCollection implements Draft {
   /** Where entries are told that are changed, null for those that are gone; null if nobody asked, or after a refill. */
   changed: (readonly [string, KvItem | null])[] | null = null;
+  /** The number of members that were set or deleted. A refill counts as one. */
+  changeCount = 0;
   readonly type: Type;
+  /** True if the key held no live collection when this was opened. */
+  readonly isNew: boolean;
   readonly #time: number;
   readonly #era: object;
   #entries: FewEntries | Tree;
@@ -40,6 +44,7 @@ export class OpenCollection implements Draft {
   /** @param found null for one that is made. @param era in which it may be written. */
   constructor(type: Type, found: Collection | null, time: number, era: object) {
     this.type = type;
+    this.isNew = found === null;
     this.#time = time;
     this.#era = era;
     this.#entries = found === null ? new FewEntries() : entriesOf(found);
@@ -59,6 +64,11 @@ export class OpenCollection implements Draft {
 
   get stored(): Entries {
     return this.#entries;
+  }
+
+  /** True if it has expired fields that are not removed yet. */
+  get hasExpired(): boolean {
+    return this.#due > 0;
   }
 
   get order(): Entries {
@@ -107,6 +117,7 @@ export class OpenCollection implements Draft {
     this.#entries.set(member, item);
     this.#remember(member, item);
     this.changed?.push([member, item]);
+    this.changeCount++;
     return isNew;
   }
 
@@ -120,6 +131,7 @@ export class OpenCollection implements Draft {
   refill(all: Iterable<Entry>): void {
     this.#written = true;
     this.changed = null;
+    this.changeCount = 1;
     this.#fill(all);
   }
 
@@ -192,6 +204,7 @@ export class OpenCollection implements Draft {
     this.#forget(member);
     this.#entries.delete(member);
     this.changed?.push([member, null]);
+    this.changeCount++;
   }
 
   #remember(member: string, item: KvItem): void {

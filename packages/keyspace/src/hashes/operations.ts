@@ -1,11 +1,11 @@
 import { answerWith } from '../answer.ts';
 import { byChance, sample } from '../by-chance.ts';
 import type { Content, Entry } from '../entries/types.ts';
-import { expiry, integer, list, natural, oneOf, text, tuple } from '../machine/fields.ts';
+import { expiry, integer, list, natural, oneOf, optional, position, text, tuple } from '../machine/fields.ts';
 import { addIntegers, parseInteger } from '../machine/integer.ts';
 import { expiryOf, isLive, type KvItem, textOf } from '../machine/item.ts';
 import { listQuery, operation } from '../machine/operation.ts';
-import { error, NO_FLOAT, NOT_A_FLOAT, OVERFLOW, TOO_LATE, TOO_MUCH } from '../machine/result.ts';
+import { error, NO, NO_FLOAT, NOT_A_FLOAT, OVERFLOW, TOO_LATE, TOO_MUCH, YES } from '../machine/result.ts';
 import { mapSteps, type Steps, valueListing } from '../reads/listing.ts';
 import { addDecimals, parseDecimal } from '../strings/decimal.ts';
 
@@ -60,6 +60,24 @@ const hdel = operation({
   run(database, { key, fields }) {
     return database.change(key, 'hash', (hash) => {
       return { kind: 'integer', value: fields.filter((field) => hash.delete(field)).length };
+    });
+  },
+});
+
+/** Makes a field expire in `in` milliseconds, or never if that is null; 0 removes it. The result is 1, or 0 if nothing changed. */
+const hexpire = operation({
+  op: 'hexpire',
+  number: 121,
+  since: 4,
+  fields: { key: text, field: text, in: optional(position) },
+  run(database, { key, field, in: ms }) {
+    return database.change(key, 'hash', (hash) => {
+      const item = hash.get(field);
+      if (item === undefined || (ms === null && expiryOf(item) === null)) return NO;
+      const at = ms === null ? null : addIntegers(database.time, ms);
+      if (ms === 0) hash.delete(field);
+      else hash.set(field, at === null ? textOf(item) : { value: textOf(item), at });
+      return YES;
     });
   },
 });
@@ -170,5 +188,5 @@ function another(value: string, before: KvItem | undefined): KvItem {
   return at === null ? value : { value, at };
 }
 
-export const hashCommands = [hset, hdel, hincrby, hincrbyfloat] as const;
+export const hashCommands = [hset, hdel, hexpire, hincrby, hincrbyfloat] as const;
 export const hashQueries = [hget, hall, hrandom] as const;

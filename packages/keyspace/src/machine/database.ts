@@ -2,7 +2,7 @@ import type { Content, Draft, Type } from '../entries/types.ts';
 import type { KvCapture } from './capture.ts';
 import type { KvInteger } from './integer.ts';
 import type { KvItem } from './item.ts';
-import type { KvError, KvResult } from './result.ts';
+import { type KvError, type KvResult, OK } from './result.ts';
 import type { KeyPage } from './state.ts';
 
 /** Keys and what they hold, as operations see them: what has expired by group time is not there. */
@@ -75,4 +75,14 @@ export interface Database {
 
   /** The same for entries of collections that are looked through without an answer that is as long. */
   mayLook(entries: number): boolean;
+}
+
+/** Returns the collection at the key, or null if there is none of that type. It must not be used after the key has been changed. */
+export function contentAt(database: Database, key: string, type: Type): Content | null {
+  let content: Content | null = null;
+  database.read(key, type, (found) => {
+    content = found;
+    return OK;
+  });
+  return content;
 }

@@ -108,7 +108,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
       const needed = `needs version ${needsVersion(command)} of the state machine`;
       throw new RejectCommand('version', `${command.op} ${needed}`);
     }
-    this.#turn.begin(context.at?.index ?? this.#turn.index + 1);
+    this.#beginEntry(context.at);
     if (command.op !== 'transaction') return this.#run(command, time);
     this.#moveTo(time, REMOVED_BY_COMMAND);
     const { conditions, steps, whole } = command;
@@ -120,6 +120,15 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const answer = carryOut(steps, this.#state, this.#turn, run, whole);
     for (const each of undoable) each.end(answer.results.at(-1)?.kind !== 'error');
     return answer;
+  }
+
+  #beginEntry(at: KvContext['at']): void {
+    const index = at?.index ?? this.#turn.index + 1;
+    if (index !== this.#turn.index) {
+      this.#state.beginEntry();
+      this.#system.beginEntry();
+    }
+    this.#turn.begin(index);
   }
 
   #run(step: KvStep, time: number): KvResult {
@@ -135,7 +144,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   tick({ time, at }: KvContext): void {
-    this.#turn.begin(at?.index ?? this.#turn.index + 1);
+    this.#beginEntry(at);
     this.#moveTo(time, REMOVED_BY_TICK);
   }
 

@@ -7,6 +7,8 @@ import { sortedSetCommands, sortedSetQueries } from '../sorted-sets/operations.t
 import { stringCommands, stringQueries } from '../strings/operations.ts';
 import { jobCommands, jobQueries } from '../system/jobs.ts';
 import { leaseCommands, leaseQueries } from '../system/leases.ts';
+import { takejobs } from '../system/take-jobs.ts';
+import { waiterCommands, waiterQueries } from '../system/waiters.ts';
 import { guardCommands } from '../watch/guards.ts';
 import type { Field } from './fields.ts';
 import { type Latin1Reader, Latin1Writer } from './latin1-bytes.ts';
@@ -20,7 +22,9 @@ const commands = [
   ...setCommands,
   ...sortedSetCommands,
   ...leaseCommands,
+  ...waiterCommands,
   ...jobCommands,
+  takejobs,
   ...guardCommands,
 ] as const;
 
@@ -32,6 +36,7 @@ const queries = [
   ...setQueries,
   ...sortedSetQueries,
   ...leaseQueries,
+  ...waiterQueries,
   ...jobQueries,
 ] as const;
 

@@ -1,4 +1,4 @@
-import { Changes } from '../changes/changes.ts';
+import { CHANGE_LIMITS, type Change, Changes } from '../changes/changes.ts';
 import type { Collection } from '../entries/collection.ts';
 import { isThere, type OpenCollection } from '../entries/open-collection.ts';
 import { Shelf } from '../entries/shelf.ts';
@@ -39,6 +39,8 @@ export class KvState {
   #collections = new Shelf();
   /** Told of what is done, once somebody on this node wants to know. */
   #changes: Changes | null = null;
+  /** Until then, only the changes of the last entry are counted. The count is infinite if that entry replaced the whole state. */
+  #missed = 0;
   /** Of keys; when fields expire, the collections know. */
   #deadlines: DeadlineSet = deadlineSet();
   #time = 0;
@@ -50,8 +52,31 @@ export class KvState {
 
   /** What is done from the first call on. @param index of the entry that is applied, or was last. */
   follow(index: () => number): Changes {
-    this.#changes ??= new Changes(index, (key, type) => this.collection(key)?.type === type);
+    if (this.#changes !== null) return this.#changes;
+    this.#changes = new Changes(
+      index,
+      (key, type) => this.collection(key)?.type === type,
+      CHANGE_LIMITS,
+      this.#missed,
+    );
+    // After a snapshot was installed, the index of the last applied entry is unknown here.
+    if (this.#missed === Number.POSITIVE_INFINITY) this.#changes.replaced();
     return this.#changes;
+  }
+
+  /** Called before each log entry is applied. */
+  beginEntry(): void {
+    this.#missed = 0;
+  }
+
+  #changed(key: string, member: string | null, item: KvItem | null, type: Change['type'] = null): void {
+    if (this.#changes === null) this.#missed++;
+    else this.#changes.add(key, member, item, type);
+  }
+
+  #replaced(): void {
+    this.#missed = Number.POSITIVE_INFINITY;
+    this.#changes?.replaced();
   }
 
   /** Group time of the last entry that was applied, in milliseconds. */
@@ -99,7 +124,7 @@ export class KvState {
       const first = this.#deadlines.minKey();
       if (first === undefined || first.at > this.#time) break;
       this.#remove(first.key);
-      this.#changes?.add(first.key, null, null);
+      this.#changed(first.key, null, null);
     }
     if (this.#collections.size > 0) this.#removeFields(left);
   }
@@ -142,13 +167,13 @@ export class KvState {
     const item = at === null ? value : at > this.#time ? { value, at } : null;
     if (item === null) this.#remove(key);
     else this.#put(key, item);
-    this.#changes?.add(key, null, item, item === null ? null : 'string');
+    this.#changed(key, null, item, item === null ? null : 'string');
   }
 
   /** Puts a collection there, of which another was there before, or none. */
   put(key: string, collection: Collection): void {
     this.#keep(key, collection);
-    this.#changes?.add(key, null, null);
+    this.#changed(key, null, null);
   }
 
   /** Puts a collection there that is at another key, too: what is written to one of them does not show in the other. */
@@ -159,12 +184,19 @@ export class KvState {
 
   /** Keeps a collection as it is now that it was changed; it is removed if nothing is left. */
   close(key: string, open: OpenCollection, revision: number, at: KvInteger | null): void {
+    // Expired data that is dropped here will not be removed by a tick, so watchers get a change of the whole key instead.
+    const dropsExpired = open.isNew ? this.#isStored(key) : open.size === 0 && open.hasExpired;
     this.#keep(key, open.close(revision, at));
-    if (this.#changes === null) return;
-    if (open.changed === null) this.#changes.add(key, null, null);
+    if (this.#changes === null) this.#missed += open.type === 'list' ? 1 : open.changeCount;
+    else if (open.changed === null || dropsExpired) this.#changes.add(key, null, null);
     // Entries of lists have no names that stay.
     else if (open.type === 'list') this.#changes.add(key, '', null, 'list');
     else for (const [member, item] of open.changed) this.#changes.add(key, member, item, open.type);
+  }
+
+  /** Returns true if the key holds data, even if that has expired. */
+  #isStored(key: string): boolean {
+    return this.#items.expiry(key) !== undefined || this.#collections.get(key) !== undefined;
   }
 
   /** Makes a key that is there expire at that time, or never. What has expired is not kept. */
@@ -174,7 +206,7 @@ export class KvState {
     if (item !== undefined) this.set(key, textOf(item), at);
     if (found === undefined) return;
     this.#keep(key, { ...found, at, revision });
-    if (at !== null && at <= this.#time) this.#changes?.add(key, null, null);
+    if (at !== null && at <= this.#time) this.#changed(key, null, null);
   }
 
   #keep(key: string, collection: Collection | null): void {
@@ -196,8 +228,10 @@ export class KvState {
 
   /** False if the key was not there. */
   delete(key: string): boolean {
+    const keys = this.#items.size + this.#collections.size;
     const found = this.#remove(key);
-    if (found) this.#changes?.add(key, null, null);
+    // An expired key counts as absent, but watchers have not seen it go yet.
+    if (this.#items.size + this.#collections.size < keys) this.#changed(key, null, null);
     return found;
   }
 
@@ -207,7 +241,7 @@ export class KvState {
     this.#collections = new Shelf();
     this.#deadlines = deadlineSet();
     this.#scans = null;
-    this.#changes?.replaced();
+    this.#replaced();
   }
 
   /** Looks at so many keys after that one, or fewer if they are long. */
@@ -257,7 +291,7 @@ export class KvState {
   replace(content: StateContent, time: number): void {
     this.#hold(content);
     this.#time = time;
-    this.#changes?.replaced();
+    this.#replaced();
   }
 
   /** What is done from now on counts, and is told, only if {@link end} says so. */

@@ -1,21 +1,34 @@
 import { memberAt } from '../entries/collection.ts';
 import type { Content, Draft } from '../entries/types.ts';
 import { MAX_COLLECTION_KEY_BYTES } from '../limits.ts';
-import type { Database } from '../machine/database.ts';
-import { atLeast, list, natural, oneOf, optional, position, text } from '../machine/fields.ts';
-import { operation } from '../machine/operation.ts';
+import { contentAt, type Database } from '../machine/database.ts';
+import {
+  atLeast,
+  type Field,
+  list,
+  natural,
+  oneOf,
+  optional,
+  position,
+  text,
+  tuple,
+} from '../machine/fields.ts';
+import { operation, type Sent } from '../machine/operation.ts';
 import { error, type KvResult, type KvScored, NO, YES } from '../machine/result.ts';
 import { kept, scored } from '../sorted-sets/member.ts';
 import {
   deadIn,
   deadKey,
   deadText,
+  type JobTerms,
   jobId,
   jobIn,
   jobsKey,
   jobText,
   type KeptDeadJob,
   type KeptJob,
+  NO_TERMS,
+  suspectsKey,
 } from './kept-job.ts';
 import { newToken } from './token.ts';
 
@@ -24,26 +37,49 @@ export const MAX_QUEUE_NAME_BYTES = MAX_COLLECTION_KEY_BYTES - 1;
 
 const NAME_TOO_LONG = error(`ERR the name of a queue has at most ${MAX_QUEUE_NAME_BYTES} bytes`);
 
-/** Jobs that one entry of the log hands out, or gives up, at most: every replica does that in one go. */
-const MOST_AT_ONCE = 1_000;
+/** One log entry hands out or gives up at most this many jobs, because every replica applies it without a pause. */
+export const MAX_JOBS_PER_ENTRY = 1_000;
 
-/** Numbers that are exact, as scores are. */
+/** Times are safe integers, because they become scores. */
 const milliseconds = position;
 
-/** Adds jobs that can be taken in so many milliseconds, in their order. The result counts them. */
+const termsTuple = tuple(natural, milliseconds, natural);
+
+export const jobTerms: Field<JobTerms> = {
+  bytes: ({ attempts, leaseMs, maxLostLeases }) => termsTuple.bytes([attempts, leaseMs, maxLostLeases]),
+  write: (writer, { attempts, leaseMs, maxLostLeases }) =>
+    termsTuple.write(writer, [attempts, leaseMs, maxLostLeases]),
+  read(reader) {
+    const [attempts, leaseMs, maxLostLeases] = termsTuple.read(reader);
+    return { attempts, leaseMs, maxLostLeases };
+  },
+};
+
+/** Adds jobs, in order, that are due in `delay` milliseconds. The result counts them. */
 const put = operation({
   op: 'put',
   number: 112,
   since: 3,
   grows: true,
   fields: { name: text, delay: milliseconds, payloads: list(text) },
-  run({ system, time }, { name, delay, payloads }) {
+  run: (database, command): KvResult => putjobs.run(database, { ...command, terms: NO_TERMS }),
+});
+
+/** Like `put`, and stores the producer's options with each job. */
+const putjobs = operation({
+  op: 'putjobs',
+  number: 118,
+  since: 4,
+  grows: true,
+  fields: { name: text, delay: milliseconds, terms: jobTerms, payloads: list(text) },
+  fallback: ({ name, delay, payloads }): Sent<typeof put> => ({ op: 'put', name, delay, payloads }),
+  run({ system, time }, { name, delay, terms, payloads }) {
     if (name.length > MAX_QUEUE_NAME_BYTES) return NAME_TOO_LONG;
     if (payloads.length === 0) return NO;
     const token = newToken(system);
     return system.change(jobsKey(name), 'zset', (jobs) => {
       payloads.forEach((payload, place) => {
-        const job = { token: 0, attempt: 0, payload };
+        const job = { token: 0, attempt: 0, lostLeases: 0, terms, payload };
         jobs.set(jobId(token, place), kept(time + delay, jobText(job)));
       });
       return { kind: 'integer', value: payloads.length };
@@ -52,10 +88,10 @@ const put = operation({
 });
 
 /**
- * Takes so many jobs that are due, the first ones first: nobody else gets them for so many milliseconds. Those that were taken as often
- * as they may be are given up instead. The result is the jobs; or, if there are none, when the next is due.
+ * Leases at most `count` due jobs for `lease` milliseconds, oldest first. A job that was already taken `attempts` times moves to the
+ * dead-letter queue instead. The result is the jobs or, if there are none, the time at which the next is due. `takejobs` supersedes this.
  */
-const take = operation({
+export const take = operation({
   op: 'take',
   number: 113,
   since: 3,
@@ -63,8 +99,8 @@ const take = operation({
   fields: { name: text, lease: atLeast(1, milliseconds), attempts: atLeast(1, natural), count: natural },
   run({ system, time }, { name, lease, attempts, count }) {
     return system.change(jobsKey(name), 'zset', (jobs) => {
-      const { live, spent } = dueJobs(system, jobs, attempts, Math.min(count, MOST_AT_ONCE));
-      for (const job of spent) giveUp(system, name, jobs, job, '');
+      const { live, spent } = dueJobs(system, jobs, attempts, Math.min(count, MAX_JOBS_PER_ENTRY));
+      for (const job of spent) giveUp(system, name, jobs, job, '', '');
       if (live.length === 0) return nextDue(jobs, time);
       const token = newToken(system);
       const taken = live.map((job) => ({ ...job, token, attempt: job.attempt + 1 }));
@@ -78,8 +114,8 @@ const take = operation({
 });
 
 /**
- * Ends what somebody does with a job, or goes on with it, if it is still the one whose token that is: else the result is 0. `again` gives
- * it back, to be taken in so many milliseconds; `back` does as if it had not been taken; with `keep` it stays taken for so many.
+ * Ends or extends a job's lease. The result is 0 if `token` is not the job's any more. `again` makes the job due in `delay` milliseconds;
+ * `back` does the same and refunds the attempt; `keep` extends the lease to `delay` milliseconds from now.
  */
 const settle = operation({
   op: 'settle',
@@ -100,7 +136,7 @@ const settle = operation({
       if (job?.token !== token) return NO;
       const due = time + delay;
       if (how === 'done') jobs.delete(id);
-      else if (how === 'dead') giveUp(system, name, jobs, job, reason);
+      else if (how === 'dead') giveUp(system, name, jobs, job, reason, '');
       else if (how === 'keep') jobs.set(id, kept(due, jobText(job)));
       else
         jobs.set(
@@ -112,7 +148,29 @@ const settle = operation({
   },
 });
 
-/** Removes jobs that were given up, or has them done from the beginning. The result counts those that were there. */
+/** Like `settle` with `dead`, and stores the error of the last attempt too. While memory is full, the gateway sends the fallback. */
+const bury = operation({
+  op: 'bury',
+  number: 120,
+  since: 4,
+  priority: () => 'completion',
+  grows: true,
+  step: false,
+  fields: { name: text, id: text, token: atLeast(1, position), reason: text, error: text },
+  fallback: ({ name, id, token, reason }): Sent<typeof settle> => {
+    return { op: 'settle', name, id, token, how: 'dead', delay: 0, reason };
+  },
+  run({ system }, { name, id, token, reason, error }) {
+    return system.change(jobsKey(name), 'zset', (jobs) => {
+      const job = jobIn(jobs, id);
+      if (job?.token !== token) return NO;
+      giveUp(system, name, jobs, job, reason, error);
+      return YES;
+    });
+  },
+});
+
+/** Removes dead jobs, or requeues them with their counts reset. The result counts those that existed. */
 const deadjobs = operation({
   op: 'deadjobs',
   number: 115,
@@ -128,8 +186,8 @@ const deadjobs = operation({
       for (const id of found.keys()) dead.delete(id);
       if (how === 'revive' && found.size > 0) {
         system.change(jobsKey(name), 'zset', (jobs) => {
-          for (const [id, { payload }] of found)
-            jobs.set(id, kept(time, jobText({ token: 0, attempt: 0, payload })));
+          for (const [id, { terms, payload }] of found)
+            jobs.set(id, kept(time, jobText({ token: 0, attempt: 0, lostLeases: 0, terms, payload })));
           return YES;
         });
       }
@@ -139,8 +197,8 @@ const deadjobs = operation({
 });
 
 /**
- * How a queue is: when the next job is due; how many wait or are under way; how many were given up; and so many of these, from the first
- * behind that id.
+ * Returns the state of a queue: when the next job is due, the number of waiting and running jobs, the number of dead jobs, up to `dead` of
+ * these after the id `after`, and the number of suspects.
  */
 const jobs = operation({
   op: 'jobs',
@@ -150,13 +208,15 @@ const jobs = operation({
   fields: { name: text, after: optional(text), dead: natural },
   run({ system, time }, { name, after, dead: count }) {
     const [open, dead] = [jobsKey(name), deadKey(name)];
+    const suspects = contentAt(system, suspectsKey(name), 'zset')?.size ?? 0;
     return {
       kind: 'results',
       results: [
         system.read(open, 'zset', (jobs) => nextDue(jobs, time)),
-        system.read(open, 'zset', (jobs) => ({ kind: 'integer', value: jobs?.size ?? 0 })),
+        system.read(open, 'zset', (jobs) => ({ kind: 'integer', value: (jobs?.size ?? 0) + suspects })),
         system.read(dead, 'zset', (jobs) => ({ kind: 'integer', value: jobs?.size ?? 0 })),
         system.read(dead, 'zset', (jobs) => membersBehind(system, jobs, after, count)),
+        { kind: 'integer', value: suspects },
       ],
     };
   },
@@ -173,18 +233,26 @@ function dueJobs(
   for (const [place] of jobs.order.walk()) {
     const job = jobIn(jobs, memberAt(place));
     if (job === null || job.due > database.time) break;
-    if (live.length === count || spent.length === MOST_AT_ONCE) break;
-    if (job.attempt >= attempts) spent.push(job);
+    if (live.length === count || spent.length === MAX_JOBS_PER_ENTRY) break;
+    if (job.attempt - job.lostLeases >= (job.terms.attempts || attempts)) spent.push(job);
     else if (database.mayAnswer(1, job.payload.length)) live.push(job);
     else break;
   }
   return { live, spent };
 }
 
-function giveUp(system: Database, name: string, jobs: Draft, job: KeptJob, reason: string): void {
+/** Moves a job to the dead-letter queue. */
+export function giveUp(
+  system: Database,
+  name: string,
+  jobs: Draft,
+  job: KeptJob,
+  reason: string,
+  error: string,
+): void {
   jobs.delete(job.id);
   system.change(deadKey(name), 'zset', (dead) => {
-    dead.set(job.id, kept(system.time, deadText({ ...job, reason })));
+    dead.set(job.id, kept(system.time, deadText({ ...job, reason, error })));
     return YES;
   });
 }
@@ -211,5 +279,5 @@ function membersBehind(
   return { kind: 'scored', key: null, members };
 }
 
-export const jobCommands = [put, take, settle, deadjobs] as const;
+export const jobCommands = [put, putjobs, take, settle, bury, deadjobs] as const;
 export const jobQueries = [jobs] as const;

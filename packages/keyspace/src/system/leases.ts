@@ -21,7 +21,7 @@ export function leaseKey(name: string): string {
  * now on. The result is the token; the time at which the first of the others ends, if all permits are taken; or null, where only
  * whoever is a holder was to have one, and is none any more.
  */
-const acquire = operation({
+export const acquire = operation({
   op: 'acquire',
   number: 110,
   since: 3,
@@ -53,7 +53,7 @@ const acquire = operation({
 });
 
 /** A holder gives its permit back. The result is 1, or 0 if it had none. */
-const release = operation({
+export const release = operation({
   op: 'release',
   number: 111,
   since: 3,
