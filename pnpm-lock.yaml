@@ -24,6 +24,9 @@ catalogs:
     axe-core:
       specifier: 4.14.1
       version: 4.14.1
+    cborg:
+      specifier: 6.2.1
+      version: 6.2.1
     commander:
       specifier: 15.1.0
       version: 15.1.0
@@ -127,6 +130,9 @@ importers:
       '@hono/node-server':
         specifier: 2.1.9
         version: 2.1.9(hono@4.13.19)
+      cborg:
+        specifier: 6.2.1
+        version: 6.2.1
       commander:
         specifier: 15.1.0
         version: 15.1.0
@@ -349,6 +355,9 @@ importers:
       '@smalti/keyspace':
         specifier: workspace:^
         version: link:../keyspace
+      cborg:
+        specifier: 'catalog:'
+        version: 6.2.1
       dequal:
         specifier: 'catalog:'
         version: 2.0.3
@@ -2561,6 +2570,10 @@ packages:
     resolution: {integrity: sha512-prMTQVpcns/tzFgFVkVp6ak6RykZyWb3gu8ckUpd6YkTlacOd3DXGJjIpD4Q6zJirizvaiAjSSHlOsA+6sNh2A==}
     engines: {node: '>= 10'}
 
+  cborg@6.2.1:
+    resolution: {integrity: sha512-DwiF3Jd5RW6kJuTQMzQb/sdZD03utp15EcQNOMTvE/ZYCdDPzETsGOY5lj8imKxbsEuYvOzcMSiKLiT4C2/2Lw==}
+    hasBin: true
+
   chai@6.3.0:
     resolution: {integrity: sha512-XWAtwJ6OHO+tj0EKCs0Y2UamnyOxseZWltU4x2U2wh8g4AigdjwvtUjvLP2tqkA/avxHEtzxNaqGq/YGNwckKg==}
     engines: {node: '>=18'}
@@ -3869,6 +3882,8 @@ snapshots:
   catharsis@0.9.0:
     dependencies:
       lodash: 4.18.1
+
+  cborg@6.2.1: {}
 
   chai@6.3.0: {}
 

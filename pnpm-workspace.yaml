@@ -27,6 +27,7 @@ catalog:
   "@types/node": 24.19.2
   "@types/ws": 8.18.2
   axe-core: 4.14.1
+  cborg: 6.2.1
   commander: 15.1.0
   dequal: 2.0.3
   fast-check: 4.10.2

@@ -13,20 +13,25 @@ export type {
   Exchanged,
   Held,
   Holder,
+  IncrementOptions,
   InTransaction,
   Job,
+  JobError,
+  JobOptions,
   Lagged,
   Lead,
   Lock,
   LockOptions,
   MapChange,
   Name,
+  Positioned,
   PutOptions,
   QueueChange,
   QueueEntry,
   QueueOptions,
   ReadConsistency,
   ReadOptions,
+  ReplaceOptions,
   ReplicatedCell,
   ReplicatedMap,
   ReplicatedOnce,
@@ -42,6 +47,8 @@ export type {
   Transaction,
   TransactionOptions,
   TransactionWork,
+  Updated,
+  Updater,
   ValueOptions,
   VecChange,
   WatchOptions,
@@ -50,6 +57,7 @@ export type {
   WorkQueue,
   WorkQueueOptions,
 } from '@smalti/collections';
+export { cborCodec } from '@smalti/collections';
 export { bytesCodec, type Codec, SmaltiError, textCodec } from '@smalti/core';
 export type { MemberOptions as SmaltiOptions } from '@smalti/node';
 export { type CollectionsPlatform, openCollections } from './open-collections.ts';

@@ -52,6 +52,7 @@ export function clientOf(
       const execute = () => calls.execute(command, options);
       return tracer === null ? execute() : tracer.ofProgram(command.op, execute);
     },
+    downgrades: true,
     query: (query, consistency, options) => {
       const ask = () => calls.query(query, consistency, options);
       return tracer === null ? ask() : tracer.ofProgram(query.op, ask);

@@ -1,90 +1,102 @@
-import { type ErrorCode, SmaltiError } from '@smalti/core';
-import { type KvResult, latin1Of } from '@smalti/keyspace';
-import type { CallOptions, KeyspaceClient } from '../typed/keyspace-client.ts';
+import { type KvCommand, type KvResult, latin1Of, waiterRefreshMs } from '@smalti/keyspace';
+import { type CallOptions, execute, type KeyspaceClient } from '../typed/keyspace-client.ts';
 import { checked } from '../typed/results.ts';
 import type { Terms } from './options.ts';
 
-/** What a holder has. */
+/** A granted lock. */
 export interface Permit {
   readonly token: number;
-  /** By the clock of this process. */
+  /** The lease is safe until this time on the monotonic clock of this process. */
   readonly until: number;
 }
 
-/**
- * The part of its time that a holder counts on. The group's time follows the wall clocks of a majority: they may go a little faster
- * than the clock here, and be set.
- */
-export const COUNTED = 0.9;
-const HOLDER_BYTES = 16;
-/** How long whoever gives a lock back waits to hear that this has come. */
-const RELEASE_MS = 10_000;
-
-/** After these the group cannot be asked again. */
-const FINAL: ReadonlySet<ErrorCode> = new Set([
-  'ABORTED',
-  'BAD_OPTION',
-  'ENCODING',
-  'GROUP_CLOSED',
-  'MACHINE_FAILED',
-  'REJECTED',
-  'REMOVED',
-  'STOPPED',
-]);
-
-/** True if it would be of no use to ask the group once more. */
-export function isFinal(error: unknown): boolean {
-  return !(error instanceof SmaltiError) || FINAL.has(error.code);
+/** The answer to a request that was not granted. */
+export interface Refusal {
+  /** Ask again after this many milliseconds at the latest. */
+  readonly retryMs: number;
+  /** The group time of the answer, if it has one. */
+  readonly time: number | null;
 }
 
-/** What a holder, or somebody who wants to be one, says to the group, under a name that nobody else has. */
+/** The caller's place among the waiters of all processes: see the `lock` operation. */
+export interface Rank {
+  readonly process: string | null;
+  readonly since: number | null;
+  readonly next: number | null;
+}
+
+export const NOT_WAITING: Rank = { process: null, since: null, next: null };
+
+/** The share of a lease that its holder relies on. Group time follows the wall clocks of a majority, which may run faster than the local clock. */
+export const SAFE_SHARE = 0.9;
+const ID_BYTES = 16;
+
+/** Returns a random id for a holder or a process. */
+export function randomId(client: KeyspaceClient): string {
+  return latin1Of(client.random.bytes(ID_BYTES), 0);
+}
+
+/** Sends the commands of one holder, or would-be holder, of a lock. */
 export class Claim {
   readonly client: KeyspaceClient;
   readonly terms: Terms;
   readonly holder: string;
-  /** False while it is certain that the group has given it nothing. */
   #mayHold = false;
 
   constructor(client: KeyspaceClient, terms: Terms) {
     this.client = client;
     this.terms = terms;
-    this.holder = latin1Of(client.random.bytes(HOLDER_BYTES), 0);
+    this.holder = randomId(client);
   }
 
-  /** Gives a permit, or the milliseconds after which to ask again if nothing happens before. Whoever has a permit gets the same. */
-  async ask(call: CallOptions): Promise<Permit | number> {
-    const { result, until } = await this.#acquire('always', call);
-    if (result.kind === 'expiry') return Number(result.at) - result.time;
-    // One that came too late, as this process was paused, is none.
-    if (result.kind !== 'integer' || this.client.clock.now() >= until) return 0;
+  /** False while it is certain that the group has granted nothing. */
+  get mayHold(): boolean {
+    return this.#mayHold;
+  }
+
+  /** Asks for a permit. A holder that asks again keeps its permit and its token. */
+  async ask(rank: Rank, call: CallOptions): Promise<Permit | Refusal> {
+    const { name, ttlMs: ttl, permits, note } = this.terms;
+    const { result, until } = await this.#send(
+      { op: 'lock', name, holder: this.holder, ttl, permits, note, ...rank },
+      call,
+    );
+    if (result.kind === 'expiry') {
+      const leaseLeftMs = result.at === null ? ttl : Number(result.at) - result.time;
+      return { retryMs: Math.min(leaseLeftMs, waiterRefreshMs(ttl)), time: result.time };
+    }
+    // The answer can arrive after the lease has ended, if this process was paused.
+    if (result.kind !== 'integer' || this.client.clock.now() >= until) return { retryMs: 0, time: null };
     return { token: Number(result.value), until };
   }
 
-  /** Until when it is held now; null if it was not any more. */
+  /** Returns the new end of the lease, or null if the lock is not held any more. */
   async renew(call: CallOptions): Promise<number | null> {
-    const { result, until } = await this.#acquire('held', call);
+    const { name, ttlMs: ttl, permits, note } = this.terms;
+    const { result, until } = await this.#send(
+      { op: 'acquire', name, holder: this.holder, ttl, permits, note, when: 'held' },
+      call,
+    );
     return result.kind === 'integer' ? until : null;
   }
 
-  /** Gives back what this holder may have. If the group cannot be told, that ends by itself. */
-  async release(): Promise<void> {
+  /** Releases the permit that this holder may have. It never rejects: if the command fails, the lease expires by itself. */
+  async release(call: CallOptions = {}): Promise<void> {
     if (!this.#mayHold) return;
-    const { name, ttlMs } = this.terms;
-    const call = { timeoutMs: Math.min(ttlMs, RELEASE_MS) };
-    await this.client.execute({ op: 'release', name, holder: this.holder }, call).catch(() => {});
+    await execute(this.client, { op: 'release', name: this.terms.name, holder: this.holder }, call).catch(
+      () => {},
+    );
   }
 
-  async #acquire(
-    when: 'always' | 'held',
+  async #send(
+    command: KvCommand,
     call: CallOptions,
   ): Promise<{ readonly result: KvResult; readonly until: number }> {
-    const { name, where, ttlMs: ttl, permits, note } = this.terms;
-    // From before it is sent: the group counts from later on.
-    const until = this.client.clock.now() + COUNTED * ttl;
-    const command = { op: 'acquire', name, holder: this.holder, ttl, permits, note, when } as const;
+    // The lease counts from before the command is sent, so it ends here before it ends in the group.
+    const until = this.client.clock.now() + SAFE_SHARE * this.terms.ttlMs;
     this.#mayHold = true;
-    const { result } = await this.client.execute(command, call);
+    const { result } = await execute(this.client, command, call);
     this.#mayHold = result.kind === 'integer';
-    return { result: checked(result, where), until };
+    return { result: checked(result, this.terms.where), until };
   }
 }

@@ -1,62 +1,58 @@
-import { type Clock, type OptionNames, SmaltiError } from '@smalti/core';
-import { isFinal } from './claim.ts';
+import { type OptionNames, SmaltiError } from '@smalti/core';
+import { isFinal } from '../typed/results.ts';
+import { withSignal } from '../waiting/abort.ts';
+import { aborting, firstOf } from '../waiting/deadline.ts';
 import type { Held } from './held.ts';
-import type { Lock } from './lock.ts';
-import type { LockOptions } from './options.ts';
-import { Patience } from './patience.ts';
+import type { LockOptions, Terms } from './options.ts';
+import type { ProcessLocks } from './process-locks.ts';
 
-/** How an election is held. */
+/** The options of an election. */
 export interface ElectOptions extends Omit<LockOptions, 'permits'> {
-  /** Ends it, and aborts the signal of a turn that goes on. */
+  /** Withdraws this process from the election, and aborts the signal of a running term. */
   readonly signal?: AbortSignal;
 }
 
 export const ELECT_OPTIONS: OptionNames<ElectOptions> = { ttlMs: true, note: true, signal: true };
 
-/** What somebody does while it leads. */
+/** The work that a process does while it is elected. */
 export type Lead = (held: Held) => void | Promise<void>;
 
-/** Between a turn and the next, in milliseconds: whoever has waited comes first. */
+/** The pause after a term or a failed campaign, so that neither becomes a busy loop. */
 const PAUSE_MS = 100;
 
-/** Leads whenever it is this one's turn, until the signal is aborted, or this process has left the group. */
-export async function elect(
-  lock: Lock,
-  clock: Clock,
+/** Campaigns for the lock and runs `lead` under it, again and again, until the signal aborts or this process closes. */
+export function elect(
+  locks: ProcessLocks,
+  terms: Terms,
   lead: Lead,
-  signal: AbortSignal | undefined,
+  caller: AbortSignal | undefined,
 ): Promise<void> {
-  const isOver = (): boolean => signal?.aborted === true;
-  const options = signal === undefined ? {} : { signal };
-  const patience = new Patience(clock, options, () => '');
-  while (!isOver()) {
-    const failure = await turnOf(lock, lead, options);
-    if (failure !== null && !isOver()) {
-      const { error } = failure;
-      if (error instanceof SmaltiError && error.code === 'GROUP_CLOSED') return;
-      throw error;
+  const { client, shutdown } = locks;
+  return withSignal([caller, shutdown.closing], async (signal) => {
+    while (!signal.aborted) {
+      try {
+        const held = await locks.acquire(terms, { signal }, caller).catch((error) => {
+          if (isFinal(error)) throw error;
+          return null;
+        });
+        if (held !== null) await runTerm(held, signal.aborted ? () => {} : lead, shutdown.begin());
+      } catch (error) {
+        if (signal.aborted || (error instanceof SmaltiError && error.code === 'GROUP_CLOSED')) return;
+        throw error;
+      }
+      await firstOf(client.clock, PAUSE_MS, aborting(signal));
     }
-    await patience.wait(PAUSE_MS).catch(() => {});
-  }
+  });
 }
 
-/** Gives what ends the election, if something does. */
-async function turnOf(
-  lock: Lock,
-  lead: Lead,
-  options: { readonly signal?: AbortSignal },
-): Promise<{ readonly error: unknown } | null> {
+async function runTerm(held: Held, lead: Lead, end: () => void): Promise<void> {
   try {
-    return await lock.run(async (held) => {
-      try {
-        await lead(held);
-        return null;
-      } catch (error) {
-        // Whoever leads no more is refused many things.
-        return held.signal.aborted ? null : { error };
-      }
-    }, options);
+    await lead(held);
   } catch (error) {
-    return isFinal(error) ? { error } : null;
+    // Work that was asked to stop often ends with an error.
+    if (!held.signal.aborted) throw error;
+  } finally {
+    await held.release();
+    end();
   }
 }

@@ -1,65 +1,99 @@
-// It is `AsyncDisposable`, which a consumer without the types of Node.js has from nowhere else.
+// `Held` is `AsyncDisposable`, which a consumer without the types of Node.js gets from nowhere else.
 /// <reference lib="esnext.disposable" preserve="true" />
-
 import { SmaltiError, type Timer } from '@smalti/core';
 import { type KvCondition, leaseKey } from '@smalti/keyspace';
-import { type Claim, COUNTED, isFinal, type Permit } from './claim.ts';
+import { isFinal } from '../typed/results.ts';
+import { toText } from '../typed/texts.ts';
+import { onAbort } from '../waiting/abort.ts';
+import { aborting, firstOf } from '../waiting/deadline.ts';
+import type { Shutdown } from '../waiting/shutdown.ts';
+import { type Claim, type Permit, SAFE_SHARE } from './claim.ts';
 
-/** The part of its time that is left when a lock is renewed: a third of it has passed then, and not all of it is counted on. */
-const LEFT_TO_RENEW = COUNTED - 1 / 3;
-/** The part of its time after which it is tried again, if that has failed. */
-const AGAIN = 0.1;
+/** The share of the TTL that is left of the safe lease when it is renewed: a third of the TTL has passed then. */
+const RENEW_SHARE = SAFE_SHARE - 1 / 3;
+/** The share of the TTL after which a failed renewal is retried. */
+const RETRY_SHARE = 0.1;
+/** The longest wait for the release of a lock that is already lost. */
+const MAX_RELEASE_MS = 10_000;
 
-/** A lock that this process holds, and renews for as long as it does. */
+/** A lock that this process holds. It is renewed until it is released or lost. */
 export class Held implements AsyncDisposable {
   /**
-   * Greater than that of every holder before. Whatever is written under the lock can keep it, and refuse lower ones: so it takes
-   * nothing of a process that was paused, and does not know that it is a holder no more.
+   * The fencing token, which is greater than that of every earlier holder. A resource that stores the greatest token it has seen and rejects
+   * lower ones is safe from a paused process that does not know yet that it has lost the lock.
    */
   readonly token: number;
-  /** Aborts when the lock is held no more, with the reason; within `run` and `elect` also when their caller's signal does. */
+  /**
+   * Asks the work to stop. It aborts when `close()` begins, when the `signal` given to `run` or `elect` aborts, and when the lock is lost or
+   * released. In the first two cases the lock is still held and renewed, so the work can finish safely.
+   */
   readonly signal: AbortSignal;
-  /** As a condition of a transaction: it takes place only if this is still the holder. */
+  /** Aborts only when the lock is lost, or is no longer renewed because `close()` has timed out. Another process may hold it from then on. */
+  readonly lostSignal: AbortSignal;
+  /** A condition for a transaction: it is applied only if this is still the holder. */
   readonly held: KvCondition;
   readonly #claim: Claim;
+  readonly #shutdown: Shutdown;
+  readonly #stop = new AbortController();
+  readonly #lost = new AbortController();
+  /** Aborts when renewals end. */
   readonly #over = new AbortController();
-  /** By the clock of this process. */
+  /** The end of the lease on the local clock. */
   #until = 0;
   #timers: readonly Timer[] = [];
+  /** Says why the program may not rely on the lock any more. */
+  #error: SmaltiError | null = null;
   #released: Promise<void> | null = null;
 
-  /**
-   * For `Lock`.
-   *
-   * @param leaving aborts when this process is about to leave the group.
-   * @param caller somebody who may want the work to end.
-   */
-  constructor(claim: Claim, { token, until }: Permit, leaving: AbortSignal, caller: AbortSignal | undefined) {
+  /** `Lock` creates it. @param ended is called when renewals end. */
+  constructor(
+    claim: Claim,
+    permit: Permit,
+    shutdown: Shutdown,
+    caller: AbortSignal | undefined,
+    ended: () => void,
+  ) {
+    const { client, terms } = claim;
     this.#claim = claim;
-    this.token = token;
-    this.held = { key: leaseKey(claim.terms.name), member: claim.holder, token };
-    const { signal } = this.#over;
-    this.signal = caller === undefined ? signal : AbortSignal.any([signal, caller]);
-    this.#keep(until);
-    const left = (): void => this.#end('this process has left the group');
-    for (const end of [leaving, claim.client.ended]) end.addEventListener('abort', left, { signal });
+    this.#shutdown = shutdown;
+    this.token = permit.token;
+    this.held = { key: leaseKey(terms.name), member: claim.holder, token: permit.token };
+    this.signal = this.#stop.signal;
+    this.lostSignal = this.#lost.signal;
+    this.#keepUntil(permit.until);
+    const closing = (): SmaltiError =>
+      new SmaltiError('LOCK_LOST', `${terms.where}: close() was called, so end the work under this lock`, {
+        details: { reason: 'closing' },
+      });
+    const cleanups = [
+      ended,
+      shutdown.begin(),
+      onAbort([caller], (reason) => this.#stop.abort(reason)),
+      onAbort([shutdown.stop], () => this.#stop.abort(closing())),
+      onAbort([shutdown.timedOut], () =>
+        this.#lose('close() timed out before it was released, so it stays locked until its TTL ends'),
+      ),
+      onAbort([client.ended], () => this.#lose('this process has left the group')),
+    ];
+    onAbort([this.#over.signal], () => {
+      for (const cleanup of cleanups) cleanup();
+    });
   }
 
   /**
-   * Right before something that only the holder may do: `signal` is told by a timer, and a process that was paused goes on before its
-   * timers do.
+   * Throws if the lock is lost or released. Call it after synchronous work, and right before an action that only the holder may take: the
+   * signals are aborted by a timer, which cannot fire while the event loop is blocked.
    *
    * @throws SmaltiError `LOCK_LOST`
    */
   check(): void {
-    if (this.#claim.client.clock.now() >= this.#until) this.#lateEnd();
-    this.#over.signal.throwIfAborted();
+    this.#checkLease();
+    if (this.#error !== null) throw this.#error;
   }
 
-  /** Gives it back. Resolves when others can have it, or if the group cannot be told: then they can when its time has passed. */
+  /** Releases the lock. It never rejects: if the group cannot be reached, the lock is freed when its TTL ends. */
   release(): Promise<void> {
-    this.#end('it was given back');
-    this.#released ??= this.#claim.release();
+    this.#released ??= this.#release();
     return this.#released;
   }
 
@@ -67,18 +101,31 @@ export class Held implements AsyncDisposable {
     return this.release();
   }
 
-  #keep(until: number): void {
+  async #release(): Promise<void> {
+    const { client, terms } = this.#claim;
+    this.#checkLease();
+    if (this.#error !== null)
+      return await this.#shutdown.track(
+        this.#claim.release({ timeoutMs: Math.min(terms.ttlMs, MAX_RELEASE_MS) }),
+      );
+    this.#error = this.#notHeld('it was given back');
+    this.#stop.abort(this.#error);
+    // The release waits behind the holder's unawaited writes. Renewals go on until it is applied, so that those do not land under the next holder.
+    void this.#shutdown.track(this.#claim.release()).then(() => this.#endRenewals());
+    await firstOf(client.clock, Number.POSITIVE_INFINITY, aborting(this.#over.signal));
+  }
+
+  #keepUntil(until: number): void {
     const { client, terms } = this.#claim;
     this.#until = until;
     const left = until - client.clock.now();
-    this.#wait(
-      client.clock.setTimer(Math.max(0, left), () => this.#lateEnd()),
-      client.clock.setTimer(Math.max(0, left - LEFT_TO_RENEW * terms.ttlMs), () => void this.#renew()),
+    this.#setTimers(
+      client.clock.setTimer(Math.max(0, left), () => this.#expire()),
+      client.clock.setTimer(Math.max(0, left - RENEW_SHARE * terms.ttlMs), () => void this.#renew()),
     );
   }
 
-  /** For these, and for no others any more. */
-  #wait(...timers: readonly Timer[]): void {
+  #setTimers(...timers: readonly Timer[]): void {
     for (const timer of this.#timers) timer.cancel();
     this.#timers = timers;
   }
@@ -86,32 +133,54 @@ export class Held implements AsyncDisposable {
   async #renew(): Promise<void> {
     const { client, terms } = this.#claim;
     const { signal } = this.#over;
+    this.#checkLease();
+    if (signal.aborted) return;
     try {
-      const timeoutMs = Math.max(0, this.#until - client.clock.now());
-      const until = await this.#claim.renew({ signal, timeoutMs });
+      const until = await this.#claim.renew({
+        signal,
+        timeoutMs: Math.max(0, this.#until - client.clock.now()),
+      });
       if (signal.aborted) return;
-      if (until === null) this.#end('the group has let others have it');
-      else this.#keep(until);
+      if (until === null) this.#lose('the group has let others have it');
+      else this.#keepUntil(until);
     } catch (error) {
       if (signal.aborted) return;
-      if (isFinal(error)) this.#end((error as Error).message, error);
+      if (isFinal(error)) this.#lose((error as Error).message, error);
       else
         this.#timers = [
           ...this.#timers,
-          client.clock.setTimer(AGAIN * terms.ttlMs, () => void this.#renew()),
+          client.clock.setTimer(RETRY_SHARE * terms.ttlMs, () => void this.#renew()),
         ];
     }
   }
 
-  #lateEnd(): void {
-    this.#end(`the group was not reached for ${this.#claim.terms.ttlMs} ms, or this process was paused`);
+  #checkLease(): void {
+    if (this.#claim.client.clock.now() >= this.#until) this.#expire();
   }
 
-  #end(why: string, cause?: unknown): void {
-    if (this.#over.signal.aborted) return;
-    this.#wait();
-    this.#over.abort(
-      new SmaltiError('LOCK_LOST', `${this.#claim.terms.where} is held no more: ${why}`, { cause }),
+  #expire(): void {
+    this.#lose(
+      `the group was not reached for ${this.#claim.terms.ttlMs} ms, or this process was paused or its event loop blocked`,
     );
+  }
+
+  #lose(why: string, cause?: unknown): void {
+    if (this.#error === null) {
+      const { client, terms } = this.#claim;
+      this.#error = this.#notHeld(why, cause);
+      client.logger.warn(this.#error.message, { lock: toText(terms.name), token: this.token });
+      this.#lost.abort(this.#error);
+      this.#stop.abort(this.#error);
+    }
+    this.#endRenewals();
+  }
+
+  #endRenewals(): void {
+    this.#setTimers();
+    this.#over.abort(this.#error);
+  }
+
+  #notHeld(why: string, cause?: unknown): SmaltiError {
+    return new SmaltiError('LOCK_LOST', `${this.#claim.terms.where} is held no more: ${why}`, { cause });
   }
 }

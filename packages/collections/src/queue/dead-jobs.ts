@@ -4,28 +4,33 @@ import type { CallOptions, Changed, ReadOptions } from '../typed/keyspace-client
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toText } from '../typed/texts.ts';
 import type { Values } from '../typed/values.ts';
+import type { JobError } from './job-error.ts';
 import { type QueueState, stateOf } from './state.ts';
 
-/** A job that has failed as often as it may. */
+/** A job in the dead-letter queue. */
 export interface DeadJob<V> {
   readonly id: string;
-  /** Undefined if it cannot be read: another program may have put it there. */
+  /** Undefined if the queue's codec cannot decode it. */
   readonly value: V | undefined;
   /** How often it was taken. */
   readonly attempts: number;
-  /** What its last worker has said; empty if that was never heard of again. */
+  /** How many of those attempts lost their lease. The others failed. */
+  readonly lostLeases: number;
+  /** Why it died, in one line. */
   readonly reason: string;
+  /** The error of its last attempt, if that threw one. */
+  readonly error?: JobError;
   readonly diedAt: Date;
 }
 
-const PAGE = 100;
+const PAGE_JOBS = 100;
 
-/** The dead jobs of a queue: they stay until somebody removes them, or puts them back. */
+/** The dead-letter queue of a job queue. Dead jobs stay until they are removed or requeued. */
 export class DeadJobs<V> {
   readonly #at: StoredKey;
   readonly #values: Values<V>;
 
-  /** For `WorkQueue`. */
+  /** `WorkQueue` creates it. */
   constructor(at: StoredKey, values: Values<V>) {
     this.#at = at;
     this.#values = values;
@@ -35,14 +40,21 @@ export class DeadJobs<V> {
     return (await this.#state(null, 0, options)).deadSize;
   }
 
-  /** All of them, in the order in which they were put into the queue. */
+  /** Yields the dead jobs, in the order in which they were put into the queue. */
   async *values(options: ReadOptions = {}): AsyncIterableIterator<DeadJob<V>> {
     for (let after: string | null = null; ; ) {
-      const { dead }: QueueState = await this.#state(after, PAGE, options);
+      const { dead }: QueueState = await this.#state(after, PAGE_JOBS, options);
       for (const { member, score, value } of dead) {
-        const { attempt: attempts, reason, payload } = deadIn(value ?? '');
-        const diedAt = new Date(score);
-        yield { id: shownId(member), value: this.#read(payload), attempts, reason: toText(reason), diedAt };
+        const { attempt: attempts, lostLeases, reason, error, payload } = deadIn(value ?? '');
+        yield {
+          id: shownId(member),
+          value: this.#read(payload),
+          attempts,
+          lostLeases,
+          reason: toText(reason),
+          ...(error === '' ? {} : { error: JSON.parse(toText(error)) as JobError }),
+          diedAt: new Date(score),
+        };
       }
       after = dead.at(-1)?.member ?? null;
       if (after === null) return;
@@ -53,7 +65,7 @@ export class DeadJobs<V> {
     return this.values();
   }
 
-  /** Has them done from the beginning, with all their attempts. */
+  /** Requeues jobs, with their failures and lost leases reset to 0. */
   putBack(ids: string | readonly string[], options: CallOptions = {}): Promise<Changed> {
     return this.#change('revive', ids, options);
   }

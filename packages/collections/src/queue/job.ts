@@ -1,161 +1,109 @@
-import { type OptionNames, SmaltiError, type Timer } from '@smalti/core';
-import { jobsKey, type KvJob, type KvPlainCommand, shownId } from '@smalti/keyspace';
-import { CALL_OPTIONS, type CallOptions, type Condition } from '../typed/keyspace-client.ts';
-import { integerOf } from '../typed/results.ts';
-import type { StoredKey } from '../typed/stored-key.ts';
-import { toStored } from '../typed/texts.ts';
-import type { JobTerms } from './options.ts';
+import type { OptionNames } from '@smalti/core';
+import { jobsKey, type KvPlainCommand } from '@smalti/keyspace';
+import { CALL_OPTIONS, type CallOptions, type Condition, callOf } from '../typed/keyspace-client.ts';
+import { toNumber } from '../typed/options.ts';
+import type { Values } from '../typed/values.ts';
+import { failureOf, statedFailure } from './job-error.ts';
+import type { JobLease } from './job-lease.ts';
 
-/** How a job is given back. */
+/** The options of {@link Job.retry}. */
 export interface RetryOptions extends CallOptions {
-  /** Why: it is kept if the job is dead now. */
+  /** Why the attempt failed. It is stored if the job moves to the dead-letter queue. */
   readonly reason?: string;
+  /** The error of the attempt. It is stored in the same case, and gives the reason if there is none. */
+  readonly error?: unknown;
 }
 
-const RETRY_OPTIONS: OptionNames<RetryOptions> = { ...CALL_OPTIONS, reason: true };
-
-type How = Extract<KvPlainCommand, { readonly op: 'settle' }>['how'];
-
-/** The part of a lease that its worker counts on: the group's time may go a little faster than the clock here, and be set. */
-const COUNTED = 0.9;
-/** Characters of a reason that are kept. */
-const REASON_LENGTH = 1_000;
+const RETRY_OPTIONS: OptionNames<RetryOptions> = { ...CALL_OPTIONS, reason: true, error: true };
 
 /**
- * A job that this process has taken. It is done at least once: who does not end it, or extend it, within the `leaseMs` of the queue loses
- * it to the next worker. What a worker that has lost it still says about it counts for nothing.
+ * A job that this process has taken. Jobs run at least once: if the worker neither ends the job nor extends its lease within `leaseMs`,
+ * another worker takes it, and the first worker's calls on it are rejected.
  */
 export class Job<V> {
-  /** Of this job alone, also when it is taken again: it suits as the key of what is done with it elsewhere. */
+  /** The job's id, which stays the same across attempts. It suits as an idempotency key. */
   readonly id: string;
-  /** How often it was taken, from 1 on. */
+  /** How often the job was taken, from 1 on. A run that a shutdown interrupted does not count. */
   readonly attempt: number;
-  /** As a condition of a transaction: it takes place only if no other worker has the job. `tx.done` has it by itself. */
+  /** How many earlier attempts have failed. */
+  readonly failures: number;
+  /** How many earlier attempts have lost their lease. */
+  readonly lostLeases: number;
+  /** A condition for a transaction: it is applied only if no other worker has the job. `tx.done` adds it by itself. */
   readonly held: Condition;
-  readonly #at: StoredKey;
-  readonly #terms: JobTerms;
-  readonly #job: KvJob;
-  readonly #decode: () => V;
-  readonly #over = new AbortController();
-  /** By the clock of this process. */
-  #until: number;
-  #timer: Timer | null = null;
-  #end: Promise<void> | null = null;
+  readonly #lease: JobLease;
+  readonly #values: Values<V>;
 
-  /** For `WorkQueue`. @param began when the group was asked for it. */
-  constructor(at: StoredKey, terms: JobTerms, job: KvJob, began: number, decode: () => V) {
-    this.id = shownId(job.id);
+  /** `WorkQueue` creates it. */
+  constructor(lease: JobLease, values: Values<V>) {
+    const { at, job } = lease;
+    this.id = lease.id;
     this.attempt = job.attempt;
+    this.failures = lease.failures;
+    this.lostLeases = job.lostLeases;
     this.held = { key: jobsKey(at.key), member: job.id, token: job.token };
-    this.#at = at;
-    this.#terms = terms;
-    this.#job = job;
-    this.#decode = decode;
-    this.#until = began + COUNTED * terms.leaseMs;
+    this.#lease = lease;
+    this.#values = values;
   }
 
-  /** What is to be done. @throws SmaltiError `ENCODING` if it cannot be read: another program may have put it there. */
+  /** The job's data. @throws SmaltiError `ENCODING` if the queue's codec cannot decode it. */
   get value(): V {
-    return this.#decode();
+    return this.#values.fromStored(this.#lease.job.value, this.id);
   }
 
-  /** Aborts when another worker may have the job, as it was neither ended nor extended in time. */
+  /** Aborts when the lease is lost, or when `close()` times out waiting for the job. A handler that stops early should throw. */
   get signal(): AbortSignal {
-    if (this.#timer === null && !this.ended) this.#watch();
-    return this.#over.signal;
+    return this.#lease.signal;
   }
 
-  /** True once this worker has ended it, or is about to. */
+  /** True once this worker has ended the job, or is about to. */
   get ended(): boolean {
-    return this.#end !== null;
+    return this.#lease.isEnded;
   }
 
-  /** True if another worker may have it. */
+  /** True if another worker may have the job. Unlike `signal`, this is up to date right after synchronous work. */
   get lost(): boolean {
-    return this.#over.signal.aborted || this.#at.client.clock.now() >= this.#until;
+    return this.#lease.isLost;
   }
 
-  /** It is done, and gone. @throws SmaltiError `REJECTED` if another worker has it, and of the group. */
+  /** Acknowledges the job, which removes it. @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group. */
   done(options: CallOptions = {}): Promise<void> {
-    return this.#settle('done', 0, '', options);
+    return this.#lease.done(options);
   }
 
   /**
-   * Gives it back, to be taken again in so many milliseconds; if that was the last of its attempts, it is dead.
+   * Fails this attempt. The job can be taken again after `delayMs`; after its last attempt it moves to the dead-letter queue.
    *
-   * @throws SmaltiError `REJECTED` if another worker has it, and of the group.
+   * @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group.
    */
   async retry(delayMs = 0, options: RetryOptions = {}): Promise<void> {
-    const call = this.#at.callOf(options, RETRY_OPTIONS);
-    const delay = this.#at.whole('delayMs', Math.ceil(Math.max(0, delayMs)), 0);
-    const isLast = this.attempt >= this.#terms.attempts;
-    // People give it the error itself.
-    const reason = String(options.reason ?? '');
-    await this.#settle(isLast ? 'dead' : 'again', delay, reason, call);
+    const { at } = this.#lease;
+    const { reason, error, ...call } = at.options(options, RETRY_OPTIONS);
+    const delay = at.whole('delayMs', Math.ceil(Math.max(0, toNumber(at.where, 'delayMs', delayMs ?? 0))), 0);
+    // Programs also pass the error itself as the reason.
+    const thrown = error ?? (typeof reason === 'string' ? undefined : reason);
+    const failure = thrown === undefined ? statedFailure('') : failureOf(thrown);
+    const stated = typeof reason === 'string' ? statedFailure(reason) : failure;
+    await this.#lease.fail(delay, { reason: stated.reason, error: failure.error }, callOf(call));
   }
 
-  /** Has it for a whole `leaseMs` from now on. @throws SmaltiError `REJECTED` if another worker has it, and of the group. */
+  /** Extends the lease to `leaseMs` from now. @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group. */
   async extend(options: CallOptions = {}): Promise<void> {
-    if (this.ended) return;
-    const until = this.#at.client.clock.now() + COUNTED * this.#terms.leaseMs;
-    await this.#send('keep', this.#terms.leaseMs, '', options);
-    this.#until = until;
-    if (this.#timer !== null) this.#watch();
+    if (!this.ended) await this.#lease.extend(options);
   }
 
-  /** For the queue: as if this process had not taken it. */
+  /** Gives the job back as if it had not been taken, so no attempt is charged. */
   giveBack(): Promise<void> {
-    return this.#settle('back', 0, '', {});
+    return this.#lease.giveBack();
   }
 
-  /** For `tx.done`: what ends it as a part of a transaction. */
+  /** The step by which `tx.done` acknowledges the job. */
   get ending(): KvPlainCommand {
-    return this.#command('done', 0, '');
+    return this.#lease.command('done');
   }
 
-  /** For `tx.done`: the transaction was applied. */
+  /** `tx.done` calls this when its transaction was applied. */
   endedElsewhere(): void {
-    this.#end = Promise.resolve();
-    this.#timer?.cancel();
-  }
-
-  /** What was said first counts, unless the group did not hear it. */
-  #settle(how: How, delay: number, reason: string, options: CallOptions): Promise<void> {
-    this.#end ??= this.#send(how, delay, reason, options).then(
-      () => this.#timer?.cancel(),
-      (error) => {
-        this.#end = null;
-        throw error;
-      },
-    );
-    return this.#end;
-  }
-
-  async #send(how: How, delay: number, reason: string, options: CallOptions): Promise<void> {
-    const { result } = await this.#at.execute(this.#command(how, delay, reason), options);
-    if (integerOf(result) === 1 || (how === 'keep' && this.ended)) return;
-    const text = `${this.#at.where}: job ${this.id} is not this worker's any more: its lease has passed`;
-    const error = new SmaltiError('REJECTED', text, { outcome: 'not-applied', details: { reason: 'lost' } });
-    this.#lose(error);
-    throw error;
-  }
-
-  #command(how: How, delay: number, reason: string): KvPlainCommand {
-    const { id, token } = this.#job;
-    const kept = toStored(reason.slice(0, REASON_LENGTH), 'the reason');
-    return { op: 'settle', name: this.#at.key, id, token, how, delay, reason: kept };
-  }
-
-  #watch(): void {
-    const { clock } = this.#at.client;
-    this.#timer?.cancel();
-    const text = `${this.#at.where}: job ${this.id} was neither ended nor extended within ${this.#terms.leaseMs} ms`;
-    const late = (): void => this.#lose(new SmaltiError('TIMEOUT', text));
-    this.#timer = clock.setTimer(Math.max(0, this.#until - clock.now()), late);
-  }
-
-  #lose(reason: SmaltiError): void {
-    this.#timer?.cancel();
-    this.#over.abort(reason);
+    this.#lease.endedElsewhere();
   }
 }

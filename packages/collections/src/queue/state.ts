@@ -1,27 +1,29 @@
 import type { KvResult, KvScored } from '@smalti/keyspace';
 import { integerOf, scoredOf } from '../typed/results.ts';
 
-/** How a queue is, as the query `jobs` tells it. */
+/** The state of a queue, as the query `jobs` returns it. */
 export interface QueueState {
-  /** When the next job can be taken, in group time; null if there is none. */
+  /** The group time at which the next job can be taken; null if there is none. */
   readonly due: number | null;
-  /** Group time of the answer. */
+  /** The group time of the answer. */
   readonly time: number;
-  /** How many jobs wait or are under way. */
+  /** The number of waiting and running jobs. */
   readonly size: number;
-  /** How many are dead. */
+  /** The number of jobs that wait to be run in isolation. `due` leaves them out. */
+  readonly suspects: number;
   readonly deadSize: number;
-  /** Some of these, as they are kept. */
+  /** One page of the dead jobs, as they are stored. */
   readonly dead: readonly KvScored[];
 }
 
 export function stateOf(result: KvResult): QueueState {
-  const [next, size, deadSize, dead] = result.kind === 'results' ? result.results : [];
+  const [next, size, deadSize, dead, suspects] = result.kind === 'results' ? result.results : [];
   const { at, time } = next?.kind === 'expiry' ? next : { at: null, time: 0 };
   return {
     due: at === null ? null : Number(at),
     time,
     size: size === undefined ? 0 : integerOf(size),
+    suspects: suspects === undefined ? 0 : integerOf(suspects),
     deadSize: deadSize === undefined ? 0 : integerOf(deadSize),
     dead: (dead === undefined ? [] : scoredOf(dead)).filter((each) => each !== null),
   };

@@ -1,55 +1,89 @@
 import { SmaltiError } from '@smalti/core';
-import { jobsKey, type KvResult } from '@smalti/keyspace';
-import { isFinal } from '../locks/claim.ts';
-import { Lines } from '../locks/lines.ts';
-import { type Listen, Patience } from '../locks/patience.ts';
+import {
+  type ExpiredLease,
+  effectiveTerms,
+  type JobTerms,
+  jobsKey,
+  shownId,
+  suspectsKey,
+  takenIn,
+} from '@smalti/keyspace';
 import type { CallOptions } from '../typed/keyspace-client.ts';
+import { isFinal } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
-import type { Values } from '../typed/values.ts';
-import { Job } from './job.ts';
-import type { JobTerms } from './options.ts';
-import { stateOf } from './state.ts';
+import { toText } from '../typed/texts.ts';
+import { onAbort } from '../waiting/abort.ts';
+import { abortedError, aborting, Deadline, type Listen } from '../waiting/deadline.ts';
+import { Lines } from '../waiting/lines.ts';
+import type { Shutdown } from '../waiting/shutdown.ts';
+import { JobLease } from './job-lease.ts';
+import { type QueueState, stateOf } from './state.ts';
 
-/** After a call that the group has not answered, in milliseconds. */
-const AGAIN_MS = 1_000;
-/** What was not due just now is so later than that, in milliseconds. */
-const SOON_MS = 10;
-/** The one line of a queue. */
-const LINE = '';
+/** The pause after a call that the group has not answered. */
+export const RETRY_MS = 1_000;
+/** The least pause after a request that found no job, because the local estimate of group time may be ahead. */
+const MIN_POLL_MS = 10;
 
-/** Takes jobs for this process, and waits for them: that is no state, so nothing is handed to who is gone. */
-export class Taker<V> {
-  readonly #at: StoredKey;
-  readonly #terms: JobTerms;
-  readonly #values: Values<V>;
-  readonly #lines = new Lines();
+/** Ends a wait for ordinary jobs. */
+export interface Interrupt {
+  holds(): boolean;
+  /** The event after which `holds` may have changed, besides a change of the queue. */
+  readonly changed: Listen;
+}
 
-  constructor(at: StoredKey, terms: JobTerms, values: Values<V>) {
-    this.#at = at;
-    this.#terms = terms;
-    this.#values = values;
+/** Takes jobs for this process. Waiting is local, so the group never hands a job to a process that is gone. */
+export class Taker {
+  readonly at: StoredKey;
+  /** The worker's options. */
+  readonly terms: JobTerms;
+  readonly #shutdown: Shutdown;
+  readonly #lines = new Lines<null, null>(() => null);
+
+  constructor(at: StoredKey, terms: JobTerms, shutdown: Shutdown) {
+    this.at = at;
+    this.terms = terms;
+    this.#shutdown = shutdown;
   }
 
-  /** At least one job and at most so many; none if none has come in time. */
-  async take(most: number, options: CallOptions): Promise<readonly Job<V>[]> {
-    const patience = new Patience(this.#at.client.clock, options, () => `${this.#at.where} has no job`);
+  /** True if the local copy of the queue has a job that waits to be run in isolation. */
+  get hasSuspects(): boolean {
+    return this.#state.suspects > 0;
+  }
+
+  /** The event that the queue has changed, or that this process has left the group. */
+  get changes(): readonly Listen[] {
+    const { client, key } = this.at;
+    const follow =
+      (each: string): Listen =>
+      (wake) =>
+        client.systemChanges.follow(each, wake);
+    return [follow(jobsKey(key)), follow(suspectsKey(key)), aborting(client.ended)];
+  }
+
+  /**
+   * Waits for jobs, and takes up to `count`. It returns none at the timeout.
+   *
+   * @param interrupt is given by a worker, which isolates suspects: it gets none, and no jobs once `interrupt` holds. Other callers get
+   *   suspects like any job.
+   */
+  async take(count: number, options: CallOptions, interrupt: Interrupt | null): Promise<readonly JobLease[]> {
+    const deadline = this.#deadline(options);
+    const request = (): Promise<readonly JobLease[]> =>
+      this.#request(count, interrupt === null, options.signal, deadline);
     if (options.timeoutMs !== undefined) {
-      // Who does not wait for ever wants what anybody has put there before.
-      const jobs = await this.#ask(most, options.signal, patience);
-      if (jobs.length > 0) return jobs;
+      // The local copy may lag, and a caller with a timeout expects every job that was put before the call.
+      const leases = await request();
+      if (leases.length > 0) return leases;
     }
-    const place = this.#lines.join(LINE);
+    // Only the caller that has waited longest sends requests.
+    const place = this.#lines.join('', null);
     try {
-      // Whoever waits longest in this process is the one that asks.
-      await patience.wait(Number.POSITIVE_INFINITY, (wake) => {
-        void place.first.then(wake);
-        return () => {};
-      });
-      for (let leastMs = 0; ; leastMs = SOON_MS) {
-        await this.#untilDue(patience, leastMs);
-        const jobs = await this.#ask(most, options.signal, patience);
-        if (jobs.length > 0) return jobs;
+      await place.untilFirst(deadline);
+      for (let minWaitMs = 0; await this.#untilDue(deadline, minWaitMs, interrupt); minWaitMs = MIN_POLL_MS) {
+        const leases = await request();
+        if (leases.length > 0) return leases;
       }
+      return [];
     } catch (error) {
       if (error instanceof SmaltiError && error.code === 'TIMEOUT') return [];
       throw error;
@@ -58,94 +92,87 @@ export class Taker<V> {
     }
   }
 
-  /** As far as this process knows. It asks nobody until then. */
-  async #untilDue(patience: Patience, leastMs: number): Promise<void> {
-    const { client, key } = this.#at;
-    const changed: Listen = (wake) => {
-      const leave = client.systemChanges.follow(jobsKey(key), wake);
-      client.ended.addEventListener('abort', wake);
-      return () => {
-        leave();
-        client.ended.removeEventListener('abort', wake);
-      };
-    };
-    let wait = Math.max(leastMs, this.#dueIn());
-    // Once this process has left the group, whoever asks is told so.
-    while (wait > 0 && !client.ended.aborted) {
-      await patience.wait(wait, changed);
-      wait = this.#dueIn();
+  /** Takes a suspect, or an ordinary job if another worker was faster. It does not wait for one. */
+  async takeSuspect(signal: AbortSignal): Promise<JobLease | undefined> {
+    return (await this.#request(1, true, signal, this.#deadline({ signal })))[0];
+  }
+
+  #deadline(options: CallOptions): Deadline {
+    return new Deadline(this.at.client.clock, options, () => `${this.at.where} has no job`);
+  }
+
+  /** Waits until the local copy has a due job. Returns false if it was interrupted. */
+  async #untilDue(deadline: Deadline, minWaitMs: number, interrupt: Interrupt | null): Promise<boolean> {
+    const { client } = this.at;
+    // After this process has left the group, the request fails with the reason.
+    for (let min = minWaitMs; !client.ended.aborted; min = 0) {
+      if (interrupt?.holds() === true) return false;
+      const { due, time, suspects } = this.#state;
+      const dueMs = due === null ? Number.POSITIVE_INFINITY : due - (client.time() ?? time);
+      const waitMs = Math.max(min, interrupt === null && suspects > 0 ? 0 : dueMs);
+      if (waitMs <= 0) break;
+      await deadline.wait(waitMs, ...this.changes, ...(interrupt === null ? [] : [interrupt.changed]));
     }
+    return true;
   }
 
-  #dueIn(): number {
-    const { client, key: name } = this.#at;
-    const { due, time } = stateOf(client.peek({ op: 'jobs', name, after: null, dead: 0 }));
-    return due === null ? Number.POSITIVE_INFINITY : due - (client.time() ?? time);
+  get #state(): QueueState {
+    return stateOf(this.at.client.peek({ op: 'jobs', name: this.at.key, after: null, dead: 0 }));
   }
 
-  /** As often as it takes to hear from the group, and as there is time. */
-  async #ask(most: number, signal: AbortSignal | undefined, patience: Patience): Promise<readonly Job<V>[]> {
+  /** Repeats the request until the group answers or the deadline passes. */
+  async #request(
+    count: number,
+    suspect: boolean,
+    signal: AbortSignal | undefined,
+    deadline: Deadline,
+  ): Promise<readonly JobLease[]> {
     for (;;) {
       try {
-        const jobs = await unlessAborted(() => this.#send(most), signal);
-        return jobs.filter((job) => !job.lost);
+        return await this.#sendUnlessAborted(count, suspect, signal);
       } catch (error) {
         if (isFinal(error)) throw error;
-        await patience.wait(AGAIN_MS).catch((end: SmaltiError) => {
+        await deadline.wait(RETRY_MS).catch((end: SmaltiError) => {
           throw end.code === 'TIMEOUT' ? error : end;
         });
       }
     }
   }
 
-  async #send(most: number): Promise<readonly Job<V>[]> {
-    const { client, key: name } = this.#at;
-    const began = client.clock.now();
-    const command = {
-      op: 'take',
-      name,
-      lease: this.#terms.leaseMs,
-      attempts: this.#terms.attempts,
-      count: most,
-    } as const;
-    return this.#jobsIn((await this.#at.execute(command, {})).result, began);
-  }
-
-  #jobsIn(result: KvResult, began: number): readonly Job<V>[] {
-    if (result.kind !== 'jobs') return [];
-    return result.jobs.map((job) => {
-      return new Job(this.#at, this.#terms, job, began, () => this.#values.fromStored(job.value));
+  /** An abort does not cancel the command: its answer is needed to give back the jobs that it has taken. */
+  #sendUnlessAborted(
+    count: number,
+    suspect: boolean,
+    signal: AbortSignal | undefined,
+  ): Promise<readonly JobLease[]> {
+    if (signal?.aborted === true) return Promise.reject(abortedError());
+    return new Promise((resolve, reject) => {
+      const unsubscribe = onAbort([signal], () => reject(abortedError()));
+      const sent = this.#send(count, suspect).then((leases) => {
+        // A lease may also have run out while the answer was on its way.
+        const usable = new Set(signal?.aborted === true ? [] : leases.filter((lease) => !lease.isLost));
+        for (const lease of leases) if (!usable.has(lease)) lease.giveBack().catch(() => {});
+        resolve([...usable]);
+      }, reject);
+      void this.#shutdown.track(sent).then(unsubscribe);
     });
   }
-}
 
-/** The group is not told that somebody has given up: what it has handed out by then is given back, or nobody would have it for a while. */
-async function unlessAborted<V>(
-  take: () => Promise<readonly Job<V>[]>,
-  signal: AbortSignal | undefined,
-): Promise<readonly Job<V>[]> {
-  if (signal === undefined) return await take();
-  if (signal.aborted) throw aborted();
-  const taken = take();
-  return await new Promise((resolve, reject) => {
-    const giveUp = (): void => {
-      reject(aborted());
-      taken.then((jobs) => Promise.all(jobs.map((job) => job.giveBack()))).catch(() => {});
-    };
-    taken.then(
-      (jobs) => {
-        signal.removeEventListener('abort', giveUp);
-        resolve(jobs);
-      },
-      (error) => {
-        signal.removeEventListener('abort', giveUp);
-        reject(error);
-      },
-    );
-    signal.addEventListener('abort', giveUp);
-  });
-}
+  async #send(count: number, suspect: boolean): Promise<readonly JobLease[]> {
+    const { at, terms } = this;
+    const sentAt = at.client.clock.now();
+    const { result } = await at.execute({ op: 'takejobs', name: at.key, terms, count, suspect }, {});
+    const { jobs, expired } = takenIn(result);
+    for (const each of expired) this.#logExpired(each);
+    return jobs.map((job) => new JobLease(at, this.#shutdown, job, effectiveTerms(job.terms, terms), sentAt));
+  }
 
-function aborted(): SmaltiError {
-  return new SmaltiError('ABORTED', 'the call was aborted by its caller', { outcome: 'not-applied' });
+  /** A worker that has crashed cannot log its lost leases, so the worker that finds them does. */
+  #logExpired({ id, lostLeases, isDead }: ExpiredLease): void {
+    const { client, where, key } = this.at;
+    const job = shownId(id);
+    const fate = isDead ? 'it was moved to the dead-letter queue' : 'it will run again';
+    const text = `${where}: job ${job} lost its lease, because its worker crashed, was cut off or was blocked; ${fate}`;
+    client.logger.warn(text, { queue: toText(key), job, lostLeases });
+  }
 }

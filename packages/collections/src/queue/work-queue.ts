@@ -1,87 +1,88 @@
-import { checkOptions } from '@smalti/core';
 import {
   CALL_OPTIONS,
   type CallOptions,
   type Changed,
+  callOf,
   type KeyspaceClient,
   type ReadOptions,
 } from '../typed/keyspace-client.ts';
+import { checkFunction } from '../typed/options.ts';
 import { StoredKey } from '../typed/stored-key.ts';
 import type { Name } from '../typed/texts.ts';
-import type { UnderWay } from '../typed/under-way.ts';
 import { Values } from '../typed/values.ts';
+import { withSignal } from '../waiting/abort.ts';
 import { DeadJobs } from './dead-jobs.ts';
-import type { Job } from './job.ts';
-import { type JobTerms, jobTermsOf, PUT_OPTIONS, type PutOptions, type WorkQueueOptions } from './options.ts';
+import { Job } from './job.ts';
+import { jobTermsOf, PUT_OPTIONS, type PutOptions, type WorkQueueOptions } from './options.ts';
 import { stateOf } from './state.ts';
 import { Taker } from './taker.ts';
-import { WORK_OPTIONS, type Work, type WorkOptions, workAt } from './work.ts';
+import { type ProcessWorkers, WORK_OPTIONS, type Work, Worker, type WorkOptions } from './worker.ts';
 
-/**
- * Jobs for whichever process has time. Each is done at least once, whatever processes are lost meanwhile: so what is done twice has to be
- * as good as done once. The first one that was put there is the first to be taken.
- */
+/** A job queue that all processes share. Jobs are taken oldest first, and run at least once, so handlers should be idempotent. */
 export class WorkQueue<V> {
-  /** Jobs that have failed as often as they may. */
+  /** The dead-letter queue. */
   readonly dead: DeadJobs<V>;
   readonly #at: StoredKey;
   readonly #values: Values<V>;
-  readonly #terms: JobTerms;
-  readonly #taker: Taker<V>;
-  readonly #underWay: UnderWay;
+  readonly #taker: Taker;
+  readonly #workers: ProcessWorkers;
 
-  /** @param underWay in this process. */
-  constructor(client: KeyspaceClient, name: Name, options: WorkQueueOptions<V> = {}, underWay: UnderWay) {
-    this.#underWay = underWay;
+  /** `Collections.queue` creates it. */
+  constructor(client: KeyspaceClient, name: Name, options: WorkQueueOptions<V>, workers: ProcessWorkers) {
+    this.#workers = workers;
     this.#at = new StoredKey(client, 'queue', name);
-    this.#values = new Values(this.#at.where, options);
-    this.#terms = jobTermsOf(this.#at.where, options);
-    this.#taker = new Taker(this.#at, this.#terms, this.#values);
+    this.#values = new Values(this.#at, options);
+    this.#taker = new Taker(this.#at, jobTermsOf(this.#at.where, options), workers.shutdown);
     this.dead = new DeadJobs(this.#at, this.#values);
   }
 
+  /** Adds one job. */
   put(value: V, options: PutOptions = {}): Promise<Changed> {
     return this.putAll([value], options);
   }
 
-  /** All of them at once, in their order. */
+  /** Adds all the jobs atomically, in order. */
   async putAll(values: Iterable<V>, options: PutOptions = {}): Promise<Changed> {
-    const call = this.#at.callOf(options, PUT_OPTIONS);
-    const delay = this.#at.whole('delayMs', Math.ceil(options.delayMs ?? 0), 0);
+    const read = this.#at.options(options, PUT_OPTIONS);
+    const delay = this.#at.whole('delayMs', Math.ceil(read.delayMs ?? 0), 0);
+    const terms = jobTermsOf(this.#at.where, read, this.#taker.terms);
     const encoded = this.#values.allToStored(values);
     const payloads = encoded instanceof Promise ? await encoded : encoded;
-    if (payloads.length === 0) return await this.#at.nothing(call);
-    return await this.#at.change({ op: 'put', name: this.#at.key, delay, payloads }, call);
+    if (payloads.length === 0) return await this.#at.nothing(callOf(read));
+    return await this.#at.change({ op: 'putjobs', name: this.#at.key, delay, terms, payloads }, callOf(read));
   }
 
   /**
-   * Does jobs as they come, until the signal is aborted or this process leaves the group; resolves when those that are under way then have
-   * ended. A job is done when `work` has resolved, unless that has ended it in another way; if it throws, the job is tried again later, and
-   * is dead after its last attempt.
+   * Runs `work` for each job, until the signal aborts or `close()` is called, and resolves when the running jobs have ended. A job is
+   * acknowledged when `work` resolves. If `work` throws, the job is retried later, and after its last attempt moves to the dead-letter queue.
    */
   async work(work: Work<V>, options: WorkOptions = {}): Promise<void> {
-    const { where, client } = this.#at;
-    checkOptions(where, options, WORK_OPTIONS);
-    const { clock, logger } = client;
-    const take = (most: number, signal: AbortSignal | undefined): Promise<readonly Job<V>[]> => {
-      return this.#taker.take(most, signal === undefined ? {} : { signal });
-    };
-    const { leaving } = this.#underWay;
-    const signal = options.signal === undefined ? leaving : AbortSignal.any([options.signal, leaving]);
-    const place = { where, clock, logger, terms: this.#terms, take };
-    await this.#underWay.add(workAt(place, work, { ...options, signal }));
+    checkFunction(this.#at.where, 'the handler', work);
+    const read = this.#at.options(options, WORK_OPTIONS);
+    await withSignal([read.signal, this.#workers.shutdown.closing], (signal) => {
+      return new Worker(this.#taker, this.#values, this.#workers, work, { ...read, signal }).run();
+    });
   }
 
   /**
-   * Takes a job, for who wants to end it by itself: see {@link Job.done}. Waits until there is one; with `timeoutMs` at most so long, and
-   * gives undefined then.
+   * Takes a job that the caller then ends itself, with {@link Job.done} or {@link Job.retry}; `close()` waits for that. It waits until there
+   * is a job, or returns undefined after `timeoutMs`.
    */
   async take(options: CallOptions = {}): Promise<Job<V> | undefined> {
-    const [job] = await this.#taker.take(1, this.#at.callOf(options, CALL_OPTIONS));
-    return job;
+    const call = this.#at.callOf(options, CALL_OPTIONS);
+    const { drained } = this.#workers.shutdown;
+    try {
+      const [lease] = await withSignal([call.signal, drained], (signal) =>
+        this.#taker.take(1, { ...call, signal }, null),
+      );
+      return lease === undefined ? undefined : new Job(lease, this.#values);
+    } catch (error) {
+      if (call.signal?.aborted !== true) drained.throwIfAborted();
+      throw error;
+    }
   }
 
-  /** How many jobs wait, or are under way. */
+  /** Returns the number of jobs that wait or are running. */
   async size(options: ReadOptions = {}): Promise<number> {
     const query = { op: 'jobs', name: this.#at.key, after: null, dead: 0 } as const;
     return stateOf((await this.#at.query(query, options)).result).size;

@@ -1,4 +1,4 @@
-import { SmaltiError } from '@smalti/core';
+import { type Logger, SmaltiError } from '@smalti/core';
 import { type KvQuery, type KvResult, type KvStep, OK } from '@smalti/keyspace';
 import type { Job } from '../queue/job.ts';
 import type { Condition, KeyspaceClient, Placed } from '../typed/keyspace-client.ts';
@@ -36,9 +36,10 @@ const AT = Object.freeze({ index: 0, term: 0 }) as Placed['at'];
 export class Attempt implements Transaction {
   /** What has to hold, and is not read again if it does not. */
   readonly needed: Condition[] = [];
+  /** The conditions that everything which was read is unchanged. */
+  readonly read: Condition[] = [];
   readonly #client: KeyspaceClient;
   readonly #upToDate: () => Promise<Placed>;
-  readonly #read: Condition[] = [];
   readonly #calls: Call[] = [];
   readonly #jobs: Job<unknown>[] = [];
   /** Reads that have not ended. */
@@ -84,13 +85,9 @@ export class Attempt implements Transaction {
     return this.#calls.flatMap(({ what, steps }) => steps.map((step) => ({ what, step })));
   }
 
-  get conditions(): readonly Condition[] {
-    return [...this.needed, ...this.#read];
-  }
-
-  /** True if all that was read is as it was, so that it was so at one moment. */
-  get stillHolds(): boolean {
-    return this.#read.every((each) => this.#client.holds(each));
+  /** Returns the condition of a read whose value has changed since. Without one, all reads were true at the same moment. */
+  get conflict(): Condition | undefined {
+    return this.read.find((each) => !this.#client.holds(each));
   }
 
   /** What was written is applied. */
@@ -112,7 +109,7 @@ export class Attempt implements Transaction {
       return this.#noted(what, call(this.#reading(what)));
     }
     const steps: KvStep[] = [];
-    const failure = Promise.resolve(call(writing(what, steps))).then(
+    const failure = Promise.resolve(call(writing(what, steps, this.#client.logger))).then(
       () => null,
       (error: unknown) => ({ error }),
     );
@@ -135,6 +132,7 @@ export class Attempt implements Transaction {
         const { at } = await this.#upToDate();
         return { result: this.#look(what, query), at };
       },
+      logger: this.#client.logger,
       peek: (query) => this.#look(what, query),
       conditionOn: (key) => this.#client.conditionOn(key),
     });
@@ -143,14 +141,17 @@ export class Attempt implements Transaction {
   /** What this process has; and that it stays so is a condition from now on. */
   #look(what: string, query: KvQuery): KvResult {
     if (this.#over) throw tooLate(what);
-    this.#read.push(...conditionsOn(what, query, this.#client));
+    this.read.push(...conditionsOn(what, query, this.#client));
     return this.#client.peek(query);
   }
 }
 
 /** Takes the steps of a call, and tells it nothing. */
-function writing(what: string, steps: KvStep[]): KeyspaceClient {
+function writing(what: string, steps: KvStep[], logger: Logger): KeyspaceClient {
   return only(what, {
+    logger,
+    // The whole transaction is downgraded when it is sent.
+    downgrades: true,
     execute: async (command) => {
       if (command.op !== 'transaction') {
         steps.push(command);

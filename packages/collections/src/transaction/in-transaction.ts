@@ -4,7 +4,9 @@ const WRITES = [
   'clear',
   'delete',
   'deleteRange',
+  'expire',
   'extend',
+  'increment',
   'insert',
   'pop',
   'popFront',
@@ -25,7 +27,7 @@ const WRITES = [
 type Write = (typeof WRITES)[number];
 
 /** Those that wait, or are transactions themselves. */
-const UNFIT = ['compareExchange', 'dead', 'take', 'wait', 'watch', 'work'] as const;
+const UNFIT = ['compareExchange', 'dead', 'take', 'update', 'wait', 'watch', 'work'] as const;
 
 type Unfit = (typeof UNFIT)[number];
 

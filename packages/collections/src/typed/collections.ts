@@ -4,12 +4,12 @@ import {
   type ElectOptions,
   elect,
   type Lead,
-  Lines,
   Lock,
   type LockOptions,
+  ProcessLocks,
   termsOf,
 } from '../locks/index.ts';
-import { WORK_QUEUE_OPTIONS, WorkQueue, type WorkQueueOptions } from '../queue/index.ts';
+import { ProcessWorkers, WORK_QUEUE_OPTIONS, WorkQueue, type WorkQueueOptions } from '../queue/index.ts';
 import {
   made,
   type Transacted,
@@ -17,6 +17,7 @@ import {
   type TransactionWork,
   transact,
 } from '../transaction/index.ts';
+import { Shutdown } from '../waiting/shutdown.ts';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -24,6 +25,7 @@ import {
   VALUE_OPTIONS,
   type ValueOptions,
 } from './keyspace-client.ts';
+import { checkFunction, readOptions, wholeNumber } from './options.ts';
 import { ReplicatedCell } from './replicated-cell.ts';
 import { ReplicatedMap } from './replicated-map.ts';
 import { ReplicatedOnce } from './replicated-once.ts';
@@ -31,12 +33,10 @@ import { QUEUE_OPTIONS, type QueueOptions, ReplicatedPriorityQueue } from './rep
 import { ReplicatedSet } from './replicated-set.ts';
 import { ReplicatedVec } from './replicated-vec.ts';
 import { type Name, toStored, toText } from './texts.ts';
-import { UnderWay } from './under-way.ts';
-import { wholeNumber } from './whole-number.ts';
 
-/** How a process ends what it does. */
+/** The options of `close`. */
 export interface CloseOptions {
-  /** For how many milliseconds it waits for work under locks, and for jobs. Default 5,000. */
+  /** How many milliseconds `close` waits for running jobs and for work under locks. It may be `Infinity`. Default 5,000. */
   readonly timeoutMs?: number;
 }
 
@@ -49,11 +49,15 @@ const CLOSE_MS = 5_000;
  */
 export class Collections {
   readonly #client: KeyspaceClient;
-  readonly #lines = new Lines();
-  readonly #underWay = new UnderWay();
+  readonly #shutdown: Shutdown;
+  readonly #locks: ProcessLocks;
+  readonly #workers: ProcessWorkers;
 
   constructor(client: KeyspaceClient) {
     this.#client = client;
+    this.#shutdown = new Shutdown(client.clock);
+    this.#locks = new ProcessLocks(client, this.#shutdown);
+    this.#workers = new ProcessWorkers(this.#shutdown);
   }
 
   map<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedMap<V> {
@@ -62,7 +66,7 @@ export class Collections {
       name,
       options,
       VALUE_OPTIONS,
-      (client) => new ReplicatedMap(client, name, options),
+      (client, read) => new ReplicatedMap(client, name, read),
     );
   }
 
@@ -72,7 +76,7 @@ export class Collections {
       name,
       options,
       VALUE_OPTIONS,
-      (client) => new ReplicatedCell(client, name, options),
+      (client, read) => new ReplicatedCell(client, name, read),
     );
   }
 
@@ -82,7 +86,7 @@ export class Collections {
       name,
       options,
       VALUE_OPTIONS,
-      (client) => new ReplicatedOnce(client, name, options),
+      (client, read) => new ReplicatedOnce(client, name, read),
     );
   }
 
@@ -92,7 +96,7 @@ export class Collections {
       name,
       options,
       VALUE_OPTIONS,
-      (client) => new ReplicatedSet(client, name, options),
+      (client, read) => new ReplicatedSet(client, name, read),
     );
   }
 
@@ -102,24 +106,26 @@ export class Collections {
       name,
       options,
       VALUE_OPTIONS,
-      (client) => new ReplicatedVec(client, name, options),
+      (client, read) => new ReplicatedVec(client, name, read),
     );
   }
 
   priorityQueue<V = unknown>(name: Name, options?: QueueOptions<V>): ReplicatedPriorityQueue<V> {
-    const make = (client: KeyspaceClient) => new ReplicatedPriorityQueue(client, name, options);
+    const make = (client: KeyspaceClient, read: QueueOptions<V>) =>
+      new ReplicatedPriorityQueue(client, name, read);
     return this.#made('priority queue', name, options, QUEUE_OPTIONS, make);
   }
 
-  /** Work for whichever process has time. Clients of the Redis protocol neither see nor remove it. */
+  /** Returns a job queue. Redis clients can neither see nor remove its jobs. */
   queue<V = unknown>(name: Name, options?: WorkQueueOptions<V>): WorkQueue<V> {
-    const make = (client: KeyspaceClient) => new WorkQueue(client, name, options, this.#underWay);
+    const make = (client: KeyspaceClient, read: WorkQueueOptions<V>) =>
+      new WorkQueue(client, name, read, this.#workers);
     return this.#made('queue', name, options, WORK_QUEUE_OPTIONS, make);
   }
 
   /**
-   * Writes to several collections at once, or to none. What `work` reads through `tx` is as it was read when all is written: if others come
-   * between, `work` is called again. So it reads first, then writes, and does nothing else that matters.
+   * Writes to several collections atomically. `work` reads first and then writes, all through `tx`. If something that it has read changes
+   * before the writes are applied, it is called again, so it must have no side effects.
    *
    * @example
    * ```ts
@@ -145,38 +151,36 @@ export class Collections {
     return transact(this.#client, work, options);
   }
 
-  /** What one process at a time holds, or as many as it has permits. */
+  /** Returns a distributed lock, or with `permits` a semaphore. */
   lock(name: Name, options: LockOptions = {}): Lock {
-    return new Lock(this.#client, termsOf(name, options), this.#lines, this.#underWay);
+    return new Lock(this.#locks, termsOf(name, options));
   }
 
   /**
-   * One process at a time leads: it does this, until it has done it or is the leader no more, which its signal tells; then another one
-   * has its turn. Resolves when the signal of the options was aborted, and what was being done has ended, or when this process has left
-   * the group. Rejects with what `lead` throws while it leads.
+   * Leader election: one process at a time runs `lead`, until it returns or its signal aborts; then the process that has waited longest
+   * follows. Resolves when `options.signal` aborts or `close()` is called, once `lead` has ended. Rejects with what `lead` throws while it leads.
    */
   async elect(name: Name, lead: Lead, options: ElectOptions = {}): Promise<void> {
-    checkOptions('elect', options, ELECT_OPTIONS);
-    const { signal, ...terms } = options;
-    await elect(this.lock(name, terms), this.#client.clock, lead, signal);
+    const { signal, ...terms } = readOptions('elect', options, ELECT_OPTIONS);
+    await elect(this.#locks, termsOf(name, terms), checkFunction('elect', 'the work', lead), signal);
   }
 
-  /** Resolves when this process has what another one was told the position of, with `at`. */
+  /** Resolves once this process has applied the log up to `at`. Pass the `at` of a write made elsewhere to read it here. */
   async reaches(at: number, options: CallOptions = {}): Promise<void> {
-    checkOptions('reaches', options, CALL_OPTIONS);
-    wholeNumber('reaches', 'at', at, 0);
-    await this.#client.reaches(at, options);
+    const call = readOptions('reaches', options, CALL_OPTIONS);
+    await this.#client.reaches(wholeNumber('reaches', 'at', at, 0), call);
   }
 
   /**
-   * Ends what this process does for the group: the signals of locks and elections abort, and no more jobs are taken. When that work has
-   * ended, others can have the locks at once. What takes longer than `timeoutMs` is not waited for: others have those locks and jobs when
-   * their time has passed.
+   * Shuts this process's work down. It aborts the `signal` of locks and elections, stops workers from taking jobs, and waits until all locks are
+   * released and all jobs have ended. Meanwhile their leases are renewed and the whole API works. At `timeoutMs` it aborts `job.signal` and
+   * `held.lostSignal`. Work that is still running then keeps its lock or job until the lease ends, and the job is charged no attempt.
    */
   async close(options: CloseOptions = {}): Promise<void> {
     checkOptions('close', options, CLOSE_OPTIONS);
-    const { timeoutMs = CLOSE_MS } = options;
-    await this.#underWay.leave(this.#client.clock, timeoutMs);
+    const { timeoutMs = CLOSE_MS } =
+      options.timeoutMs === Number.POSITIVE_INFINITY ? options : readOptions('close', options, CLOSE_OPTIONS);
+    await this.#shutdown.close(timeoutMs);
   }
 
   #made<C extends object, Options extends object>(
@@ -184,10 +188,10 @@ export class Collections {
     name: Name,
     options: Options | undefined,
     known: OptionNames<Options>,
-    make: (client: KeyspaceClient) => C,
+    make: (client: KeyspaceClient, options: Options) => C,
   ): C {
     const where = `${what} ${toText(toStored(name, `the name of a ${what}`))}`;
-    if (options !== undefined) checkOptions(where, options, known);
-    return made(this.#client, where, make);
+    const read = readOptions(where, options === undefined ? ({} as Options) : options, known);
+    return made(this.#client, where, (client) => make(client, read));
   }
 }

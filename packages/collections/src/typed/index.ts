@@ -1,3 +1,4 @@
+export { cborCodec } from './cbor-codec.ts';
 export { type CloseOptions, Collections } from './collections.ts';
 export type {
   CallOptions,
@@ -23,5 +24,6 @@ export {
 } from './replicated-priority-queue.ts';
 export { ReplicatedSet, type SetChange } from './replicated-set.ts';
 export { ReplicatedVec, type Taken, type VecChange } from './replicated-vec.ts';
+export type { IncrementOptions, ReplaceOptions, Updated, Updater } from './single-value.ts';
 export type { Name } from './texts.ts';
-export type { Cleared, Lagged, WatchOptions } from './watch.ts';
+export type { Cleared, Lagged, Positioned, WatchOptions } from './watch.ts';

@@ -1,5 +1,12 @@
 import type { Clock, Codec, Cursor, Logger, OptionNames, Random } from '@smalti/core';
-import type { Changes, KvCommand, KvCondition, KvQuery, KvResult } from '@smalti/keyspace';
+import {
+  type Changes,
+  downgrade,
+  type KvCommand,
+  type KvCondition,
+  type KvQuery,
+  type KvResult,
+} from '@smalti/keyspace';
 
 /** How long a call may take, and what ends it before. */
 export interface CallOptions {
@@ -30,6 +37,11 @@ export interface Placed {
 /** What collections need of the group whose keyspace they are in. */
 export interface KeyspaceClient {
   execute(command: KvCommand, options?: CallOptions): Promise<Placed>;
+  /**
+   * Set if `execute` applies `downgrade` with the machine version in force. A client without it gets only the operations of version 3, so its
+   * locks are not fair and its jobs carry no options.
+   */
+  readonly downgrades?: true;
   query(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): Promise<Placed>;
   /** What this process has in memory. */
   peek(query: KvQuery): KvResult;
@@ -106,8 +118,8 @@ type SchemaResult<V> =
 /** What the values of a collection are. */
 export interface ValueOptions<V> {
   /**
-   * Default: JSON, so that people can read it with `redis-cli`; of a set, texts. `textCodec` is for texts that clients of the Redis
-   * protocol write, and `bytesCodec` for bytes.
+   * Default: JSON, which `redis-cli` can show; for a set, text. `textCodec` suits text that Redis clients write, `bytesCodec` bytes, and
+   * `cborCodec()` values that JSON loses, such as a `Map`.
    */
   readonly codec?: Codec<V>;
   /** Looks at each value before it is written. */
@@ -116,7 +128,15 @@ export interface ValueOptions<V> {
 
 export const VALUE_OPTIONS: OptionNames<ValueOptions<unknown>> = { codec: true, schema: true };
 
-/** Of the options of a call those that are for the group. */
+/** The machine version that a client gets commands for if it does not downgrade them itself. */
+const BASE_VERSION = 3;
+
+/** Sends a command, which may use the operations of the newest machine version. */
+export function execute(client: KeyspaceClient, command: KvCommand, options: CallOptions): Promise<Placed> {
+  return client.execute(client.downgrades ? command : downgrade(command, BASE_VERSION), options);
+}
+
+/** Picks the options that are passed on to the group. */
 export function callOf({ signal, timeoutMs }: CallOptions): CallOptions {
   return {
     ...(signal === undefined ? {} : { signal }),

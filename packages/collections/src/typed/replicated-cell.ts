@@ -1,11 +1,11 @@
 import type { OptionNames } from '@smalti/core';
 import { type Change, textOf } from '@smalti/keyspace';
-import { dequal } from 'dequal';
 import {
   CALL_OPTIONS,
   type CallOptions,
   type Changed,
   type Condition,
+  callOf,
   type Exchanged,
   type KeyspaceClient,
   type ReadOptions,
@@ -13,10 +13,17 @@ import {
   type ValueOptions,
 } from './keyspace-client.ts';
 import { textIn } from './results.ts';
+import {
+  type IncrementOptions,
+  type ReplaceOptions,
+  SingleValue,
+  type Updated,
+  type Updater,
+} from './single-value.ts';
 import { StoredKey } from './stored-key.ts';
 import type { Name } from './texts.ts';
 import { Values } from './values.ts';
-import { type Cleared, type Lagged, type WatchOptions, watch } from './watch.ts';
+import { type Cleared, type Lagged, type Positioned, type WatchOptions, watch } from './watch.ts';
 
 /** How a cell is written. */
 export interface CellOptions extends CallOptions {
@@ -26,9 +33,8 @@ export interface CellOptions extends CallOptions {
 
 const CELL_OPTIONS: OptionNames<CellOptions> = { ...CALL_OPTIONS, ttlMs: true };
 
-interface CellWritten<V> {
+interface CellWritten<V> extends Positioned {
   readonly type: 'set';
-  readonly at: number;
   readonly value: V;
 }
 
@@ -42,13 +48,14 @@ export class ReplicatedCell<V> {
 
   constructor(client: KeyspaceClient, name: Name, options?: ValueOptions<V>) {
     this.#at = new StoredKey(client, 'cell', name);
-    this.#values = new Values(this.#at.where, options);
+    this.#values = new Values(this.#at, options);
   }
 
   /** Resolves when a majority has it on disk, and this process in memory. */
   async set(value: V, options: CellOptions = {}): Promise<Changed> {
-    const call = this.#at.callOf(options, CELL_OPTIONS);
-    const expiry = this.#at.expiryIn(options);
+    const read = this.#at.options(options, CELL_OPTIONS);
+    const call = callOf(read);
+    const expiry = this.#at.ttlOf(read) ?? 'never';
     const encoded = this.#values.toStored(value);
     const stored = typeof encoded === 'string' ? encoded : await encoded;
     const command = {
@@ -66,27 +73,46 @@ export class ReplicatedCell<V> {
     return this.#at.clear(options);
   }
 
-  /** Writes `next` if the value equals `expected`; `undefined` stands for none, in both. */
-  async compareExchange(
+  /** Writes `next` if the stored value equals `expected`; `undefined` stands for no value, in both. The cell keeps its TTL. */
+  compareExchange(
     expected: V | undefined,
     next: V | undefined,
-    options: CallOptions = {},
+    options: ReplaceOptions = {},
   ): Promise<Exchanged<V>> {
-    const { key } = this.#at;
-    const written = next === undefined ? null : await this.#values.toStored(next);
-    const step =
-      written === null
-        ? ({ op: 'del', keys: [key] } as const)
-        : ({ op: 'set', key, value: written, when: 'always', expiry: 'never', get: false } as const);
-    for (;;) {
-      const { at, value: current, unchanged } = await this.see(options);
-      if (!dequal(current, expected)) return { at, exchanged: false, current };
-      const done = await this.#at.transact([unchanged], [step], options);
-      if (done !== null) return { at: done.at, exchanged: true, current: next };
-    }
+    return this.#value.compareExchange(expected, next, options);
   }
 
-  /** What is there, and what a transaction can ask for: that it still is. */
+  /**
+   * Replaces the value by what `updater` returns for it, atomically; `undefined` clears the cell. Calls run one at a time in this process, and
+   * are retried if another process changes the value, so `updater` must have no side effects. The cell keeps its TTL.
+   */
+  update<Next extends V | undefined = V>(
+    updater: Updater<V, Next>,
+    options: ReplaceOptions = {},
+  ): Promise<Updated<Next>> {
+    return this.#value.update(updater, options);
+  }
+
+  /**
+   * Adds `by` to the number in the cell atomically, in one log entry. An empty cell counts as 0. The schema does not check the sum.
+   *
+   * @throws SmaltiError `REJECTED` if the cell holds no number.
+   */
+  increment(by = 1, options: IncrementOptions = {}): Promise<Updated<number>> {
+    return this.#value.increment(by, options);
+  }
+
+  /** Sets the TTL without rewriting the value. Null removes the TTL, and 0 clears the cell. `changed` is false if the cell is empty. */
+  async expire(ttlMs: number | null, options: CallOptions = {}): Promise<Changed> {
+    const { key } = this.#at;
+    const ms = this.#at.newTtl(ttlMs);
+    return await this.#at.change(
+      ms === null ? { op: 'persist', key } : { op: 'expire', key, in: ms, when: 'always' },
+      options,
+    );
+  }
+
+  /** Returns the current value, and a condition that stops a transaction if the value has changed. */
   async see(options: ReadOptions = {}): Promise<Seen<V>> {
     const { key, client } = this.#at;
     const { at } = await this.#at.query({ op: 'get', key }, options);
@@ -100,15 +126,19 @@ export class ReplicatedCell<V> {
   }
 
   /**
-   * Every value from now on, in order, as this process applies it; until the signal is aborted, or the loop is left. All who watch
-   * are given the same one: copy what you change.
+   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left. Watchers share the decoded
+   * values, so copy a value before you modify it.
    */
   watch(options: WatchOptions = {}): AsyncIterableIterator<CellChange<V>> {
     const { codec } = this.#values;
-    const change = ({ index: at, item }: Change): CellWritten<V> => {
-      return { type: 'set', at, value: this.#values.fromStored(item === null ? '' : textOf(item)) };
+    const event = ({ item }: Change, place: Positioned): CellWritten<V> => {
+      return { type: 'set', ...place, value: this.#values.fromStored(item === null ? '' : textOf(item)) };
     };
-    return watch(this.#at, { type: 'string', codec, change, state: () => this.#ifThere() }, options);
+    return watch(
+      this.#at,
+      { type: 'string', codec, event, state: (decode) => decode(() => this.#ifThere())[0] },
+      options,
+    );
   }
 
   async get(options: ReadOptions = {}): Promise<V | undefined> {
@@ -118,6 +148,17 @@ export class ReplicatedCell<V> {
   /** What this process has in memory, at once: another node may know newer. */
   peek(): V | undefined {
     return this.#read(textIn(this.#at.peek({ op: 'get', key: this.#at.key })));
+  }
+
+  get #value(): SingleValue<V> {
+    const { key } = this.#at;
+    return new SingleValue(this.#at, this.#values, {
+      condition: { key, held: null },
+      see: (options) => this.see(options),
+      write: (value, when, expiry) => ({ op: 'set', key, value, when, expiry, get: false }),
+      remove: { op: 'del', keys: [key] },
+      add: (delta) => ({ op: 'incrbyfloat', key, delta }),
+    });
   }
 
   #ifThere(): V | undefined {

@@ -1,11 +1,11 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { type Change, textOf } from '@smalti/keyspace';
-import { dequal } from 'dequal';
 import {
   CALL_OPTIONS,
   type CallOptions,
   type Changed,
   type Condition,
+  callOf,
   type Exchanged,
   type KeyspaceClient,
   type ReadOptions,
@@ -13,10 +13,24 @@ import {
   type ValueOptions,
 } from './keyspace-client.ts';
 import { integerOf, valuesOf } from './results.ts';
+import {
+  type IncrementOptions,
+  type ReplaceOptions,
+  SingleValue,
+  type Updated,
+  type Updater,
+} from './single-value.ts';
 import { StoredKey } from './stored-key.ts';
 import { kindOf, type Name, toText } from './texts.ts';
 import { Values } from './values.ts';
-import { type Cleared, type Lagged, type WatchOptions, watch } from './watch.ts';
+import {
+  type Cleared,
+  type Decode,
+  type Lagged,
+  type Positioned,
+  type WatchOptions,
+  watch,
+} from './watch.ts';
 
 /** How an entry of a map is written. */
 export interface EntryOptions extends CallOptions {
@@ -28,9 +42,11 @@ export interface EntryOptions extends CallOptions {
 
 const ENTRY_OPTIONS: OptionNames<EntryOptions> = { ...CALL_OPTIONS, ttlMs: true, if: true };
 
-type MapEntryChange<V> =
-  | { readonly type: 'set'; readonly at: number; readonly key: string; readonly value: V }
-  | { readonly type: 'delete'; readonly at: number; readonly key: string };
+type MapEntryChange<V> = Positioned &
+  (
+    | { readonly type: 'set'; readonly key: string; readonly value: V }
+    | { readonly type: 'delete'; readonly key: string }
+  );
 
 /** What happened in a map. `at` is the place in the log. */
 export type MapChange<V> = MapEntryChange<V> | Cleared | Lagged<ReadonlyMap<string, V>>;
@@ -42,7 +58,7 @@ export class ReplicatedMap<V> {
 
   constructor(client: KeyspaceClient, name: Name, options?: ValueOptions<V>) {
     this.#at = new StoredKey(client, 'map', name);
-    this.#values = new Values(this.#at.where, options);
+    this.#values = new Values(this.#at, options);
   }
 
   /** Resolves when a majority has it on disk, and this process in memory. */
@@ -52,9 +68,10 @@ export class ReplicatedMap<V> {
 
   /** All entries at once, or none. */
   async extend(entries: Iterable<readonly [Name, V]>, options: EntryOptions = {}): Promise<Changed> {
-    const call = this.#at.callOf(options, ENTRY_OPTIONS);
-    const when = this.#when(options.if);
-    const expiry = this.#at.expiryIn(options);
+    const read = this.#at.options(options, ENTRY_OPTIONS);
+    const call = callOf(read);
+    const when = this.#when(read.if);
+    const expiry = this.#at.ttlOf(read) ?? 'never';
     const items: [string, string][] = [];
     for (const [key, value] of entries) {
       const encoded = this.#values.toStored(value);
@@ -77,39 +94,75 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Writes `next` if what is there equals `expected`; `undefined` stands for nothing, in both.
+   * Writes `next` if the stored value equals `expected`; `undefined` stands for no entry, in both. The entry keeps its TTL.
    *
-   * @returns what is there now, which may be another's.
+   * @returns the value that the entry has now, which another caller may have written.
    */
   async compareExchange(
     key: Name,
     expected: V | undefined,
     next: V | undefined,
-    options: CallOptions = {},
+    options: ReplaceOptions = {},
   ): Promise<Exchanged<V>> {
-    const { key: map } = this.#at;
-    const field = this.#at.member(key);
-    const written = next === undefined ? null : await this.#values.toStored(next);
-    const step =
-      written === null
-        ? ({ op: 'hdel', key: map, fields: [field] } as const)
-        : ({ op: 'hset', key: map, when: 'always', expiry: 'never', items: [[field, written]] } as const);
-    for (;;) {
-      const { at, value: current, unchanged } = await this.see(key, options);
-      if (!dequal(current, expected)) return { at, exchanged: false, current };
-      const done = await this.#at.transact([unchanged], [step], options);
-      if (done !== null) return { at: done.at, exchanged: true, current: next };
-    }
+    return await this.#entry(key).compareExchange(expected, next, options);
   }
 
-  /** What is there, and what a transaction can ask for: that it still is. */
+  /**
+   * Replaces a value by what `updater` returns for it, atomically; `undefined` deletes the entry. Calls for one key run one at a time in this
+   * process, and are retried if another process changes the value, so `updater` must have no side effects. The entry keeps its TTL.
+   *
+   * @example
+   * ```ts
+   * import type { ReplicatedMap } from '@smalti/collections';
+   *
+   * async function tag(tags: ReplicatedMap<string[]>): Promise<void> {
+   *   await tags.update('ada', (old = []) => [...old, 'admin']);
+   * }
+   * ```
+   */
+  async update<Next extends V | undefined = V>(
+    key: Name,
+    updater: Updater<V, Next>,
+    options: ReplaceOptions = {},
+  ): Promise<Updated<Next>> {
+    return await this.#entry(key).update(updater, options);
+  }
+
+  /**
+   * Adds `by` to a number atomically, in one log entry. A missing entry counts as 0. The schema does not check the sum.
+   *
+   * @example
+   * ```ts
+   * import type { ReplicatedMap } from '@smalti/collections';
+   *
+   * async function isAllowed(hits: ReplicatedMap<number>, user: string): Promise<boolean> {
+   *   const { value } = await hits.increment(user, 1, { ttlMs: 60_000 });
+   *   return value <= 100;
+   * }
+   * ```
+   *
+   * @throws SmaltiError `REJECTED` if the entry holds no number.
+   */
+  async increment(key: Name, by = 1, options: IncrementOptions = {}): Promise<Updated<number>> {
+    return await this.#entry(key).increment(by, options);
+  }
+
+  /** Sets an entry's TTL without rewriting its value. Null removes the TTL, and 0 deletes the entry. `changed` is false if there is no entry. */
+  async expire(key: Name, ttlMs: number | null, options: CallOptions = {}): Promise<Changed> {
+    return await this.#at.change(
+      { op: 'hexpire', key: this.#at.key, field: this.#at.member(key), in: this.#at.newTtl(ttlMs) },
+      options,
+    );
+  }
+
+  /** Returns the current value, and a condition that stops a transaction if the value has changed. */
   async see(key: Name, options: ReadOptions = {}): Promise<Seen<V>> {
     const { key: map } = this.#at;
     const member = this.#at.member(key);
     const { result, at } = await this.#at.query({ op: 'hget', key: map, fields: [member] }, options);
     // What is stored is compared there: it may have been written in another way, and mean the same.
     const held = valuesOf(result)[0] ?? null;
-    return { at: at.index, value: this.#read(held), unchanged: { key: map, member, held } };
+    return { at: at.index, value: this.#read(held, member), unchanged: { key: map, member, held } };
   }
 
   /** What a transaction can ask for: that the whole map is still as it is now. What is read from now on is covered by it. */
@@ -119,13 +172,13 @@ export class ReplicatedMap<V> {
 
   async get(key: Name, options: ReadOptions = {}): Promise<V | undefined> {
     const query = { op: 'hget', key: this.#at.key, fields: [this.#at.member(key)] } as const;
-    return this.#read(valuesOf((await this.#at.query(query, options)).result)[0] ?? null);
+    return this.#read(valuesOf((await this.#at.query(query, options)).result)[0] ?? null, query.fields[0]);
   }
 
   /** What this process has in memory, at once: another node may know newer. */
   peek(key: Name): V | undefined {
     const query = { op: 'hget', key: this.#at.key, fields: [this.#at.member(key)] } as const;
-    return this.#read(valuesOf(this.#at.peek(query))[0] ?? null);
+    return this.#read(valuesOf(this.#at.peek(query))[0] ?? null, query.fields[0]);
   }
 
   async has(key: Name, options: ReadOptions = {}): Promise<boolean> {
@@ -140,7 +193,7 @@ export class ReplicatedMap<V> {
   /** All entries of one moment, in the byte order of their keys: 64 MiB at most. */
   async *entries(options: ReadOptions = {}): AsyncIterableIterator<[string, V]> {
     const { result } = await this.#at.query({ op: 'hall', key: this.#at.key, what: 'both' }, options);
-    yield* this.#pairs(valuesOf(result));
+    yield* this.#pairs(valuesOf(result), (read) => [read()]);
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<[string, V]> {
@@ -148,30 +201,51 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Every change from now on, in order, as this process applies it; until the signal is aborted, or the loop is left. All who watch
-   * are given the same values: copy what you change.
+   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left. Watchers share the decoded
+   * values, so copy a value before you modify it.
    */
   watch(options: WatchOptions = {}): AsyncIterableIterator<MapChange<V>> {
     const { codec } = this.#values;
-    const change = (each: Change): MapEntryChange<V> => this.#told(each);
-    return watch(this.#at, { type: 'hash', codec, change, state: () => this.#whole() }, options);
+    return watch(
+      this.#at,
+      {
+        type: 'hash',
+        codec,
+        event: (change, place) => this.#event(change, place),
+        state: (decode) => this.#whole(decode),
+      },
+      options,
+    );
   }
 
-  #told({ index: at, member, item }: Change): MapEntryChange<V> {
+  #entry(name: Name): SingleValue<V> {
+    const { key } = this.#at;
+    const field = this.#at.member(name);
+    return new SingleValue(this.#at, this.#values, {
+      condition: { key, member: field, held: null },
+      see: (options) => this.see(name, options),
+      write: (value, when, expiry) => ({ op: 'hset', key, when, expiry, items: [[field, value]] }),
+      remove: { op: 'hdel', key, fields: [field] },
+      add: (delta) => ({ op: 'hincrbyfloat', key, field, delta }),
+    });
+  }
+
+  #event({ member, item }: Change, place: Positioned): MapEntryChange<V> {
     const key = toText(member ?? '');
-    if (item === null) return { type: 'delete', at, key };
-    return { type: 'set', at, key, value: this.#values.fromStored(textOf(item)) };
+    if (item === null) return { type: 'delete', ...place, key };
+    return { type: 'set', ...place, key, value: this.#values.fromStored(textOf(item), key) };
   }
 
-  #whole(): ReadonlyMap<string, V> | undefined {
+  #whole(decode: Decode): ReadonlyMap<string, V> | undefined {
     const found = this.#at.peekIfThere({ op: 'hall', key: this.#at.key, what: 'both' });
-    const state = new Map(found === undefined ? [] : this.#pairs(valuesOf(found)));
+    const state = new Map(found === undefined ? [] : this.#pairs(valuesOf(found), decode));
     return state.size === 0 ? undefined : state;
   }
 
-  *#pairs(flat: readonly (string | null)[]): IterableIterator<[string, V]> {
+  *#pairs(flat: readonly (string | null)[], decode: Decode): IterableIterator<[string, V]> {
     for (let i = 0; i + 1 < flat.length; i += 2) {
-      yield [toText(flat[i] ?? ''), this.#values.fromStored(flat[i + 1] ?? '')];
+      const key = toText(flat[i] ?? '');
+      yield* decode((): [string, V] => [key, this.#values.fromStored(flat[i + 1] ?? '', key)]);
     }
   }
 
@@ -183,7 +257,7 @@ export class ReplicatedMap<V> {
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'if' } });
   }
 
-  #read(stored: string | null): V | undefined {
-    return stored === null ? undefined : this.#values.fromStored(stored);
+  #read(stored: string | null, member: string): V | undefined {
+    return stored === null ? undefined : this.#values.fromStored(stored, () => toText(member));
   }
 }

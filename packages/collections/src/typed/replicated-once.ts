@@ -1,3 +1,4 @@
+import { withSignal } from '../waiting/abort.ts';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -23,7 +24,7 @@ export class ReplicatedOnce<V> {
 
   constructor(client: KeyspaceClient, name: Name, options?: ValueOptions<V>) {
     this.#at = new StoredKey(client, 'once', name);
-    this.#values = new Values(this.#at.where, options);
+    this.#values = new Values(this.#at, options);
     this.#cell = new ReplicatedCell(client, name, options);
   }
 
@@ -59,9 +60,9 @@ export class ReplicatedOnce<V> {
     const { client } = this.#at;
     const call = this.#at.callOf(options, CALL_OPTIONS);
     const done = new AbortController();
-    const signal =
-      options.signal === undefined ? done.signal : AbortSignal.any([options.signal, done.signal]);
-    const ended = client.reaches(NEVER, { ...call, signal }).finally(() => done.abort());
+    const ended = withSignal([call.signal, done.signal], (signal) =>
+      client.reaches(NEVER, { ...call, signal }),
+    ).finally(() => done.abort());
     // Also if nobody waits for it any more.
     ended.catch(() => {});
     try {

@@ -9,7 +9,6 @@ import {
   kept,
   scored,
 } from '@smalti/keyspace';
-import { dequal } from 'dequal';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -28,7 +27,14 @@ import { integerOf, scoredOf } from './results.ts';
 import { StoredKey } from './stored-key.ts';
 import { kindOf, type Name, toText } from './texts.ts';
 import { Values } from './values.ts';
-import { type Cleared, type Lagged, type WatchOptions, watch } from './watch.ts';
+import {
+  type Cleared,
+  type Decode,
+  type Lagged,
+  type Positioned,
+  type WatchOptions,
+  watch,
+} from './watch.ts';
 
 /** A key with its priority, and the value that it stands for. */
 export interface QueueEntry<V> {
@@ -64,9 +70,11 @@ interface EntriesOptions extends ReadOptions {
 
 const ENTRIES_OPTIONS: OptionNames<EntriesOptions> = { ...READ_OPTIONS, order: true };
 
-type QueueEntryChange<V> =
-  | { readonly type: 'set'; readonly at: number; readonly entry: QueueEntry<V> }
-  | { readonly type: 'delete'; readonly at: number; readonly key: string };
+type QueueEntryChange<V> = Positioned &
+  (
+    | { readonly type: 'set'; readonly entry: QueueEntry<V> }
+    | { readonly type: 'delete'; readonly key: string }
+  );
 
 /** What happened in a priority queue. `at` is the place in the log. */
 export type QueueChange<V> = QueueEntryChange<V> | Cleared | Lagged<readonly QueueEntry<V>[]>;
@@ -88,7 +96,7 @@ export class ReplicatedPriorityQueue<V> {
   constructor(client: KeyspaceClient, name: Name, options: QueueOptions<V> = {}) {
     const { capacity = null } = options;
     this.#at = new StoredKey(client, 'priority queue', name);
-    this.#values = new Values(this.#at.where, options);
+    this.#values = new Values(this.#at, options);
     if (capacity !== null && !(Number.isSafeInteger(capacity) && capacity > 0))
       throw bad(`the capacity of ${this.#at.where} is ${capacity}, and has to be a whole number from 1 on`);
     this.#capacity = capacity;
@@ -144,7 +152,7 @@ export class ReplicatedPriorityQueue<V> {
     for (;;) {
       const { at, value: entry, unchanged } = await this.see(key, call);
       const current = entry?.value;
-      if (!dequal(current, expected)) return { at, exchanged: false, current };
+      if (!this.#values.matches(current, expected)) return { at, exchanged: false, current };
       const priority = options.priority ?? entry?.priority;
       if (priority === undefined && written !== null)
         throw bad(`${this.#at.where} has no ${toText(member)} yet: name the priority of what you write`);
@@ -153,7 +161,12 @@ export class ReplicatedPriorityQueue<V> {
           ? [{ op: 'zrem', key: this.#at.key, members: [member] }]
           : [this.#add([[this.#checked(priority ?? 0), member, written]]), ...this.#trim];
       const done = await this.#at.transact([unchanged], steps, call);
-      if (done !== null) return { at: done.at, exchanged: true, current: next };
+      if (done !== null)
+        return {
+          at: done.at,
+          exchanged: true,
+          current: written === null ? undefined : this.#values.fromStored(written),
+        };
     }
   }
 
@@ -211,11 +224,10 @@ export class ReplicatedPriorityQueue<V> {
 
   /** All of one moment, the least priority first, or the greatest: 64 MiB at most. */
   async *entries(options: EntriesOptions = {}): AsyncIterableIterator<QueueEntry<V>> {
-    this.#at.callOf(options, ENTRIES_OPTIONS);
-    const { order = 'up', ...read } = options;
+    const { order = 'up', ...read } = this.#at.options(options, ENTRIES_OPTIONS);
     if (order !== 'up' && order !== 'down')
       throw bad(`${this.#at.where}: order is ${kindOf(order)}, and has to be up or down`);
-    yield* this.#all((await this.#at.query(this.#range(order, null), read)).result);
+    yield* this.#all((await this.#at.query(this.#range(order, null), read)).result, (decode) => [decode()]);
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<QueueEntry<V>> {
@@ -228,24 +240,32 @@ export class ReplicatedPriorityQueue<V> {
   }
 
   /**
-   * Every change from now on, in order, as this process applies it; until the signal is aborted, or the loop is left. All who watch
-   * are given the same values: copy what you change.
+   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left. Watchers share the decoded
+   * values, so copy a value before you modify it.
    */
   watch(options: WatchOptions = {}): AsyncIterableIterator<QueueChange<V>> {
     const { codec } = this.#values;
-    const change = (each: Change): QueueEntryChange<V> => this.#told(each);
-    return watch(this.#at, { type: 'zset', codec, change, state: () => this.#whole() }, options);
+    return watch(
+      this.#at,
+      {
+        type: 'zset',
+        codec,
+        event: (change, place) => this.#event(change, place),
+        state: (decode) => this.#whole(decode),
+      },
+      options,
+    );
   }
 
-  #told({ index: at, member, item }: Change): QueueEntryChange<V> {
+  #event({ member, item }: Change, place: Positioned): QueueEntryChange<V> {
     const key = member ?? '';
-    if (item === null) return { type: 'delete', at, key: toText(key) };
-    return { type: 'set', at, entry: this.#entry(scored(key, item)) };
+    if (item === null) return { type: 'delete', ...place, key: toText(key) };
+    return { type: 'set', ...place, entry: this.#entry(scored(key, item)) };
   }
 
-  #whole(): readonly QueueEntry<V>[] | undefined {
+  #whole(decode: Decode): readonly QueueEntry<V>[] | undefined {
     const found = this.#at.peekIfThere(this.#range('up', null));
-    const state = found === undefined ? [] : [...this.#all(found)];
+    const state = found === undefined ? [] : [...this.#all(found, decode)];
     return state.length === 0 ? undefined : state;
   }
 
@@ -276,8 +296,8 @@ export class ReplicatedPriorityQueue<V> {
     return { op: 'zrange', key: this.#at.key, range, direction, offset: 0, count };
   }
 
-  *#all(result: KvResult): IterableIterator<QueueEntry<V>> {
-    for (const each of scoredOf(result)) if (each !== null) yield this.#entry(each);
+  *#all(result: KvResult, decode: Decode): IterableIterator<QueueEntry<V>> {
+    for (const each of scoredOf(result)) if (each !== null) yield* decode(() => this.#entry(each));
   }
 
   #read(found: KvScored | null | undefined): QueueEntry<V> | undefined {
@@ -286,7 +306,7 @@ export class ReplicatedPriorityQueue<V> {
 
   #entry({ member, score, value }: KvScored): QueueEntry<V> {
     // A client of the Redis protocol may have added it, without a value.
-    const read = value === null ? (undefined as V) : this.#values.fromStored(value);
+    const read = value === null ? (undefined as V) : this.#values.fromStored(value, () => toText(member));
     return { key: toText(member), priority: score, value: read };
   }
 

@@ -9,13 +9,19 @@ import type {
 } from './keyspace-client.ts';
 import { integerOf, valuesOf } from './results.ts';
 import { StoredKey } from './stored-key.ts';
-import { type Name, texts, toStored } from './texts.ts';
+import { type Name, texts, toStored, toText } from './texts.ts';
 import { Values } from './values.ts';
-import { type Cleared, type Lagged, type WatchOptions, watch } from './watch.ts';
+import {
+  type Cleared,
+  type Decode,
+  type Lagged,
+  type Positioned,
+  type WatchOptions,
+  watch,
+} from './watch.ts';
 
-interface SetValueChange<T> {
+interface SetValueChange<T> extends Positioned {
   readonly type: 'add' | 'delete';
-  readonly at: number;
   readonly value: T;
 }
 
@@ -32,7 +38,7 @@ export class ReplicatedSet<T = string> {
 
   constructor(client: KeyspaceClient, name: Name, options: ValueOptions<T> = {}) {
     this.#at = new StoredKey(client, 'set', name);
-    this.#values = new Values(this.#at.where, { codec: texts as never, ...options });
+    this.#values = new Values(this.#at, { codec: texts as never, ...options });
   }
 
   /** All at once; `changed` if any of them was not there. */
@@ -81,7 +87,7 @@ export class ReplicatedSet<T = string> {
 
   /** All of one moment, in byte order: 64 MiB at most. */
   async *values(options: ReadOptions = {}): AsyncIterableIterator<T> {
-    yield* this.#all(valuesOf((await this.#at.query(this.#union, options)).result));
+    yield* this.#all(valuesOf((await this.#at.query(this.#union, options)).result), (read) => [read()]);
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<T> {
@@ -94,23 +100,30 @@ export class ReplicatedSet<T = string> {
   }
 
   /**
-   * Every change from now on, in order, as this process applies it; until the signal is aborted, or the loop is left. All who watch
-   * are given the same values: copy what you change.
+   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left. Watchers share the decoded
+   * values, so copy a value before you modify it.
    */
   watch(options: WatchOptions = {}): AsyncIterableIterator<SetChange<T>> {
     const { codec } = this.#values;
-    const change = (each: Change): SetValueChange<T> => this.#told(each);
-    return watch(this.#at, { type: 'set', codec, change, state: () => this.#whole() }, options);
+    return watch(
+      this.#at,
+      {
+        type: 'set',
+        codec,
+        event: (change, place) => this.#event(change, place),
+        state: (decode) => this.#whole(decode),
+      },
+      options,
+    );
   }
 
-  #told({ index: at, member, item }: Change): SetValueChange<T> {
-    const value = this.#values.fromStored(member ?? '');
-    return { type: item === null ? 'delete' : 'add', at, value };
+  #event({ member, item }: Change, place: Positioned): SetValueChange<T> {
+    return { type: item === null ? 'delete' : 'add', ...place, value: this.#read(member ?? '') };
   }
 
-  #whole(): ReadonlySet<T> | undefined {
+  #whole(decode: Decode): ReadonlySet<T> | undefined {
     const found = this.#at.peekIfThere(this.#union);
-    const state = new Set(found === undefined ? [] : this.#all(valuesOf(found)));
+    const state = new Set(found === undefined ? [] : this.#all(valuesOf(found), decode));
     return state.size === 0 ? undefined : state;
   }
 
@@ -118,8 +131,12 @@ export class ReplicatedSet<T = string> {
     return { op: 'scombine', how: 'union', keys: [this.#at.key], limit: 0 } as const;
   }
 
-  *#all(members: readonly (string | null)[]): IterableIterator<T> {
-    for (const member of members) yield this.#values.fromStored(member ?? '');
+  *#all(members: readonly (string | null)[], decode: Decode): IterableIterator<T> {
+    for (const member of members) yield* decode(() => this.#read(member ?? ''));
+  }
+
+  #read(member: string): T {
+    return this.#values.fromStored(member, () => toText(member));
   }
 }
 

@@ -1,4 +1,3 @@
-import type { Change } from '@smalti/keyspace';
 import type {
   CallOptions,
   Changed,
@@ -11,7 +10,14 @@ import { integerOf, valuesOf } from './results.ts';
 import { StoredKey } from './stored-key.ts';
 import type { Name } from './texts.ts';
 import { Values } from './values.ts';
-import { type Cleared, type Lagged, type WatchOptions, watch } from './watch.ts';
+import {
+  type Cleared,
+  type Decode,
+  type Lagged,
+  type Positioned,
+  type WatchOptions,
+  watch,
+} from './watch.ts';
 
 /** What was taken out. */
 export interface Taken<V> {
@@ -20,9 +26,8 @@ export interface Taken<V> {
   readonly value: V | undefined;
 }
 
-interface VecSomeChange {
+interface VecSomeChange extends Positioned {
   readonly type: 'changed';
-  readonly at: number;
 }
 
 /** What happened in a vec. `at` is the place in the log. */
@@ -38,7 +43,7 @@ export class ReplicatedVec<V> {
 
   constructor(client: KeyspaceClient, name: Name, options?: ValueOptions<V>) {
     this.#at = new StoredKey(client, 'vec', name);
-    this.#values = new Values(this.#at.where, options);
+    this.#values = new Values(this.#at, options);
   }
 
   /** Adds one value to the end. */
@@ -127,12 +132,12 @@ export class ReplicatedVec<V> {
   }
 
   async get(index: number, options: ReadOptions = {}): Promise<V | undefined> {
-    return this.#read(valuesOf((await this.#at.query(this.#one(index), options)).result)[0]);
+    return this.#read(valuesOf((await this.#at.query(this.#one(index), options)).result)[0], index);
   }
 
   /** What this process has in memory, at once: another node may know newer. */
   peek(index: number): V | undefined {
-    return this.#read(valuesOf(this.#at.peek(this.#one(index)))[0]);
+    return this.#read(valuesOf(this.#at.peek(this.#one(index)))[0], index);
   }
 
   /** The first index of what is written as that value is; -1 if there is none. */
@@ -148,7 +153,7 @@ export class ReplicatedVec<V> {
 
   /** All of one moment, in order: 64 MiB at most. */
   async *values(options: ReadOptions = {}): AsyncIterableIterator<V> {
-    yield* this.#all(valuesOf((await this.#at.query(this.#range, options)).result));
+    yield* this.#all(valuesOf((await this.#at.query(this.#range, options)).result), (read) => [read()]);
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<V> {
@@ -161,22 +166,21 @@ export class ReplicatedVec<V> {
   }
 
   /**
-   * Says when something has changed, as this process applies it, once for all that came together: read what you want to know. Until
-   * the signal is aborted, or the loop is left.
+   * Yields an event after the vec has changed, once for all changes that came together, until the signal aborts or the loop is left.
    */
   watch(options: WatchOptions = {}): AsyncIterableIterator<VecChange<V>> {
     const { codec } = this.#values;
-    const change = ({ index: at }: Change): VecSomeChange => ({ type: 'changed', at });
+    const event = (_: unknown, place: Positioned): VecSomeChange => ({ type: 'changed', ...place });
     return watch(
       this.#at,
-      { type: 'list', codec, change, state: () => this.#whole(), merges: true },
+      { type: 'list', codec, event, state: (decode) => this.#whole(decode), merges: true },
       options,
     );
   }
 
-  #whole(): readonly V[] | undefined {
+  #whole(decode: Decode): readonly V[] | undefined {
     const found = this.#at.peekIfThere(this.#range);
-    const state = found === undefined ? [] : [...this.#all(valuesOf(found))];
+    const state = found === undefined ? [] : [...this.#all(valuesOf(found), decode)];
     return state.length === 0 ? undefined : state;
   }
 
@@ -189,8 +193,9 @@ export class ReplicatedVec<V> {
     return { op: 'lrange', key: this.#at.key, from: 0, to: -1 } as const;
   }
 
-  *#all(stored: readonly (string | null)[]): IterableIterator<V> {
-    for (const value of stored) yield this.#values.fromStored(value ?? '');
+  *#all(stored: readonly (string | null)[], decode: Decode): IterableIterator<V> {
+    for (const [index, value] of stored.entries())
+      yield* decode(() => this.#values.fromStored(value ?? '', index));
   }
 
   async #pop(side: 'left' | 'right', options: CallOptions): Promise<Taken<V>> {
@@ -202,7 +207,7 @@ export class ReplicatedVec<V> {
     return { at: at.index, value: this.#read(valuesOf(result)[1]) };
   }
 
-  #read(stored: string | null | undefined): V | undefined {
-    return stored == null ? undefined : this.#values.fromStored(stored);
+  #read(stored: string | null | undefined, index?: number): V | undefined {
+    return stored == null ? undefined : this.#values.fromStored(stored, index);
   }
 }

@@ -1,4 +1,4 @@
-import { SmaltiError } from '@smalti/core';
+import { type ErrorCode, SmaltiError } from '@smalti/core';
 import type { KvResult, KvScored } from '@smalti/keyspace';
 
 /** @throws SmaltiError `REJECTED` if the result says why nothing was done. */
@@ -8,6 +8,22 @@ export function checked(result: KvResult, where: string): KvResult {
   const text = isOther ? `there is something else at that name` : result.message;
   const reason = isOther ? 'wrong-type' : 'refused';
   throw new SmaltiError('REJECTED', `${where}: ${text}`, { outcome: 'not-applied', details: { reason } });
+}
+
+const FINAL_CODES: ReadonlySet<ErrorCode> = new Set([
+  'ABORTED',
+  'BAD_OPTION',
+  'ENCODING',
+  'GROUP_CLOSED',
+  'MACHINE_FAILED',
+  'REJECTED',
+  'REMOVED',
+  'STOPPED',
+]);
+
+/** Returns true if repeating the call would fail in the same way. */
+export function isFinal(error: unknown): boolean {
+  return !(error instanceof SmaltiError) || FINAL_CODES.has(error.code);
 }
 
 /** True if there is something else at the key than was asked for. */

@@ -1,4 +1,4 @@
-import { checkOptions, type OptionNames } from '@smalti/core';
+import type { OptionNames } from '@smalti/core';
 import type { KvCommand, KvPlainCommand, KvQuery, KvResult, KvStep } from '@smalti/keyspace';
 import {
   CALL_OPTIONS,
@@ -6,14 +6,15 @@ import {
   type Changed,
   type Condition,
   callOf,
+  execute,
   type KeyspaceClient,
   type Placed,
   READ_OPTIONS,
   type ReadOptions,
 } from './keyspace-client.ts';
+import { readOptions, toNumber, wholeNumber } from './options.ts';
 import { checked, integerOf, isOfAnother } from './results.ts';
 import { type Name, toStored, toText } from './texts.ts';
-import { wholeNumber } from './whole-number.ts';
 
 /** The key of the keyspace that a collection is at, and the calls about it. */
 export class StoredKey {
@@ -40,10 +41,14 @@ export class StoredKey {
     return (Array.isArray(keys) ? keys : [keys]).map((key) => this.member(key));
   }
 
-  /** Of the options of a call that has some of its own, those that are for the group. @throws SmaltiError `BAD_OPTION` */
+  /** Checks and normalizes options. @throws SmaltiError `BAD_OPTION` */
+  options<Options extends object>(options: Options, known: OptionNames<Options>): Options {
+    return readOptions(this.where, options, known);
+  }
+
+  /** Checks options, and returns those that are passed on to the group. @throws SmaltiError `BAD_OPTION` */
   callOf<Options extends CallOptions>(options: Options, known: OptionNames<Options>): CallOptions {
-    checkOptions(this.where, options, known);
-    return callOf(options);
+    return callOf(this.options(options, known));
   }
 
   /** @param least of the number, which is what is given for `option`. @throws SmaltiError `BAD_OPTION` */
@@ -51,14 +56,19 @@ export class StoredKey {
     return wholeNumber(this.where, option, value, least);
   }
 
-  /** When what is written is to be gone. @throws SmaltiError `BAD_OPTION` */
-  expiryIn({ ttlMs }: { readonly ttlMs?: number }): number | 'never' {
-    return ttlMs === undefined ? 'never' : this.whole('ttlMs', Math.ceil(ttlMs), 0);
+  /** Returns the option `ttlMs` in whole milliseconds. @throws SmaltiError `BAD_OPTION` */
+  ttlOf({ ttlMs }: { readonly ttlMs?: number }): number | undefined {
+    return ttlMs === undefined ? undefined : this.whole('ttlMs', Math.ceil(ttlMs), 1);
+  }
+
+  /** Checks the argument of `expire`, for which 0 is valid, and null removes the TTL. @throws SmaltiError `BAD_OPTION` */
+  newTtl(ttlMs: number | null): number | null {
+    return ttlMs === null ? null : this.whole('ttlMs', Math.ceil(toNumber(this.where, 'ttlMs', ttlMs)), 0);
   }
 
   /** @throws SmaltiError of the group, `REJECTED` for what the keyspace refuses, `BAD_OPTION` for what is no option of a call. */
   async execute(command: KvCommand, options: CallOptions): Promise<Placed> {
-    const placed = await this.client.execute(command, this.callOf(options, CALL_OPTIONS));
+    const placed = await execute(this.client, command, this.callOf(options, CALL_OPTIONS));
     checked(placed.result, this.where);
     return placed;
   }
@@ -68,11 +78,11 @@ export class StoredKey {
     conditions: readonly Condition[],
     steps: readonly KvStep[],
     options: CallOptions,
-  ): Promise<{ readonly at: number } | null> {
+  ): Promise<{ readonly at: number; readonly results: readonly KvResult[] } | null> {
     const { result, at } = await this.execute({ op: 'transaction', conditions, steps }, options);
     if (result.kind !== 'results') return null;
     for (const each of result.results) checked(each, this.where);
-    return { at: at.index };
+    return { at: at.index, results: result.results };
   }
 
   /** Whether the command has changed anything: its result counts that. @param and what is done with it, at once. */
@@ -86,8 +96,8 @@ export class StoredKey {
   }
 
   async query(query: KvQuery, options: ReadOptions): Promise<Placed> {
-    const call = this.callOf(options, READ_OPTIONS);
-    const placed = await this.client.query(query, options.consistency ?? 'strong', call);
+    const read = this.options(options, READ_OPTIONS);
+    const placed = await this.client.query(query, read.consistency ?? 'strong', callOf(read));
     checked(placed.result, this.where);
     return placed;
   }

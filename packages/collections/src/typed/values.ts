@@ -1,37 +1,42 @@
-import { type Codec, jsonCodec, SmaltiError } from '@smalti/core';
+import { type Codec, jsonCodec, SmaltiError, textCodec } from '@smalti/core';
+import { dequal } from 'dequal';
+import { warnOfJsonLoss } from './json-losses.ts';
 import type { Schema, ValueOptions } from './keyspace-client.ts';
-import { bytesOf, kindOf, toStored } from './texts.ts';
+import type { StoredKey } from './stored-key.ts';
+import { bytesOf, kindOf, toStored, toText } from './texts.ts';
 
-/** One for all: who watches the same with the same codec is told the same. */
+/** Watchers that use the same codec object share decoded values. */
 const json = jsonCodec<unknown>();
 
-/** Values of one collection on their way into the keyspace, and out of it. */
+/** Validates, encodes and decodes the values of one collection. */
 export class Values<V> {
+  readonly #at: StoredKey;
   readonly #where: string;
   readonly codec: Codec<V>;
   readonly #schema: Schema<V> | null;
 
-  /** @param where the collection, for errors. */
-  constructor(where: string, { codec = json as Codec<V>, schema }: ValueOptions<V> = {}) {
+  constructor(at: StoredKey, { codec = json as Codec<V>, schema }: ValueOptions<V> = {}) {
+    const { where } = at;
     if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function')
       throw bad(`${where}: codec is ${kindOf(codec)}, and has to have encode and decode, as textCodec does`);
     if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function')
       throw bad(`${where}: schema is no Standard Schema, as those of Zod, Valibot and ArkType are`);
+    this.#at = at;
     this.#where = where;
     this.codec = codec;
     this.#schema = schema ?? null;
   }
 
   /**
-   * There is a promise only where a schema takes its time: whoever does not wait otherwise has its calls take effect in their order.
+   * Validates and encodes a value. It returns a promise only for an asynchronous schema, so that other writes are sent in call order.
    *
    * @throws SmaltiError `BAD_OPTION` if the schema refuses it, `ENCODING` if the codec does.
    */
   toStored(value: V): string | Promise<string> {
-    if (this.#schema === null) return this.encoded(value);
+    if (this.#schema === null) return this.#written(value);
     const result = this.#schema['~standard'].validate(value);
-    if (result instanceof Promise) return result.then((each) => this.encoded(this.#checked(each)));
-    return this.encoded(this.#checked(result));
+    if (result instanceof Promise) return result.then((each) => this.#written(this.#checked(each)));
+    return this.#written(this.#checked(result));
   }
 
   /** The same of several, in their order. */
@@ -44,7 +49,33 @@ export class Values<V> {
     return stored.every((each) => typeof each === 'string') ? stored : Promise.all(stored);
   }
 
-  /** The same of a value that was written as it is: to look for it. @throws SmaltiError `ENCODING` */
+  /** True if numbers are stored as decimal text, which the machine can add to. */
+  get storesDecimals(): boolean {
+    try {
+      return this.codec === textCodec || toText(this.encoded(-12.5 as V)) === '-12.5';
+    } catch {
+      return false;
+    }
+  }
+
+  /** Returns true if `current`, which was read, equals `expected` as it is or as it would be stored: a `Date` is stored as text, say. */
+  matches(current: V | undefined, expected: V | undefined): boolean {
+    if (dequal(current, expected)) return true;
+    if (current === undefined || expected === undefined) return false;
+    try {
+      return dequal(current, this.fromStored(this.encoded(expected)));
+    } catch {
+      return false;
+    }
+  }
+
+  #written(value: V): string {
+    const stored = this.encoded(value);
+    if (this.codec === json) warnOfJsonLoss(this.#at.client.logger, this.#where, value);
+    return stored;
+  }
+
+  /** Encodes a value without validating it, to look it up. @throws SmaltiError `ENCODING` */
   encoded(value: V): string {
     try {
       const bytes = this.codec.encode(value);
@@ -54,18 +85,29 @@ export class Values<V> {
       }
       return toStored(bytes, 'what its codec has made');
     } catch (cause) {
-      throw this.#error('cannot be written', cause, 'not-applied');
+      throw new SmaltiError('ENCODING', `a value of ${this.#where} cannot be written: ${messageOf(cause)}`, {
+        outcome: 'not-applied',
+        cause,
+      });
     }
   }
 
-  /** @throws SmaltiError `ENCODING`: another program may have written it. */
-  fromStored(stored: string): V {
+  /**
+   * @param name names the value in the error: its key, its index, or the id of its job.
+   * @throws SmaltiError `ENCODING`, for example if another program has written it.
+   */
+  fromStored(stored: string, name?: string | number | (() => string)): V {
     try {
       return this.codec.decode(bytesOf(stored));
     } catch (cause) {
-      const who =
-        'if another program has written it, open it with the codec of that: { codec: textCodec } for texts';
-      throw this.#error('cannot be read', cause, 'none', this.codec === json ? `; ${who}` : '');
+      const key = typeof name === 'function' ? name() : name;
+      const advice =
+        this.codec === json
+          ? '; if another program has written it, open it with the codec of that: { codec: textCodec } for texts'
+          : '';
+      const value = key === undefined ? 'a value' : `the value at ${JSON.stringify(key)}`;
+      const text = `${value} of ${this.#where} cannot be read: ${messageOf(cause)}${advice}`;
+      throw new SmaltiError('ENCODING', text, { cause, details: key === undefined ? {} : { key } });
     }
   }
 
@@ -78,12 +120,10 @@ export class Values<V> {
     const text = `a value for ${this.#where} is not as its schema wants it: ${texts.join('; ')}`;
     throw bad(text, { issues: result.issues });
   }
+}
 
-  #error(what: string, cause: unknown, outcome: 'not-applied' | 'none', advice = ''): SmaltiError {
-    const why = cause instanceof Error ? cause.message : String(cause);
-    const text = `a value of ${this.#where} ${what}: ${why}${advice}`;
-    return new SmaltiError('ENCODING', text, { outcome, cause });
-  }
+function messageOf(cause: unknown): string {
+  return cause instanceof Error ? cause.message : String(cause);
 }
 
 /** Functions, symbols and `undefined`: JSON has no text of them, and `jsonCodec` no bytes. */

@@ -1,11 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Held } from '../../src/index.ts';
-import { LockBench, type Process } from './lock-bench.ts';
-
-/** Leads until it is told to end. */
-function untilAborted({ signal }: Held): Promise<void> {
-  return new Promise((resolve) => signal.addEventListener('abort', () => resolve()));
-}
+import { LockBench, type Process, untilAborted } from './lock-bench.ts';
 
 /** Has processes lead, and tells who has begun and who has ended. */
 function elections(names: readonly string[]) {

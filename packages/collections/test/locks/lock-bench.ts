@@ -1,7 +1,8 @@
-import { type ErrorCode, SmaltiError, silentLogger } from '@smalti/core';
+import { type ErrorCode, type LogFields, SmaltiError, silentLogger } from '@smalti/core';
 import { type SimNode, Simulation } from '@smalti/simulator';
 import {
   Collections,
+  downgrade,
   type KeyspaceClient,
   type KvCommand,
   KvMachine,
@@ -23,6 +24,9 @@ export interface Process {
   fails: ErrorCode | null;
   /** Has it leave the group. */
   readonly end: AbortController;
+  /** The time of one trip to the group or back, in milliseconds. */
+  wayMs: number;
+  readonly warnings: { readonly message: string; readonly fields: LogFields | undefined }[];
 }
 
 /** A group whose log is one machine, on virtual time, and processes that can be paused, killed and cut off. */
@@ -30,13 +34,22 @@ export class LockBench {
   readonly sim = new Simulation({ seed: 3 });
   readonly machine = new KvMachine();
   readonly log: KvCommand['op'][] = [];
+  /** The machine version in force. */
+  version = this.machine.version;
 
   get time(): number {
     return BORN + Math.floor(this.sim.now);
   }
 
   process(name: string): Process {
-    const process = { node: this.sim.node(name), isCut: false, fails: null, end: new AbortController() };
+    const process = {
+      node: this.sim.node(name),
+      isCut: false,
+      fails: null,
+      end: new AbortController(),
+      wayMs: WAY_MS,
+      warnings: [],
+    };
     const collections = new Collections(this.#clientOf(process));
     return Object.assign(process, { collections });
   }
@@ -44,7 +57,8 @@ export class LockBench {
   #apply(command: KvCommand): KvResult {
     const { commands } = this.machine;
     this.log.push(command.op);
-    const result = this.machine.apply(commands.decode(commands.encode(command)), { time: this.time });
+    const context = { time: this.time, version: this.version };
+    const result = this.machine.apply(commands.decode(commands.encode(command)), context);
     this.#tickInTime();
     return result;
   }
@@ -75,19 +89,28 @@ export class LockBench {
           if (process.end.signal.aborted) return fail('GROUP_CLOSED');
           if (process.fails !== null) return fail(process.fails);
           if (signal?.aborted) return fail('ABORTED');
-          signal?.addEventListener('abort', () => fail('ABORTED'));
-          node.process.post(timeoutMs, 'deadline', () => fail('UNKNOWN_OUTCOME'));
+          const abort = () => fail('ABORTED');
+          signal?.addEventListener('abort', abort);
+          const deadline = node.clock.setTimer(timeoutMs, () => fail('UNKNOWN_OUTCOME'));
+          const sent = downgrade(command, this.version);
           // What is on its way arrives, whatever becomes of the call; what was lost is sent again while somebody waits.
           const arrive = (): void => {
             if (!process.isCut) {
-              const result = this.#apply(command);
-              node.process.post(WAY_MS, 'answer', () => resolve({ result, at: at() }));
+              const result = this.#apply(sent);
+              node.process.post(process.wayMs, 'answer', () => {
+                deadline.cancel();
+                signal?.removeEventListener('abort', abort);
+                resolve({ result, at: at() });
+              });
             } else if (!isOver && node.running) {
               sim.schedule(AGAIN_MS, 'command', () => isOver || arrive());
             }
           };
-          sim.schedule(WAY_MS, 'command', arrive);
+          // Changes of the shared machine also wake a process that is paused or dead. It must not act on them.
+          const { wayMs } = process;
+          node.process.post(0, 'send', () => sim.schedule(wayMs, 'command', arrive));
         }),
+      downgrades: true,
       query: async (query) => ({ result: machine.query(query), at: at() }),
       peek: (query) => machine.query(query),
       conditionOn: (key, member) => machine.conditionOn(key, member),
@@ -96,11 +119,38 @@ export class LockBench {
       systemChanges: machine.systemChanges,
       clock: node.clock,
       random: node.random,
-      logger: silentLogger,
+      logger: { ...silentLogger, warn: (message, fields) => void process.warnings.push({ message, fields }) },
       time: () => this.time,
       ended: process.end.signal,
       applied: () => this.log.length,
       reaches: async () => {},
     };
   }
+}
+
+/** Resolves after `ms` on the clock of the process. */
+export function pause({ node }: Process, ms: number): Promise<void> {
+  return new Promise((resolve) => void node.clock.setTimer(ms, resolve));
+}
+
+export function untilAborted({ signal }: { readonly signal: AbortSignal }): Promise<void> {
+  return new Promise((resolve) => signal.addEventListener('abort', () => resolve()));
+}
+
+/** Returns a bench with three processes. */
+export function three(): { readonly bench: LockBench; readonly sim: Simulation } & Readonly<
+  Record<'a' | 'b' | 'c', Process>
+> {
+  const bench = new LockBench();
+  return { bench, sim: bench.sim, a: bench.process('a'), b: bench.process('b'), c: bench.process('c') };
+}
+
+/** Marks a promise as handled, so that a test can expect its rejection later. */
+export function later<T>(promise: Promise<T>): Promise<T> {
+  promise.catch(() => {});
+  return promise;
+}
+
+export function warningsOf({ warnings }: Process): string {
+  return warnings.map(({ message }) => message).join('\n');
 }

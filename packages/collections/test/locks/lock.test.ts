@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Held } from '../../src/index.ts';
-import { LockBench, type Process } from './lock-bench.ts';
+import { LockBench, later, type Process } from './lock-bench.ts';
 
 const TTL = 1_000;
 
@@ -11,12 +11,6 @@ function two(): { readonly bench: LockBench; readonly a: Process; readonly b: Pr
 
 function lockOf({ collections, node }: Process, permits = 1) {
   return collections.lock('x', { ttlMs: TTL, permits, note: `host ${node.name}` });
-}
-
-/** Rejects only if it is looked at. */
-function later<T>(promise: Promise<T>): Promise<T> {
-  promise.catch(() => {});
-  return promise;
 }
 
 describe('a lock', () => {

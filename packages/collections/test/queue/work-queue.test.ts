@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Job, WorkQueue, WorkQueueOptions } from '../../src/index.ts';
-import { LockBench, type Process } from '../locks/lock-bench.ts';
+import { LockBench, type Process, pause } from '../locks/lock-bench.ts';
 
 const LEASE = 900;
 
@@ -11,10 +11,6 @@ function two(): { readonly bench: LockBench; readonly a: Process; readonly b: Pr
 
 function queueOf({ collections }: Process, options: WorkQueueOptions<string> = {}): WorkQueue<string> {
   return collections.queue('mails', { leaseMs: LEASE, ...options });
-}
-
-function pause({ node }: Process, ms: number): Promise<void> {
-  return new Promise((resolve) => void node.clock.setTimer(ms, resolve));
 }
 
 async function deadOf(queue: WorkQueue<string>): Promise<unknown[]> {

@@ -211,6 +211,6 @@ it('calls take effect in their order, though nobody waits for them', async () =>
   ];
   await Promise.all(calls);
   expect(log.map((each) => (each as { op: string }).op).join()).toBe(
-    'hset,hdel,push,pop,splice,del,sadd,srem,set,del,set,zadd,zpop,put,del',
+    'hset,hdel,push,pop,splice,del,sadd,srem,set,del,set,zadd,zpop,putjobs,del',
   );
 });

@@ -9,10 +9,18 @@ export function bench(): {
   readonly log: unknown[];
   /** The process leaves the group. */
   readonly leave: () => void;
+  readonly warnings: string[];
+  /** Moves group time forward, without removing what has expired. */
+  readonly pass: (ms: number) => void;
+  /** Applies a tick, which removes what has expired. */
+  readonly tick: () => void;
 } {
   const machine = new KvMachine();
   const log: unknown[] = [];
   const { clock, random } = new Simulation().node('n1').ports;
+  const warnings: string[] = [];
+  let passed = 0;
+  const now = () => ({ time: 1_000 + log.length + passed, at: at() });
   const end = new AbortController();
   const waiting = new Set<() => void>();
   const at = () => ({ index: log.length, term: 1 }) as never;
@@ -21,10 +29,11 @@ export function bench(): {
       // As it comes out of the log.
       const read = machine.commands.decode(machine.commands.encode(command));
       log.push(read);
-      const result = machine.apply(read, { time: 1_000 + log.length, at: at() });
+      const result = machine.apply(read, now());
       for (const look of waiting) look();
       return { result, at: at() };
     },
+    downgrades: true,
     query: async (query) => ({ result: machine.query(query), at: at() }),
     peek: (query) => machine.query(query),
     conditionOn: (key, member) => machine.conditionOn(key, member),
@@ -34,7 +43,7 @@ export function bench(): {
     clock,
     random,
     ended: end.signal,
-    logger: silentLogger,
+    logger: { ...silentLogger, warn: (message) => void warnings.push(message) },
     time: () => machine.time,
     applied: () => log.length,
     reaches: (index, { signal } = {}) =>
@@ -49,7 +58,22 @@ export function bench(): {
         signal?.addEventListener('abort', () => reject(new Error('the call is over')));
       }),
   };
-  return { collections: new Collections(client), machine, log, leave: () => end.abort() };
+  const pass = (ms: number): void => {
+    passed += ms;
+  };
+  const tick = (): void => {
+    log.push('tick');
+    machine.tick(now());
+  };
+  return {
+    collections: new Collections(client),
+    machine,
+    log,
+    leave: () => end.abort(),
+    warnings,
+    pass,
+    tick,
+  };
 }
 
 /** So many of what comes. */

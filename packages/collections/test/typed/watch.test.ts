@@ -2,6 +2,9 @@ import { jsonCodec } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { bench, take } from './support.ts';
 
+/** `resume.test.ts` checks the positions. */
+const position = expect.any(String);
+
 describe('who watches is told every change from then on, in order', () => {
   it('of a map', async () => {
     const map = bench().collections.map('m');
@@ -15,11 +18,11 @@ describe('who watches is told every change from then on, in order', () => {
     await map.delete('b');
     await map.clear();
     expect(await told).toEqual([
-      { type: 'set', at: 2, key: 'a', value: 1 },
-      { type: 'set', at: 3, key: 'b', value: 2 },
-      { type: 'set', at: 3, key: 'a', value: 3 },
-      { type: 'delete', at: 4, key: 'b' },
-      { type: 'clear', at: 5 },
+      { type: 'set', position, at: 2, key: 'a', value: 1 },
+      { type: 'set', position, at: 3, key: 'b', value: 2 },
+      { type: 'set', position, at: 3, key: 'a', value: 3 },
+      { type: 'delete', position, at: 4, key: 'b' },
+      { type: 'clear', position, at: 5 },
     ]);
   });
 
@@ -31,10 +34,10 @@ describe('who watches is told every change from then on, in order', () => {
     await set.delete('a');
     await set.clear();
     expect(await told).toEqual([
-      { type: 'add', at: 1, value: 'a' },
-      { type: 'add', at: 1, value: 'ü' },
-      { type: 'delete', at: 3, value: 'a' },
-      { type: 'clear', at: 4 },
+      { type: 'add', position, at: 1, value: 'a' },
+      { type: 'add', position, at: 1, value: 'ü' },
+      { type: 'delete', position, at: 3, value: 'a' },
+      { type: 'clear', position, at: 4 },
     ]);
   });
 
@@ -47,10 +50,10 @@ describe('who watches is told every change from then on, in order', () => {
     await queue.popMin();
     const entry = { key: 'a', priority: 2, value: 'x' };
     expect(await told).toEqual([
-      { type: 'set', at: 1, entry: { ...entry, priority: 1 } },
-      { type: 'set', at: 2, entry },
-      { type: 'set', at: 3, entry: { ...entry, value: 'y' } },
-      { type: 'delete', at: 4, key: 'a' },
+      { type: 'set', position, at: 1, entry: { ...entry, priority: 1 } },
+      { type: 'set', position, at: 2, entry },
+      { type: 'set', position, at: 3, entry: { ...entry, value: 'y' } },
+      { type: 'delete', position, at: 4, key: 'a' },
     ]);
   });
 
@@ -65,12 +68,12 @@ describe('who watches is told every change from then on, in order', () => {
     await collections.set('c').clear();
     await cell.set(3);
     expect((await told).filter(({ type }) => type === 'set')).toEqual([
-      { type: 'set', at: 1, value: 1 },
-      { type: 'set', at: 2, value: 2 },
+      { type: 'set', position, at: 1, value: 1 },
+      { type: 'set', position, at: 2, value: 2 },
     ]);
     expect((await told).slice(2)).toEqual([
-      { type: 'clear', at: 3 },
-      { type: 'clear', at: 5 },
+      { type: 'clear', position, at: 3 },
+      { type: 'clear', position, at: 5 },
     ]);
   });
 
@@ -78,7 +81,7 @@ describe('who watches is told every change from then on, in order', () => {
     const vec = bench().collections.vec('v');
     const changes = vec.watch();
     for (let i = 0; i < 9; i++) await vec.push(i);
-    expect(await take(changes, 1)).toEqual([{ type: 'changed', at: 9 }]);
+    expect(await take(changes, 1)).toEqual([{ type: 'changed', position, at: 9 }]);
   });
 });
 
@@ -89,7 +92,7 @@ describe('who watches is given all that is there', () => {
     await collections.vec('other').extend([1, 2]);
     const rename = { op: 'rename', key: 'other', to: 'v', when: 'always' } as const;
     machine.apply(rename, { time: 1_001, at: { index: 2 } });
-    expect(await told).toEqual([{ type: 'lagged', at: 1, state: [1, 2] }]);
+    expect(await told).toEqual([{ type: 'lagged', position, at: 1, state: [1, 2] }]);
   });
 
   it('if it is so slow that what came in between is not known any more, and goes on from there', async () => {
@@ -97,17 +100,17 @@ describe('who watches is given all that is there', () => {
     const map = collections.map('m');
     const [slow, slower] = [map.watch(), map.watch()];
     await map.set('a', 0);
-    expect(await slow.next()).toMatchObject({ value: { type: 'set', at: 1, value: 0 } });
+    expect(await slow.next()).toMatchObject({ value: { type: 'set', position, at: 1, value: 0 } });
     await map.set('a', 1);
     const large = 'x'.repeat(1024 * 1024);
     for (let i = 0; i < 17; i++)
       machine.apply({ op: 'mset', items: [['large', large]] }, { time: 1_002, at: { index: 2 } });
     for (const each of [slow, slower]) {
       const state = new Map([['a', 1]]);
-      expect((await each.next()).value).toEqual({ type: 'lagged', at: 2, state });
+      expect((await each.next()).value).toEqual({ type: 'lagged', position, at: 2, state });
     }
     await map.set('b', 2);
-    expect((await slow.next()).value).toEqual({ type: 'set', at: 3, key: 'b', value: 2 });
+    expect((await slow.next()).value).toEqual({ type: 'set', position, at: 3, key: 'b', value: 2 });
   });
 
   it('if a checkpoint has taken the place of the state', async () => {
@@ -117,7 +120,7 @@ describe('who watches is given all that is there', () => {
     const changes = collections.priorityQueue('q').watch();
     machine.installSnapshot(other.machine.createSnapshot());
     const state = [{ key: 'a', priority: 1, value: 'x' }];
-    expect(await take(changes, 1)).toEqual([{ type: 'lagged', at: 0, state }]);
+    expect(await take(changes, 1)).toEqual([{ type: 'lagged', position, at: 0, state }]);
   });
 });
 
@@ -132,14 +135,14 @@ describe('who watches from a place on', () => {
     ]);
     machine.installSnapshot(machine.createSnapshot());
     const state = new Set(['a', 'b', 'c']);
-    expect(await take(set.watch({ from: 1 }), 1)).toEqual([{ type: 'lagged', at: 3, state }]);
+    expect(await take(set.watch({ from: 1 }), 1)).toEqual([{ type: 'lagged', position, at: 3, state }]);
   });
 
   it('waits until this process has got there', async () => {
     const cell = bench().collections.cell('c');
     const told = take(cell.watch({ from: 2 }), 1);
     for (const value of [1, 2, 3]) await cell.set(value);
-    expect(await told).toEqual([{ type: 'set', at: 3, value: 3 }]);
+    expect(await told).toEqual([{ type: 'set', position, at: 3, value: 3 }]);
   });
 });
 

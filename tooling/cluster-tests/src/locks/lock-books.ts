@@ -30,8 +30,8 @@ export class BookedMachine extends KvMachine {
   override apply(command: KvCommand, context: KvContext): KvResult {
     const result = super.apply(command, context);
     this.#pass(context.time);
-    if (command.op === 'acquire') this.#acquired(command, result, context.time);
-    else if (command.op === 'release') this.#holders.delete(command.holder);
+    if (command.op === 'acquire' || command.op === 'lock') this.#acquired(command, result, context.time);
+    else if (command.op === 'release' || command.op === 'abandon') this.#holders.delete(command.holder);
     else if (command.op === 'transaction') this.#written(command, result);
     return result;
   }
@@ -47,7 +47,7 @@ export class BookedMachine extends KvMachine {
   }
 
   #acquired(
-    { holder, permits, ttl }: Extract<KvCommand, { op: 'acquire' }>,
+    { holder, permits, ttl }: Extract<KvCommand, { op: 'acquire' | 'lock' }>,
     result: KvResult,
     time: number,
   ): void {

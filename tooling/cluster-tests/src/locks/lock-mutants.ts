@@ -1,6 +1,7 @@
 import type { Mutant } from '@smalti/seeds/plant';
 
 const LEASES = 'packages/keyspace/src/system/leases.ts';
+const WAITERS = 'packages/keyspace/src/system/waiters.ts';
 
 /** Bugs of locks, each of which the rounds have to find. */
 export const LOCK_MUTANTS: readonly Mutant[] = [
@@ -9,9 +10,9 @@ export const LOCK_MUTANTS: readonly Mutant[] = [
     of: 'locks',
     what: 'A holder counts the whole time from when it was told that it has the lock',
     file: 'packages/collections/src/locks/claim.ts',
-    find: '    return { result: checked(result, where), until };',
+    find: '    return { result: checked(result, this.terms.where), until };',
     replace:
-      '    return { result: checked(result, where), until: this.client.clock.now() + ttl + 0 * until };',
+      '    return { result: checked(result, this.terms.where), until: this.client.clock.now() + this.terms.ttlMs + 0 * until };',
   },
   {
     id: 'tokens-begin-anew',
@@ -28,6 +29,7 @@ export const LOCK_MUTANTS: readonly Mutant[] = [
     file: LEASES,
     find: 'holders.size >= permits',
     replace: 'holders.size > permits',
+    also: [{ file: WAITERS, find: '?? 0) < permits', replace: '?? 0) <= permits' }],
   },
   {
     id: 'renews-what-was-lost',

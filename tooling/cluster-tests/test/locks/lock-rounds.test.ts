@@ -38,7 +38,7 @@ describe('whoever is paused, killed or cut off, whoever leads, and whatever cloc
 
 describe('planted bugs', () => {
   it('have their places in the source', () => {
-    for (const mutant of LOCK_MUTANTS) expect(mutated(mutant).size, mutant.id).toBe(1);
+    for (const mutant of LOCK_MUTANTS) expect(mutated(mutant).size, mutant.id).toBeGreaterThan(0);
   });
 
   it.runIf(THOROUGH).each(LOCK_MUTANTS)('are found: $what', { timeout: 240_000 }, async ({ id }) => {

@@ -1,0 +1,120 @@
+import { SmaltiError, type Timer } from '@smalti/core';
+import type { CallOptions, KeyspaceClient } from '../typed/keyspace-client.ts';
+import { scoredOf } from '../typed/results.ts';
+import { toText } from '../typed/texts.ts';
+import { withSignal } from '../waiting/abort.ts';
+import { Deadline } from '../waiting/deadline.ts';
+import type { Shutdown } from '../waiting/shutdown.ts';
+import { Claim, NOT_WAITING, type Permit } from './claim.ts';
+import { Held } from './held.ts';
+import type { Terms } from './options.ts';
+import { Waiters } from './waiters.ts';
+
+/** A wait for a lock that this process itself holds is logged as a possible deadlock after this time. */
+const SELF_WAIT_MS = 5_000;
+const NOT_REENTRANT = 'locks are not reentrant, so taking a lock inside its own work waits for ever';
+
+/** The permits of one lock that this process holds. */
+interface Holding {
+  count: number;
+  warning: Timer | null;
+}
+
+/** Acquires locks for this process, and knows which it holds. */
+export class ProcessLocks {
+  readonly client: KeyspaceClient;
+  readonly shutdown: Shutdown;
+  readonly #waiters: Waiters;
+  readonly #holdings = new Map<string, Holding>();
+
+  constructor(client: KeyspaceClient, shutdown: Shutdown) {
+    this.client = client;
+    this.shutdown = shutdown;
+    this.#waiters = new Waiters(client, (command) => void shutdown.track(command));
+  }
+
+  /** @param caller aborts the signal of the held lock. */
+  async acquire(terms: Terms, options: CallOptions, caller: AbortSignal | undefined): Promise<Held> {
+    const message = (timeoutMs: number): string => this.#timeoutMessage(terms, timeoutMs);
+    if (options.timeoutMs === 0) {
+      const held = await this.tryAcquire(terms, options, caller);
+      if (held !== undefined) return held;
+      throw new SmaltiError('TIMEOUT', message(0), { outcome: 'not-applied', retryable: true });
+    }
+    return await this.#request(terms, options, async (claim, call) => {
+      this.#warnOfSelfWait(terms);
+      const permit = await this.#waiters.acquire(claim, new Deadline(this.client.clock, call, message));
+      return this.#hold(claim, permit, caller);
+    });
+  }
+
+  tryAcquire(terms: Terms, options: CallOptions, caller: AbortSignal | undefined): Promise<Held | undefined> {
+    return this.#request(terms, options, async (claim, { signal, timeoutMs }) => {
+      let permit: Permit | null = null;
+      try {
+        // A timeout of 0 means not to wait for the lock. The one round trip still has the default timeout.
+        const answer = await claim.ask(NOT_WAITING, timeoutMs ? { signal, timeoutMs } : { signal });
+        if ('token' in answer) permit = answer;
+      } finally {
+        if (permit === null) void this.shutdown.track(claim.release());
+      }
+      return permit === null ? undefined : this.#hold(claim, permit, caller);
+    });
+  }
+
+  /** Runs a request that `close` ends once all work has drained. */
+  async #request<T>(
+    terms: Terms,
+    options: CallOptions,
+    request: (claim: Claim, call: CallOptions & { readonly signal: AbortSignal }) => Promise<T>,
+  ): Promise<T> {
+    const { drained } = this.shutdown;
+    drained.throwIfAborted();
+    try {
+      const claim = new Claim(this.client, terms);
+      return await this.shutdown.track(
+        withSignal([options.signal, drained], (signal) => request(claim, { ...options, signal })),
+      );
+    } catch (error) {
+      if (options.signal?.aborted !== true) drained.throwIfAborted();
+      if (!(error instanceof SmaltiError) || error.code !== 'UNKNOWN_OUTCOME') throw error;
+      const text = `${terms.where}: timed out waiting for the group; the lock is released in case it was granted`;
+      throw new SmaltiError('TIMEOUT', text, { retryable: true, cause: error });
+    }
+  }
+
+  #hold(claim: Claim, permit: Permit, caller: AbortSignal | undefined): Held {
+    if (this.shutdown.drained.aborted) {
+      void this.shutdown.track(claim.release());
+      this.shutdown.drained.throwIfAborted();
+    }
+    const { name } = claim.terms;
+    const holding = this.#holdings.get(name) ?? { count: 0, warning: null };
+    this.#holdings.set(name, holding);
+    holding.count++;
+    return new Held(claim, permit, this.shutdown, caller, () => {
+      holding.warning?.cancel();
+      holding.warning = null;
+      if (--holding.count === 0) this.#holdings.delete(name);
+    });
+  }
+
+  /** A nested call cannot be told from an independent caller in the same process, so it gets a warning and no error. */
+  #warnOfSelfWait({ name, where, permits }: Terms): void {
+    const holding = this.#holdings.get(name);
+    if (holding === undefined || holding.count < permits) return;
+    holding.warning ??= this.client.clock.setTimer(SELF_WAIT_MS, () => {
+      const text = `${where}: this process has waited ${SELF_WAIT_MS} ms for a lock that it holds itself; ${NOT_REENTRANT}`;
+      if (this.#waiters.has(name)) this.client.logger.warn(text, { lock: toText(name) });
+      else holding.warning = null;
+    });
+  }
+
+  #timeoutMessage({ name, where, permits }: Terms, timeoutMs: number): string {
+    if ((this.#holdings.get(name)?.count ?? 0) >= permits)
+      return `${where} was held by this process itself for ${timeoutMs} ms; ${NOT_REENTRANT}`;
+    const holders = scoredOf(this.client.peek({ op: 'holders', name }));
+    const notes = holders.map((each) => toText(each?.value ?? '')).filter((note) => note !== '');
+    return `${where} was held by others for ${timeoutMs} ms${notes.length === 0 ? '' : `: ${notes.join(', ')}`}`;
+  }
+}

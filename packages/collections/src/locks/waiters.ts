@@ -1,0 +1,135 @@
+import { leaseKey, waiterRefreshMs, waitersKey } from '@smalti/keyspace';
+import { execute, type KeyspaceClient } from '../typed/keyspace-client.ts';
+import { textIn } from '../typed/results.ts';
+import { aborting, type Deadline } from '../waiting/deadline.ts';
+import { Lines, type Place } from '../waiting/lines.ts';
+import { type Claim, NOT_WAITING, type Permit, randomId } from './claim.ts';
+
+/** A waiter asks after a permit has been free for this long, which starts the eviction of the process that does not take its turn. */
+const NUDGE_MS = 250;
+
+interface Waiter {
+  /** The group time of its arrival; null until that is known. */
+  since: number | null;
+}
+
+/** What the group knows about the waiters of this process for one lock. */
+interface Registration {
+  /** False while it is certain that this process is not registered. */
+  mayExist: boolean;
+  /** The arrival time that is registered, and when it must be refreshed on the local clock. */
+  known: { readonly since: number; readonly refreshAt: number } | null;
+}
+
+/**
+ * Waits for locks in order of arrival. The waiters of this process queue locally and remember when they arrived. Only the first of them sends
+ * commands, and the group compares its arrival time with those of the other processes.
+ */
+export class Waiters {
+  readonly #client: KeyspaceClient;
+  readonly #track: (command: Promise<unknown>) => void;
+  readonly #lines = new Lines<Waiter, Registration>(() => ({ mayExist: false, known: null }));
+  #id: string | null = null;
+
+  /** @param track receives the commands that are sent without being awaited. They never reject. */
+  constructor(client: KeyspaceClient, track: (command: Promise<unknown>) => void = () => {}) {
+    this.#client = client;
+    this.#track = track;
+  }
+
+  /** Returns true if a caller in this process waits for the lock. */
+  has(name: string): boolean {
+    return this.#lines.has(name);
+  }
+
+  /** Resolves when the claim has a permit. If it rejects, a permit that may have been granted is released. */
+  async acquire(claim: Claim, deadline: Deadline): Promise<Permit> {
+    const { name, permits } = claim.terms;
+    const time = this.#client.time();
+    const waiter = { since: time === null ? null : Math.floor(time) };
+    const place = this.#lines.join(name, waiter);
+    let isGranted = false;
+    try {
+      // The callers of a semaphore need not wait for each other's round trips while permits may be free.
+      const mayAskNow = !place.isFirst() && place.line.size <= permits && place.line.shared.known === null;
+      const early = mayAskNow ? await claim.ask(NOT_WAITING, deadline.call) : null;
+      const permit =
+        early !== null && 'token' in early ? early : await this.#askInTurn(claim, waiter, place, deadline);
+      isGranted = true;
+      return permit;
+    } finally {
+      this.#leave(claim, place, isGranted);
+    }
+  }
+
+  async #askInTurn(
+    claim: Claim,
+    waiter: Waiter,
+    place: Place<Waiter, Registration>,
+    deadline: Deadline,
+  ): Promise<Permit> {
+    const { clock } = this.#client;
+    const registration = place.line.shared;
+    if (!place.isFirst()) await place.untilFirst(deadline);
+    let askAt = registration.known?.since === waiter.since ? registration.known.refreshAt : 0;
+    for (;;) {
+      if (askAt > clock.now()) await this.#untilTurn(claim, waiter, askAt, deadline);
+      const next = place.next()?.since ?? null;
+      registration.mayExist = true;
+      const answer = await claim.ask({ process: this.#process, since: waiter.since, next }, deadline.call);
+      const refreshAt = clock.now() + waiterRefreshMs(claim.terms.ttlMs);
+      if ('token' in answer) {
+        registration.mayExist = next !== null;
+        registration.known = next === null ? null : { since: next, refreshAt };
+        return answer;
+      }
+      deadline.check();
+      waiter.since ??= answer.time;
+      registration.known = waiter.since === null ? null : { since: waiter.since, refreshAt };
+      askAt = clock.now() + answer.retryMs;
+    }
+  }
+
+  /** Waits until the local copy of the state says that the waiter would get a permit, or until it is time to ask anyway. */
+  async #untilTurn({ terms }: Claim, { since }: Waiter, askAt: number, deadline: Deadline): Promise<void> {
+    const { clock, ended, systemChanges } = this.#client;
+    const { name, permits } = terms;
+    const changes = [leaseKey(name), waitersKey(name)].map(
+      (key) => (wake: () => void) => systemChanges.follow(key, wake),
+    );
+    let nudgeAt = Number.POSITIVE_INFINITY;
+    while (!ended.aborted) {
+      const turn = textIn(
+        this.#client.peek({ op: 'lockturn', name, permits, process: this.#process, since }),
+      );
+      nudgeAt = turn === 'other' ? Math.min(nudgeAt, clock.now() + NUDGE_MS) : Number.POSITIVE_INFINITY;
+      const waitMs = Math.min(askAt, nudgeAt) - clock.now();
+      if (turn === 'mine' || waitMs <= 0) return;
+      await deadline.wait(waitMs, aborting(ended), ...changes);
+    }
+  }
+
+  /** A registration that no waiter is behind would delay other processes, so it is removed. */
+  #leave(claim: Claim, place: Place<Waiter, Registration>, isGranted: boolean): void {
+    const { line } = place;
+    const isStale = isGranted ? line.size === 1 : place.isFirst();
+    place.leave();
+    if (isStale && line.shared.mayExist) {
+      Object.assign(line.shared, { mayExist: false, known: null });
+      const command = {
+        op: 'abandon',
+        name: claim.terms.name,
+        holder: isGranted ? '' : claim.holder,
+        process: this.#process,
+      } as const;
+      this.#track(execute(this.#client, command, {}).catch(() => {}));
+    } else if (!isGranted && claim.mayHold) {
+      this.#track(claim.release());
+    }
+  }
+
+  get #process(): string {
+    this.#id ??= randomId(this.#client);
+    return this.#id;
+  }
+}

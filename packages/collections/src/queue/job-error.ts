@@ -1,0 +1,98 @@
+/** The error of a failed job, as plain data. Long texts are cut off. */
+export interface JobError {
+  readonly name: string;
+  /** For a thrown value that is not an `Error`, this is the value as JSON or as text. */
+  readonly message: string;
+  readonly stack?: string;
+  readonly code?: string | number;
+  readonly cause?: JobError;
+  /** The first errors of an `AggregateError`. */
+  readonly errors?: readonly JobError[];
+}
+
+/** The description of why an attempt failed. */
+export interface Failure {
+  readonly reason: string;
+  readonly error: JobError | undefined;
+}
+
+/** These limits bound the size of a dead job. Nested errors get a quarter of the lengths. */
+const MAX_MESSAGE_LENGTH = 1_000;
+const MAX_STACK_LENGTH = 2_000;
+const MAX_NAME_LENGTH = 100;
+const MAX_NESTED_ERRORS = 7;
+
+/** Describes any thrown value. It never throws, even for a revoked proxy, a throwing getter or a circular cause. */
+export function failureOf(thrown: unknown): Failure {
+  const error = describe(thrown, 1, { left: MAX_NESTED_ERRORS });
+  const reason = isError(thrown) ? attempt(() => String(thrown), error.message) : error.message;
+  return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error };
+}
+
+/** Returns the failure for a reason that the program has written itself. */
+export function statedFailure(reason: string): Failure {
+  return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error: undefined };
+}
+
+/** Returns true if the error, or one of its causes, comes from an aborted signal or from this process closing. */
+export function isInterruption(thrown: unknown, reason: unknown): boolean {
+  let error = thrown;
+  for (let depth = 0; depth <= MAX_NESTED_ERRORS && error != null; depth++, error = field(error, 'cause')) {
+    const code = field(error, 'code');
+    if (error === reason || field(error, 'name') === 'AbortError') return true;
+    if (code === 'ABORTED' || code === 'GROUP_CLOSED' || code === 'LOCK_LOST') return true;
+  }
+  return false;
+}
+
+function describe(thrown: unknown, share: number, budget: { left: number }): JobError {
+  const [name, stack, code, cause, errors] = ['name', 'stack', 'code', 'cause', 'errors'].map((key) =>
+    field(thrown, key),
+  );
+  const message = isError(thrown) ? textOf(field(thrown, 'message') ?? '') : textOf(thrown);
+  const nested = (values: readonly unknown[]): JobError[] =>
+    values.flatMap((each) => (budget.left-- > 0 ? [describe(each, 1 / 4, budget)] : []));
+  const [described] = cause === undefined ? [] : nested([cause]);
+  const all = nested(attempt(() => (Array.isArray(errors) ? errors.slice(0, MAX_NESTED_ERRORS) : []), []));
+  // A stack begins with the message, which must not push the frames out.
+  const frames =
+    typeof stack === 'string' ? stack.replace(message, () => message.slice(0, MAX_NAME_LENGTH)) : null;
+  return {
+    name: (typeof name === 'string' ? name : typeof thrown).slice(0, MAX_NAME_LENGTH),
+    message: message.slice(0, share * MAX_MESSAGE_LENGTH),
+    ...(frames === null ? {} : { stack: frames.slice(0, share * MAX_STACK_LENGTH) }),
+    ...(typeof code === 'string'
+      ? { code: code.slice(0, MAX_NAME_LENGTH) }
+      : Number.isFinite(code)
+        ? { code: code as number }
+        : {}),
+    ...(described === undefined ? {} : { cause: described }),
+    ...(all.length === 0 ? {} : { errors: all }),
+  };
+}
+
+/** Errors of other realms fail `instanceof`, so a stack counts as well. */
+function isError(value: unknown): boolean {
+  return attempt(() => value instanceof Error, false) || typeof field(value, 'stack') === 'string';
+}
+
+function textOf(value: unknown): string {
+  const text = attempt(() => String(value), '[object Object]');
+  if (text !== '[object Object]') return text;
+  const message = field(value, 'message');
+  const json = attempt(() => JSON.stringify(value) as string | undefined, undefined);
+  if (json !== undefined && json !== '{}' && json.length <= MAX_MESSAGE_LENGTH) return json;
+  return typeof message === 'string' ? message : (json ?? 'an object that cannot be converted to text');
+}
+
+function field(value: unknown, name: string): unknown {
+  return attempt(() => (value as Readonly<Record<string, unknown>> | undefined)?.[name], undefined);
+}
+
+function attempt<T>(get: () => T, otherwise: T): T {
+  try {
+    return get();
+  } catch {
+    return otherwise;
+  }
+}

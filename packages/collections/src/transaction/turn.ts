@@ -1,0 +1,178 @@
+import { SmaltiError, type Timer } from '@smalti/core';
+import { MAX_LOCK_NAME_BYTES } from '@smalti/keyspace';
+import { Claim } from '../locks/claim.ts';
+import { Waiters } from '../locks/waiters.ts';
+import type { CallOptions, Condition, KeyspaceClient } from '../typed/keyspace-client.ts';
+import { textIn } from '../typed/results.ts';
+import { Deadline } from '../waiting/deadline.ts';
+import { Lines, type Place } from '../waiting/lines.ts';
+
+/*
+ * Contention control for optimistic writes. Within a process, callers that conflict on a key queue up and retry one at a time. Between
+ * processes, a caller that keeps losing takes a fair lock named after the key, and the others queue for that lock before they write. Neither
+ * is needed for correctness, which rests on the conditions of each write.
+ */
+
+const DEFAULT_TIMEOUT_MS = 10_000;
+/** The first caller of a line takes the lock after this many conflicts. */
+const MAX_CONFLICTS = 2;
+/** The lock is never renewed, so a dead or slow process delays the others no longer than this. */
+const LOCK_TTL_MS = 1_000;
+/** A line passes the lock from one caller to the next for this long, which saves two log entries for each. */
+const LOCK_SLICE_MS = 100;
+/** Keeps these locks apart from the locks of programs. Long keys are cut off, and may then share a lock. */
+const LOCK_PREFIX = '\0transaction\0';
+
+interface LineState {
+  /** When a caller of the line last committed, on the local clock. */
+  committedAt: number;
+  lock: { readonly claim: Claim; readonly sliceEnd: number; readonly until: number } | null;
+}
+
+interface Contention {
+  readonly lines: Lines<null, LineState>;
+  readonly waiters: Waiters;
+}
+
+const contentions = new WeakMap<KeyspaceClient, Contention>();
+
+function contentionOf(client: KeyspaceClient): Contention {
+  const found = contentions.get(client) ?? {
+    lines: new Lines<null, LineState>(() => ({ committedAt: 0, lock: null })),
+    waiters: new Waiters(client),
+  };
+  contentions.set(client, found);
+  return found;
+}
+
+/** Decides when one optimistic write may try, and holds its deadline. */
+export class Turn {
+  readonly deadline: Deadline;
+  readonly #client: KeyspaceClient;
+  readonly #contention: Contention;
+  readonly #maxTurnMs: number;
+  #startedAt: number;
+  #place: Place<null, LineState> | null = null;
+  /** The default timeout does not count the time in a line that is making progress. An explicit one does. */
+  readonly #excusesQueueing: boolean;
+  /** When the caller began to queue; null while it does not. */
+  #queuedAt: number | null = null;
+  #eviction: Timer | null = null;
+  #conflicts = 0;
+
+  /** @param maxTurnMs the next caller in the line goes ahead after this time, so that one slow function cannot block the line. */
+  constructor(
+    client: KeyspaceClient,
+    options: CallOptions,
+    maxTurnMs: number,
+    message: (timeoutMs: number) => string,
+  ) {
+    const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    this.#client = client;
+    this.#contention = contentionOf(client);
+    this.#maxTurnMs = maxTurnMs;
+    this.#startedAt = client.clock.now();
+    this.#excusesQueueing = options.timeoutMs === undefined;
+    this.deadline = new Deadline(client.clock, { ...options, timeoutMs }, message, () => this.#countsFrom);
+  }
+
+  /** Waits until the earlier callers of this process are done with the key of the condition. */
+  async queueFor(condition: Condition): Promise<void> {
+    const place = this.#contention.lines.join(lockNameOf(condition), null);
+    this.#place = place;
+    this.#queuedAt = this.#client.clock.now();
+    await place.untilFirst(this.deadline);
+    this.#startedAt = this.#countsFrom;
+    this.#queuedAt = null;
+    this.#conflicts = 0;
+    this.#eviction = this.#client.clock.setTimer(this.#maxTurnMs, () => this.#leave());
+  }
+
+  /** Returns a condition whose key other callers have queued for, if this one must let them go first. */
+  contended(conditions: readonly Condition[]): Condition | undefined {
+    if (this.#hasLock) return undefined;
+    return conditions.find((condition) => {
+      const name = lockNameOf(condition);
+      return (this.#place === null && this.#contention.lines.has(name)) || this.#isLocked(name);
+    });
+  }
+
+  /** Waits behind the callers that have queued for the key. */
+  async yieldTo(condition: Condition): Promise<void> {
+    if (this.#place === null) await this.queueFor(condition);
+    if (!this.#hasLock && this.#isLocked(lockNameOf(condition))) await this.#lock(condition);
+  }
+
+  /** Waits until it is time to try again, after the condition has failed. */
+  async afterConflict(condition: Condition): Promise<void> {
+    if (this.#place === null) await this.queueFor(condition);
+    else if (++this.#conflicts >= MAX_CONFLICTS) await this.#lock(condition);
+  }
+
+  /** Must be called in the end. */
+  end(hasCommitted: boolean): void {
+    if (hasCommitted && this.#place !== null) this.#place.line.shared.committedAt = this.#client.clock.now();
+    this.#leave();
+  }
+
+  get #countsFrom(): number {
+    if (this.#queuedAt === null || !this.#excusesQueueing) return this.#startedAt;
+    return this.#startedAt + Math.max(0, (this.#place?.line.shared.committedAt ?? 0) - this.#queuedAt);
+  }
+
+  get #hasLock(): boolean {
+    return this.#client.clock.now() < (this.#place?.line.shared.lock?.until ?? Number.NEGATIVE_INFINITY);
+  }
+
+  #isLocked(name: string): boolean {
+    return (
+      textIn(this.#client.peek({ op: 'lockturn', name, permits: 1, process: null, since: null })) !== 'mine'
+    );
+  }
+
+  async #lock(condition: Condition): Promise<void> {
+    const place = this.#place;
+    const name = lockNameOf(condition);
+    if (place === null || (this.#hasLock && place.line.shared.lock?.claim.terms.name === name)) return;
+    // A line holds one lock at most, so lines cannot deadlock.
+    unlock(place.line.shared);
+    const claim = new Claim(this.#client, {
+      name,
+      where: 'transaction',
+      ttlMs: LOCK_TTL_MS,
+      permits: 1,
+      note: '',
+    });
+    const { until } = await this.#contention.waiters.acquire(claim, this.deadline).catch((error) => {
+      // The outcome of the write itself is known: it was not sent.
+      if (error instanceof SmaltiError && error.outcome === 'unknown') this.deadline.check();
+      throw error;
+    });
+    this.#conflicts = 0;
+    if (place !== this.#place) void claim.release();
+    else place.line.shared.lock = { claim, sliceEnd: this.#client.clock.now() + LOCK_SLICE_MS, until };
+  }
+
+  #leave(): void {
+    const place = this.#place;
+    if (place === null) return;
+    const { shared, size } = place.line;
+    const isSliceOver = place.isFirst() && this.#client.clock.now() >= (shared.lock?.sliceEnd ?? 0);
+    if (size === 1 || isSliceOver) unlock(shared);
+    this.#eviction?.cancel();
+    this.#place = null;
+    place.leave();
+  }
+}
+
+function unlock(line: LineState): void {
+  void line.lock?.claim.release();
+  line.lock = null;
+}
+
+function lockNameOf(condition: Condition): string {
+  return `${LOCK_PREFIX}${condition.key}\0${'member' in condition ? condition.member : ''}`.slice(
+    0,
+    MAX_LOCK_NAME_BYTES,
+  );
+}

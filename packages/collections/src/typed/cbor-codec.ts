@@ -1,0 +1,23 @@
+import type { Codec } from '@smalti/core';
+import { decode, encode } from 'cborg/extended';
+
+/**
+ * Returns a codec that keeps the values that JSON loses: `Map`, `Set`, `Date`, `RegExp`, `BigInt`, typed arrays, `NaN`, `Infinity`, and the name
+ * and message of an `Error`. It writes CBOR (RFC 8949) with registered tags. Like JSON, it turns class instances into plain objects.
+ *
+ * @example
+ * ```ts
+ * import { type Collections, cborCodec } from '@smalti/collections';
+ *
+ * async function fill(smalti: Collections): Promise<void> {
+ *   const carts = smalti.map('carts', { codec: cborCodec<Map<string, number>>() });
+ *   await carts.set('ada', new Map([['tea', 2]]));
+ * }
+ * ```
+ */
+export function cborCodec<T = unknown>(): Codec<T> {
+  return codec as Codec<T>;
+}
+
+/** Watchers that use the same codec object share decoded values. */
+const codec: Codec<unknown> = { encode: (value) => encode(value), decode: (bytes) => decode(bytes) };

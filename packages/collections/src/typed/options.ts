@@ -1,0 +1,93 @@
+import { checkOptions, type OptionNames, SmaltiError } from '@smalti/core';
+import { kindOf } from './texts.ts';
+
+/** Checks the value of an option, and returns it in the form that the code uses. */
+type Rule = (where: string, option: string, value: unknown) => unknown;
+
+const signal: Rule = (where, option, value) => {
+  const given = value as Partial<AbortSignal> & { readonly signal?: unknown };
+  if (typeof given.addEventListener === 'function' && typeof given.aborted === 'boolean') return value;
+  throw badOption(
+    where,
+    option,
+    value,
+    `an AbortSignal${given.signal === undefined ? '' : ': pass controller.signal'}`,
+  );
+};
+
+const timeout: Rule = (where, option, value) => {
+  const ms = toNumber(where, option, value);
+  if (Number.isFinite(ms) && ms >= 0) return ms;
+  throw badOption(where, option, ms, 'a finite number of milliseconds of at least 0');
+};
+
+/** An option has the same type wherever it occurs in the typed API. Its range is checked where it is used. */
+const RULES: Readonly<Record<string, Rule>> = {
+  signal,
+  timeoutMs: timeout,
+  ttlMs: toNumber,
+  delayMs: toNumber,
+  leaseMs: toNumber,
+  attempts: toNumber,
+  maxLostLeases: toNumber,
+  concurrency: toNumber,
+  permits: toNumber,
+  capacity: toNumber,
+  retryMs: (where, option, value) => (typeof value === 'function' ? value : timeout(where, option, value)),
+  onError: checkFunction,
+};
+
+/**
+ * Checks the names and types of options. An option that is null counts as not given, and a number may be a string of digits, as environment
+ * variables are.
+ *
+ * @param where names the receiver in errors: `queue mails`.
+ * @throws SmaltiError `BAD_OPTION` that names the option.
+ */
+export function readOptions<Options extends object>(
+  where: string,
+  given: Options,
+  known: OptionNames<Options>,
+): Options {
+  checkOptions(where, given, known);
+  const values = given as Readonly<Record<string, unknown>>;
+  const read: Record<string, unknown> = {};
+  for (const option in known) {
+    if (!(option in values)) continue;
+    const value = values[option];
+    if (value === null) continue;
+    read[option] = value === undefined ? value : (RULES[option]?.(where, option, value) ?? value);
+  }
+  return read as Options;
+}
+
+/** @throws SmaltiError `BAD_OPTION` if the value is neither a number nor a string that holds one. */
+export function toNumber(where: string, option: string, value: unknown): number {
+  if (typeof value === 'number') return value;
+  const number = typeof value === 'string' && value.trim() !== '' ? Number(value) : Number.NaN;
+  if (Number.isNaN(number)) throw badOption(where, option, value, 'a number');
+  return number;
+}
+
+/** @throws SmaltiError `BAD_OPTION` if the value is not a whole number of at least `min`. */
+export function wholeNumber(where: string, option: string, value: number, min: number): number {
+  if (Number.isSafeInteger(value) && value >= min) return value;
+  throw badOption(
+    where,
+    option,
+    value,
+    `a whole number${min === Number.MIN_SAFE_INTEGER ? '' : ` from ${min} on`}`,
+  );
+}
+
+/** @throws SmaltiError `BAD_OPTION` */
+export function checkFunction<T>(where: string, option: string, value: T): T {
+  if (typeof value === 'function') return value;
+  throw badOption(where, option, value, 'a function');
+}
+
+/** @param expected completes "must be". */
+export function badOption(where: string, option: string, value: unknown, expected: string): SmaltiError {
+  const text = `${where}: ${option} is ${typeof value === 'number' ? value : kindOf(value)}, and must be ${expected}`;
+  return new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option } });
+}

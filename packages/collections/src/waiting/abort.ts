@@ -1,0 +1,69 @@
+interface Subscribers {
+  readonly listeners: Set<() => void>;
+  readonly notify: () => void;
+}
+
+const subscribers = new WeakMap<AbortSignal, Subscribers>();
+
+/**
+ * Calls `listener` once, when the first of the signals aborts, or at once if one already has. Returns a function that unsubscribes.
+ *
+ * All subscribers of a signal share one event listener, because `addEventListener` is linear in the number of listeners and warns about
+ * many. `AbortSignal.any` is no alternative: on Node.js 22 a long-lived source keeps a record of every signal that was derived from it.
+ */
+export function onAbort(
+  signals: readonly (AbortSignal | undefined)[],
+  listener: (reason: unknown) => void,
+): () => void {
+  const aborted = signals.find((signal) => signal?.aborted);
+  if (aborted !== undefined) {
+    listener(aborted.reason);
+    return () => {};
+  }
+  const unsubscribes = signals.map((signal) => {
+    if (signal === undefined) return null;
+    return subscribe(signal, () => {
+      unsubscribe();
+      listener(signal.reason);
+    });
+  });
+  const unsubscribe = (): void => {
+    for (const each of unsubscribes) each?.();
+  };
+  return unsubscribe;
+}
+
+/** Runs `work` with a signal that aborts when one of `signals` does. */
+export async function withSignal<T>(
+  signals: readonly (AbortSignal | undefined)[],
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const controller = new AbortController();
+  const unsubscribe = onAbort(signals, (reason) => controller.abort(reason));
+  try {
+    return await work(controller.signal);
+  } finally {
+    unsubscribe();
+  }
+}
+
+function subscribe(signal: AbortSignal, listener: () => void): () => void {
+  const { listeners, notify } = subscribers.get(signal) ?? listenTo(signal);
+  listeners.add(listener);
+  return () => {
+    if (!listeners.delete(listener) || listeners.size > 0) return;
+    subscribers.delete(signal);
+    signal.removeEventListener('abort', notify);
+  };
+}
+
+function listenTo(signal: AbortSignal): Subscribers {
+  const listeners = new Set<() => void>();
+  const notify = (): void => {
+    for (const listener of listeners) listener();
+  };
+  const all = { listeners, notify };
+  subscribers.set(signal, all);
+  signal.addEventListener('abort', notify);
+  return all;
+}

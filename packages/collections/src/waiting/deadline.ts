@@ -1,0 +1,105 @@
+import { type Clock, SmaltiError } from '@smalti/core';
+import { type CallOptions, callOf } from '../typed/keyspace-client.ts';
+import { onAbort } from './abort.ts';
+
+/** Subscribes `wake` to an event, and returns a function that unsubscribes it. */
+export type Listen = (wake: () => void) => () => void;
+
+/** Resolves when one of the events occurs, or after `ms`, which may be infinite. It leaves no timer or subscription behind. */
+export async function firstOf(clock: Clock, ms: number, ...events: readonly Listen[]): Promise<void> {
+  let wake = (): void => {};
+  const woken = new Promise<void>((resolve) => {
+    wake = () => resolve();
+  });
+  const unsubscribes = events.map((listen) => listen(wake));
+  const timer = ms === Number.POSITIVE_INFINITY ? null : clock.setTimer(Math.max(0, ms), wake);
+  await woken;
+  timer?.cancel();
+  for (const unsubscribe of unsubscribes) unsubscribe();
+}
+
+/** The event that one of the signals aborts. */
+export function aborting(...signals: readonly (AbortSignal | undefined)[]): Listen {
+  return (wake) => onAbort(signals, wake);
+}
+
+/** An event without a value. */
+export class Notifier {
+  readonly #listeners = new Set<() => void>();
+
+  readonly listen: Listen = (wake) => {
+    this.#listeners.add(wake);
+    return () => void this.#listeners.delete(wake);
+  };
+
+  notify(): void {
+    for (const wake of this.#listeners) wake();
+  }
+
+  /** Resolves when `holds` returns true, which is checked after each notification, or after `ms`. */
+  async until(
+    clock: Clock,
+    holds: () => boolean,
+    ms = Number.POSITIVE_INFINITY,
+    ...events: readonly Listen[]
+  ): Promise<void> {
+    const end = clock.now() + ms;
+    while (!holds() && clock.now() < end) await firstOf(clock, end - clock.now(), this.listen, ...events);
+  }
+}
+
+/** The `timeoutMs` and `signal` of a call that waits and sends several times. Without `timeoutMs` it never times out. */
+export class Deadline {
+  readonly #clock: Clock;
+  readonly #options: CallOptions;
+  readonly #message: (timeoutMs: number) => string;
+  readonly #startedAt: () => number;
+
+  /**
+   * @param message returns the message of the `TIMEOUT` error.
+   * @param startedAt returns the time from which the timeout counts. Default: now.
+   */
+  constructor(
+    clock: Clock,
+    options: CallOptions,
+    message: (timeoutMs: number) => string,
+    startedAt?: () => number,
+  ) {
+    const now = clock.now();
+    this.#clock = clock;
+    this.#options = options;
+    this.#message = message;
+    this.#startedAt = startedAt ?? (() => now);
+  }
+
+  /** The options for the next call to the group, with the time that is left. */
+  get call(): CallOptions {
+    const call = callOf(this.#options);
+    return call.timeoutMs === undefined ? call : { ...call, timeoutMs: this.leftMs };
+  }
+
+  get leftMs(): number {
+    const { timeoutMs = Number.POSITIVE_INFINITY } = this.#options;
+    return Math.max(0, this.#startedAt() + timeoutMs - this.#clock.now());
+  }
+
+  /** @throws SmaltiError `ABORTED` or `TIMEOUT` if the call is over. */
+  check(): void {
+    if (this.#options.signal?.aborted === true) throw abortedError();
+    if (this.leftMs > 0) return;
+    throw new SmaltiError('TIMEOUT', this.#message(this.#options.timeoutMs ?? 0), {
+      outcome: 'not-applied',
+      retryable: true,
+    });
+  }
+
+  /** Waits for one of the events, at most `ms`. It may return early. @throws SmaltiError `ABORTED`, `TIMEOUT` */
+  async wait(ms: number, ...events: readonly Listen[]): Promise<void> {
+    await firstOf(this.#clock, Math.min(ms, this.leftMs), aborting(this.#options.signal), ...events);
+    this.check();
+  }
+}
+
+export function abortedError(): SmaltiError {
+  return new SmaltiError('ABORTED', 'the call was aborted by its caller', { outcome: 'not-applied' });
+}

@@ -1,0 +1,93 @@
+import type { Deadline } from './deadline.ts';
+
+/** A first-in, first-out line of callers in this process. It is a linked list, so that any caller can leave in O(1). */
+export class Line<Value, Shared> {
+  /** State that lasts as long as the line is not empty. */
+  readonly shared: Shared;
+  size = 0;
+  #first: Link<Value> | null = null;
+  #last: Link<Value> | null = null;
+  readonly #emptied: () => void;
+
+  constructor(shared: Shared, emptied: () => void) {
+    this.shared = shared;
+    this.#emptied = emptied;
+  }
+
+  join(value: Value): Place<Value, Shared> {
+    const link: Link<Value> = { value, before: this.#last, after: null, wake: null, hasLeft: false };
+    if (this.#last === null) this.#first = link;
+    else this.#last.after = link;
+    this.#last = link;
+    this.size++;
+    const isFirst = (): boolean => this.#first === link;
+    return {
+      line: this,
+      isFirst,
+      next: () => link.after?.value,
+      leave: () => this.#remove(link),
+      async untilFirst(deadline) {
+        while (!isFirst()) {
+          await deadline.wait(Number.POSITIVE_INFINITY, (wake) => {
+            link.wake = wake;
+            return () => {};
+          });
+        }
+      },
+    };
+  }
+
+  #remove(link: Link<Value>): void {
+    if (link.hasLeft) return;
+    const { before, after } = link;
+    Object.assign(link, { hasLeft: true, before: null, after: null });
+    if (before === null) this.#first = after;
+    else before.after = after;
+    if (after === null) this.#last = before;
+    else after.before = before;
+    if (--this.size === 0) this.#emptied();
+    else if (before === null) after?.wake?.();
+  }
+}
+
+interface Link<Value> {
+  readonly value: Value;
+  before: Link<Value> | null;
+  after: Link<Value> | null;
+  wake: (() => void) | null;
+  hasLeft: boolean;
+}
+
+/** A caller's place in a line. The caller must leave in the end. */
+export interface Place<Value, Shared> {
+  readonly line: Line<Value, Shared>;
+  isFirst(): boolean;
+  /** Returns the value of the caller behind this one. */
+  next(): Value | undefined;
+  /** Resolves when all earlier callers have left. @throws SmaltiError `ABORTED`, `TIMEOUT` */
+  untilFirst(deadline: Deadline): Promise<void>;
+  /** Is idempotent. */
+  leave(): void;
+}
+
+/** Lines by name. An empty line takes no memory. */
+export class Lines<Value, Shared> {
+  readonly #lines = new Map<string, Line<Value, Shared>>();
+  readonly #makeShared: () => Shared;
+
+  constructor(makeShared: () => Shared) {
+    this.#makeShared = makeShared;
+  }
+
+  has(name: string): boolean {
+    return this.#lines.has(name);
+  }
+
+  join(name: string, value: Value): Place<Value, Shared> {
+    const line =
+      this.#lines.get(name) ??
+      new Line<Value, Shared>(this.#makeShared(), () => void this.#lines.delete(name));
+    this.#lines.set(name, line);
+    return line.join(value);
+  }
+}

@@ -1,0 +1,109 @@
+import { type Clock, SmaltiError } from '@smalti/core';
+import { Notifier } from './deadline.ts';
+
+/** After the close timeout, work has this long to react to its signal and give its lock or job back. */
+const GRACE_MS = 50;
+/** The longest wait for the last commands, such as releases. Leases expire by themselves if these do not arrive. */
+const LAST_COMMANDS_MS = 1_000;
+
+interface Work {
+  /** True if it began before `close`. */
+  readonly isEarly: boolean;
+  readonly abandon: (() => void) | undefined;
+}
+
+/**
+ * Tracks the work of this process that depends on a lock or a job lease, and drains it on `close`. Leases are renewed while their work
+ * drains, and are never given back while it may still be running.
+ */
+export class Shutdown {
+  readonly #clock: Clock;
+  readonly #closing = new AbortController();
+  readonly #drained = new AbortController();
+  readonly #timedOut = new AbortController();
+  readonly #work = new Set<Work>();
+  readonly #changed = new Notifier();
+  #earlyWork = 0;
+  #commands = 0;
+  #closed: Promise<void> | null = null;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Aborts when `close` begins. Workers and elections start nothing new from then on. */
+  get closing(): AbortSignal {
+    return this.#closing.signal;
+  }
+
+  /** Aborts when the work that began before `close` has ended. Until then, that work may still take locks and jobs. */
+  get drained(): AbortSignal {
+    return this.#drained.signal;
+  }
+
+  /** Aborts at the close timeout. Renewals stop then. */
+  get timedOut(): AbortSignal {
+    return this.#timedOut.signal;
+  }
+
+  /** The signal that asks work which begins now to stop. Work that begins during the drain may be a part of the draining work. */
+  get stop(): AbortSignal {
+    return this.closing.aborted ? this.drained : this.closing;
+  }
+
+  /**
+   * Registers work, and returns the function to call when it has ended.
+   *
+   * @param abandon is called if `close` gives up waiting for it.
+   */
+  begin(abandon?: () => void): () => void {
+    const work = { isEarly: !this.closing.aborted, abandon };
+    this.#work.add(work);
+    if (work.isEarly) this.#earlyWork++;
+    return () => {
+      if (!this.#work.delete(work)) return;
+      if (work.isEarly) this.#earlyWork--;
+      this.#changed.notify();
+    };
+  }
+
+  /** Makes `close` wait briefly for a command that gives something back. */
+  track<T>(command: Promise<T>): Promise<T> {
+    const ended = (): void => {
+      this.#commands--;
+      this.#changed.notify();
+    };
+    this.#commands++;
+    command.then(ended, ended);
+    return command;
+  }
+
+  /** Resolves when all work has ended, or shortly after `timeoutMs`. Of several calls, the earliest timeout applies to all. */
+  async close(timeoutMs: number): Promise<void> {
+    const timeOut = (): void => {
+      this.#timedOut.abort(closedError(`close() timed out after ${timeoutMs} ms waiting for this work`));
+      this.#changed.notify();
+    };
+    const timer = timeoutMs === Number.POSITIVE_INFINITY ? null : this.#clock.setTimer(timeoutMs, timeOut);
+    this.#closed ??= this.#close();
+    await this.#closed;
+    timer?.cancel();
+  }
+
+  async #close(): Promise<void> {
+    const until = (holds: () => boolean, ms?: number): Promise<void> =>
+      this.#changed.until(this.#clock, holds, ms);
+    const reason = closedError('close() was called on this process');
+    this.#closing.abort(reason);
+    if (this.#earlyWork > 0) await until(() => this.#earlyWork === 0 || this.timedOut.aborted);
+    this.#drained.abort(reason);
+    await until(() => this.#work.size === 0 || this.timedOut.aborted);
+    await until(() => this.#work.size === 0, GRACE_MS);
+    for (const { abandon } of [...this.#work]) abandon?.();
+    await until(() => this.#commands === 0, LAST_COMMANDS_MS);
+  }
+}
+
+function closedError(message: string): SmaltiError {
+  return new SmaltiError('GROUP_CLOSED', message, { outcome: 'not-applied' });
+}

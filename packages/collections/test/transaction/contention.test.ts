@@ -1,0 +1,101 @@
+import { expect, it } from 'vitest';
+import type { CallOptions } from '../../src/index.ts';
+import { later, type Process, pause, three } from '../locks/lock-bench.ts';
+
+type Add = (process: Process, tried: () => unknown, options?: CallOptions) => Promise<unknown>;
+
+const transaction: Add = ({ collections }, tried, options) => {
+  const counts = collections.map<number>('counts');
+  const work: Parameters<typeof collections.transaction>[0] = async (tx) => {
+    const count = (await tx.on(counts).get('n')) ?? 0;
+    await tried();
+    tx.on(counts).set('n', count + 1);
+  };
+  return collections.transaction(work, options);
+};
+
+const update: Add = ({ collections }, tried, options) =>
+  collections
+    .map<number>('counts')
+    .update('n', (count = 0) => Promise.resolve(tried()).then(() => count + 1), options);
+
+const ways = Object.entries({ transaction, update });
+const countOf = ({ collections }: Process) => collections.map('counts').peek('n');
+
+it.each(ways)('600 concurrent calls of %s on one key all succeed, with few attempts each', async (_, add) => {
+  for (const version of [3, 4]) {
+    const { bench, sim, a, b, c } = three();
+    bench.version = version;
+    // At version 4 the calls take longer together than the default timeout. Version 3 has no fair lock that would allow that.
+    [a.wayMs, b.wayMs, c.wayMs] = version === 4 ? [8, 10, 12] : [1, 2, 3];
+    let tries = 0;
+    await sim.complete(
+      Promise.all(
+        [a, b, c].flatMap((process) => Array.from({ length: 200 }, () => add(process, () => tries++))),
+      ),
+    );
+    expect(countOf(a)).toBe(600);
+    expect(tries).toBeLessThan(4 * 600);
+  }
+});
+
+it.each(ways)(
+  'a distant process gets its %s through while a near one writes without a pause',
+  async (_, add) => {
+    const { sim, a, b } = three();
+    [a.wayMs, b.wayMs] = [0.2, 10];
+    let isOver = false;
+    const loops = Array.from({ length: 4 }, async () => {
+      while (!isOver) await add(a, () => {});
+    });
+    for (let i = 0; i < 5; i++) await sim.complete(add(b, () => {}, { timeoutMs: 500 }));
+    isOver = true;
+    await sim.complete(Promise.all(loops));
+  },
+);
+
+it('calls of update in one process run once each, in order', async () => {
+  const { sim, a } = three();
+  const cell = a.collections.cell<number[]>('list');
+  const append = (i: number) => cell.update((list = []) => pause(a, 50 - i).then(() => [...list, i]));
+  const results = await sim.complete(Promise.all([0, 1, 2, 3].map(append)));
+  expect(results.map(({ value }) => value)).toEqual([[0], [0, 1], [0, 1, 2], [0, 1, 2, 3]]);
+  expect(sim.now).toBeLessThan(220);
+});
+
+it('a transaction that hangs at the head of the line delays the others only briefly', async () => {
+  const { sim, a } = three();
+  let tries = 0;
+  const hangs = () => (++tries === 1 ? null : new Promise(() => {}));
+  const first = transaction(a, () => {});
+  void transaction(a, hangs);
+  await sim.complete(Promise.all([first, transaction(a, () => {}), transaction(a, () => {})]));
+  expect([countOf(a), Math.round(sim.now / 1_000)]).toEqual([3, 2]);
+});
+
+it.each(ways)(
+  'a queued %s obeys its timeout and its signal, and a throw lets the next one go on',
+  async (_, add) => {
+    const { sim, a } = three();
+    const busy = Array.from({ length: 100 }, () => add(a, () => pause(a, 10)));
+    await sim.runFor(50);
+    const stop = new AbortController();
+    const ends = [add(a, () => {}, { timeoutMs: 100 }), add(a, () => {}, { signal: stop.signal })].map(later);
+    const broken = later(add(a, () => Promise.reject(new Error('a bug'))));
+    await sim.runFor(200);
+    stop.abort();
+    await expect(ends[0]).rejects.toMatchObject({ code: 'TIMEOUT', outcome: 'not-applied' });
+    await expect(ends[1]).rejects.toMatchObject({ code: 'ABORTED', outcome: 'not-applied' });
+    await sim.complete(Promise.all([...busy, add(a, () => {})]));
+    await expect(broken).rejects.toThrow('a bug');
+    expect(countOf(a)).toBe(101);
+  },
+);
+
+it('queued calls time out together when nothing commits', async () => {
+  const { sim, a } = three();
+  a.isCut = true;
+  const ends = await sim.complete(Promise.allSettled(Array.from({ length: 50 }, () => update(a, () => {}))));
+  expect(ends.every(({ status }) => status === 'rejected')).toBe(true);
+  expect(sim.now).toBeLessThan(10_100);
+});

@@ -1,0 +1,140 @@
+import { getEventListeners } from 'node:events';
+import { type SmaltiError, textCodec } from '@smalti/core';
+import { describe, expect, it } from 'vitest';
+import { KvMachine, type MapChange } from '../../src/index.ts';
+import { bench, take } from './support.ts';
+
+const keyOf = (change: MapChange<unknown>): string => ('key' in change ? change.key : change.type);
+const entries = (...keys: string[]) => keys.map((key) => [key, 1] as const);
+
+describe('a watch that resumes', () => {
+  async function written() {
+    const { collections, ...rest } = bench();
+    const map = collections.map<number>('m');
+    const changes = map.watch();
+    await map.extend(entries('a', 'b'));
+    await collections.transaction((tx) => {
+      tx.on(map).set('c', 1);
+      tx.on(collections.cell('other')).set(1);
+      tx.on(map).delete('a');
+    });
+    await map.set('d', 1);
+    await map.set('end', 1);
+    return { ...rest, map, all: await take(changes, 6) };
+  }
+
+  it('from a position gets exactly the rest', async () => {
+    const { map, all } = await written();
+    expect(all.map(({ position }) => position)).toEqual(['1:0', '1:1', '2:0', '2:2', '3:0', '4:0']);
+    for (let seen = 1; seen < all.length; seen++)
+      expect(await take(map.watch({ from: all[seen - 1]?.position ?? '' }), all.length - seen)).toEqual(
+        all.slice(seen),
+      );
+  });
+
+  it('from a log index repeats a write of several changes, and no other', async () => {
+    const { map } = await written();
+    const first = async (from: number | string) => (await take(map.watch({ from }), 1)).map(keyOf)[0];
+    expect([await first(1), await first(2), await first(3), await first('3')]).toEqual([
+      'a',
+      'c',
+      'end',
+      'end',
+    ]);
+    expect(() => map.watch({ from: 'latest' })).toThrow('map m: from is the string latest');
+  });
+
+  it('gets the whole content if a part of the write is not kept', async () => {
+    const map = bench().collections.map<number>('m');
+    const { at } = await map.extend(Array.from({ length: 66_000 }, (_, i) => [`k${i}`, i]));
+    for (const from of [at, `${at}:5`])
+      expect(await take(map.watch({ from }), 1)).toMatchObject([{ type: 'lagged', position: `${at}:end` }]);
+    expect(await take(map.watch({ from: `${at}:65998` }), 1)).toMatchObject([{ key: 'k65999' }]);
+  });
+
+  it('is exact on a node whose change feed starts only now', () => {
+    const placeAfter = (items: [string, string][], install = false) => {
+      const machine = new KvMachine();
+      machine.apply(
+        { op: 'hset', key: 'm', when: 'always', expiry: 'never', items },
+        { time: 1, at: { index: 7 } },
+      );
+      if (install) machine.installSnapshot(machine.createSnapshot());
+      return [machine.changes.placeToResume('m', 7), machine.changes.placeAfter(9)];
+    };
+    expect(placeAfter([['a', '1']])).toEqual([0, 0]);
+    expect(
+      placeAfter([
+        ['a', '1'],
+        ['b', '1'],
+      ]),
+    ).toEqual([null, 0]);
+    // The snapshot may be of any later entry.
+    expect(placeAfter([['a', '1']], true)).toEqual([null, null]);
+  });
+});
+
+describe('a watch on a quiet collection', () => {
+  it.each(['return', 'throw'] as const)('ends at %s(), and unsubscribes', async (end) => {
+    const { collections } = bench();
+    const { signal } = new AbortController();
+    const watches = [
+      collections.map('m').watch({ signal }),
+      collections.cell('c').watch({ signal, from: 99 }),
+    ];
+    const pending = watches.map((each) => each.next());
+    expect(getEventListeners(signal, 'abort')).toHaveLength(1);
+    await Promise.allSettled(watches.map((each) => each[end]?.(new Error('stop'))));
+    expect(await Promise.all(pending)).toEqual(Array(2).fill({ done: true, value: undefined }));
+    expect(getEventListeners(signal, 'abort')).toEqual([]);
+  });
+});
+
+describe('a value that cannot be decoded', () => {
+  async function damaged() {
+    const { collections } = bench();
+    const map = collections.map<number>('flags');
+    await collections.map('flags', { codec: textCodec }).set('dark', 'on');
+    await map.set('fine', 1);
+    return { collections, map };
+  }
+
+  it('is named by every read', async () => {
+    const { collections, map } = await damaged();
+    await collections.vec('v', { codec: textCodec }).extend(['1', 'on']);
+    await collections.priorityQueue('p', { codec: textCodec }).set('dark', 1, 'on');
+    const named = (key: unknown) => ({
+      code: 'ENCODING',
+      message: expect.stringContaining(JSON.stringify(key)),
+      details: { key },
+    });
+    for (const read of [
+      () => map.get('dark'),
+      () => take(map.entries(), 2),
+      () => take(map.watch({ from: 0 }), 2),
+      () => collections.priorityQueue('p').min(),
+    ])
+      await expect(read()).rejects.toMatchObject(named('dark'));
+    await expect(take(collections.vec('v').values(), 2)).rejects.toMatchObject(named(1));
+  });
+
+  it('is skipped by a watch with onError, in single changes and in the whole content', async () => {
+    const { collections, map } = await damaged();
+    const errors: SmaltiError[] = [];
+    const onError = (error: SmaltiError) => void errors.push(error);
+    expect(await take(map.watch({ from: 0, onError }), 1)).toMatchObject([{ key: 'fine' }]);
+    const changes = map.watch({ onError });
+    await collections.transaction((tx) => {
+      tx.on(map).clear();
+      tx.on(collections.map('flags', { codec: textCodec })).extend([
+        ['dark', 'on'],
+        ['fine', '2'],
+      ]);
+    });
+    expect(await take(changes, 1)).toMatchObject([{ type: 'lagged', state: new Map([['fine', 2]]) }]);
+    expect(errors.map(({ details }) => details)).toEqual([
+      { key: 'dark', position: '1:0' },
+      { key: 'dark', position: '3:end' },
+    ]);
+  });
+});
