@@ -13,6 +13,7 @@ export { type StateMachineSuiteOptions, stateMachineSuite } from './state-machin
 export type { Lie, StateSyncAbility, StateSyncFactory } from './state-sync/factory.ts';
 export { stateSyncSuite } from './state-sync/suite.ts';
 export { ComplianceError } from './suite/expect.ts';
+export type { StoreFiles } from './suite/refusal.ts';
 export {
   type CaseReport,
   type ComplianceReport,

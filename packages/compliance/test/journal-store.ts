@@ -46,6 +46,7 @@ export interface Bugs {
   readonly forgetsVotes?: boolean;
   readonly believesTornRecords?: boolean;
   readonly keepsWhatWasRefused?: boolean;
+  readonly refusesDamageOnce?: boolean;
 }
 
 interface Queued {
@@ -76,6 +77,8 @@ export async function openJournal(ports: SimPorts, node: PeerId, bugs: Bugs = {}
   const { states, end } = replay(bytes, bugs);
   await ask((done) => file.truncate(end, done));
   if (!bugs.skipsSync) await ask((done) => file.sync(done));
+  if (bugs.refusesDamageOnce && end < size)
+    throw new SmaltiError('STORAGE_CORRUPT', 'the journal is damaged');
   return new JournalStore(ports, lock, file, identity, states, end, bugs);
 }
 

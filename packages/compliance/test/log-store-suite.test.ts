@@ -32,6 +32,7 @@ describe('the suite of log stores', () => {
     ['forgets votes (H5)', { forgetsVotes: true }, 'crash-vote'],
     ['believes torn records', { believesTornRecords: true }, 'crash-anywhere'],
     ['keeps what it refused', { keepsWhatWasRefused: true }, 'full'],
+    ['drops damaged records while it refuses them', { refusesDamageOnce: true }, 'refusal'],
   ])('finds out a store that %s', async (_, bugs, id) => {
     expect(await found(journal(bugs))).toContain(`log-store/${id}`);
   });

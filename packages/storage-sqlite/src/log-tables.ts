@@ -9,16 +9,14 @@ const VERSION = 1;
 
 /** `sum` is a checksum of the whole row: SQLite sees damage in the structure of a page, and not in what it holds. */
 const TABLES = `
-  BEGIN;
   CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL, sum INTEGER NOT NULL) WITHOUT ROWID;
   CREATE TABLE entries (
     log INTEGER, place INTEGER, frame BLOB NOT NULL, sum INTEGER NOT NULL, PRIMARY KEY (log, place)
   ) WITHOUT ROWID;
   CREATE TABLE room (bytes BLOB NOT NULL);
-  PRAGMA application_id = ${APPLICATION};
-  PRAGMA user_version = ${VERSION};
-  COMMIT;
 `;
+const SCHEMA = `BEGIN; ${TABLES} PRAGMA application_id = ${APPLICATION}; PRAGMA user_version = ${VERSION}; COMMIT;`;
+const TEMPORARY_SCHEMA = TABLES.replaceAll('CREATE TABLE', 'CREATE TEMP TABLE');
 
 /** Pages that wait in the write-ahead log, more or less: 1 MiB. The room that they need in the database should never be large. */
 const WAL_PAGES = 256;
@@ -34,19 +32,29 @@ export class LogTables {
   readonly #database: DatabaseSync;
   readonly #statements: ReturnType<typeof prepare>;
 
-  /** Takes a database that was just opened: locks and verifies it, or makes the tables if it is empty. */
-  constructor(database: DatabaseSync, file: string) {
+  /**
+   * Verifies a database that was just opened, and closes it if that fails. To `write` also locks the database, and creates the
+   * tables if it is empty. To `inspect` needs a read-only connection.
+   */
+  constructor(database: DatabaseSync, file: string, purpose: 'write' | 'inspect') {
     this.#database = database;
     try {
-      // The first transaction locks the file for good, and reads the write-ahead log.
-      this.#database.exec('PRAGMA locking_mode = EXCLUSIVE; BEGIN IMMEDIATE; COMMIT');
+      // The first transaction takes the lock and reads the write-ahead log. On macOS only fullfsync flushes the drive's cache.
+      this.#database.exec(
+        purpose === 'write'
+          ? 'PRAGMA locking_mode = EXCLUSIVE; PRAGMA fullfsync = ON; BEGIN IMMEDIATE; COMMIT'
+          : 'BEGIN; PRAGMA schema_version',
+      );
       checkWal(`${file}-wal`);
       const isNew = this.#isNew(file);
-      // A transaction is durable with one sync, of the write-ahead log; with a journal for rolling back it takes three.
-      this.#database.exec(
-        `PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = ${WAL_PAGES}`,
-      );
-      if (isNew) this.#database.exec(TABLES);
+      if (purpose === 'write') {
+        // A transaction is durable with one sync of the write-ahead log; a rollback journal needs three.
+        this.#database.exec(
+          `PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = ${WAL_PAGES}`,
+        );
+      }
+      // Temporary tables let an empty database be read like any other.
+      if (isNew) this.#database.exec(purpose === 'write' ? SCHEMA : TEMPORARY_SCHEMA);
       const damage = this.#ask('PRAGMA quick_check(1)');
       invariant(damage === 'ok', String(damage));
       this.#statements = prepare(this.#database);

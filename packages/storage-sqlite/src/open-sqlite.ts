@@ -19,7 +19,7 @@ const PLUGIN = { name: '@smalti/storage-sqlite', version: '0.1.0' } as const;
 
 /**
  * Opens the log storage of a node in an SQLite database: verifies all of it, and makes it if it is not there. Called once for
- * each start of a node. The file is locked until the store is closed or the process ends.
+ * each start of a node. The file is locked until the store is closed or the process ends. A refused database is left unchanged.
  *
  * Errors: `STORAGE_FOREIGN` another node's file, or not one of ours; `STORAGE_LOCKED` another store has it; `STORAGE_VERSION`
  * another format; `STORAGE_ACCESS` it cannot be read or written; `STORAGE_CORRUPT` damage; `STORAGE_FULL` no room to begin
@@ -35,5 +35,5 @@ export async function openSqlite({ file, ...given }: OpenSqlite): Promise<LogSto
   }
   const path = resolve(file);
   await makePrivateFile(path);
-  return await storeOver(new ThreadedMedium(path), { ...given, plugin: PLUGIN });
+  return await storeOver(new ThreadedMedium(path, given.node), { ...given, plugin: PLUGIN });
 }

@@ -1,3 +1,4 @@
+import { rmSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { SmaltiError } from '@smalti/core';
@@ -26,6 +27,11 @@ export async function makePrivateFile(file: string): Promise<void> {
     const text = `${file} cannot be made: ${message}. Check the path, and that this user may write there`;
     throw new SmaltiError('STORAGE_ACCESS', text, { cause: error, details: { file } });
   }
+}
+
+/** Removes a file if it exists. With `recursive`, Node.js retries for some seconds while a virus scanner has the file open. */
+export function removeFile(file: string): void {
+  rmSync(file, { force: true, recursive: true, maxRetries: 10 });
 }
 
 /** Each new name is synced in the folder that it is in; that of the file is synced by SQLite. */

@@ -1,4 +1,5 @@
-import { rmSync, statSync, writeFileSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
+import { removeFile } from './private-file.ts';
 
 /** Enough for some hundred votes, and to bring what waits in the write-ahead log into the database. */
 const BYTES = 2 * 1024 * 1024;
@@ -28,7 +29,7 @@ export class Reserve {
   /** Gives it back to the disk. False if there was none. */
   give(): boolean {
     const wasThere = this.#bytes() > 0;
-    rmSync(this.#file, { force: true });
+    removeFile(this.#file);
     return wasThere;
   }
 

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import {
   type Entry,
@@ -7,6 +8,7 @@ import {
   invariant,
   NO_HARD_STATE,
   ORIGIN,
+  type PeerId,
   readFrames,
   SmaltiError,
   type StoreIdentity,
@@ -21,8 +23,10 @@ import {
   outlineOf,
 } from '@smalti/core/storage';
 import { LogTables } from './log-tables.ts';
+import { removeFile } from './private-file.ts';
 import { Reserve } from './reserve.ts';
-import { isFull, meaningOf } from './sqlite-errors.ts';
+import { isFull, lacksWalIndex, meaningOf } from './sqlite-errors.ts';
+import { checkWal } from './wal-check.ts';
 
 /** What is kept of a log besides its entries, as JSON and under the name of its group. */
 interface SavedHead extends Omit<LogHead, 'group' | 'configuration'> {
@@ -38,37 +42,35 @@ const END = Number.MAX_SAFE_INTEGER;
 /** The logs of a node in an SQLite database. What it does it does at once, so it belongs in a thread of its own. */
 export class SqliteMedium implements LogMedium {
   readonly location: string;
+  readonly #node: PeerId;
   readonly #connect: (path: string) => DatabaseSync;
   readonly #reserve: Reserve;
   readonly #heads = new Map<GroupId, SavedHead>();
   #logs = 0;
   #opened: LogTables | null = null;
 
-  /** @param connect opens the file; a test may want to keep a hand on the database. */
-  constructor(file: string, connect = (path: string) => new DatabaseSync(path)) {
+  /**
+   * @param node the node that opens the file. Another node's database is read, but never written.
+   * @param connect opens the file for writing; tests use it to reach the database.
+   */
+  constructor(file: string, node: PeerId, connect = (path: string) => new DatabaseSync(path)) {
     this.location = file;
+    this.#node = node;
     this.#connect = connect;
     this.#reserve = new Reserve(`${file}-reserve`);
   }
 
   async load(): Promise<KeptLogs | null> {
     return this.#do(() => {
-      this.#opened = new LogTables(this.#connect(this.location), this.location);
-      let identity: StoreIdentity | null = null;
-      let record: Uint8Array = new Uint8Array(0);
-      for (const [name, fact] of this.#tables.facts()) {
-        if (name === 'identity') identity = JSON.parse(String(fact)) as StoreIdentity;
-        else if (name === 'record') record = fact as Uint8Array;
-        else this.#heads.set(name as GroupId, JSON.parse(String(fact)) as SavedHead);
-      }
-      for (const { log } of this.#heads.values()) this.#logs = Math.max(this.#logs, log);
-      // After a failed sync the next process reads what may not be on the disk. So all that was read is written anew.
+      const inspected = this.#inspect();
+      if (this.#isForeign(inspected)) return inspected;
+      this.#opened = new LogTables(this.#connect(this.location), this.location, 'write');
+      const kept = this.#verify(this.#opened);
+      if (this.#isForeign(kept)) return kept;
+      // After a failed sync, a process can read data that is not on the disk. The checkpoint writes it again.
       this.#ifThereIsRoom(() => this.#tables.checkpoint());
       this.#ifThereIsRoom(() => this.#reserve.take());
-      const logs = [...this.#heads].map((head) => this.#outline(...head));
-      const entries = logs.reduce((sum, { lengths }) => sum + lengths.length, 0);
-      invariant(entries === this.#tables.countEntries(), 'there are entries that are of no log');
-      return identity && { identity, record, logs };
+      return kept;
     });
   }
 
@@ -102,6 +104,54 @@ export class SqliteMedium implements LogMedium {
   get #tables(): LogTables {
     if (this.#opened === null) throw new SmaltiError('STORAGE_CLOSED', `${this.location} is not open`);
     return this.#opened;
+  }
+
+  /**
+   * Verifies a database that has a write-ahead log, over a read-only connection. Closing a writable connection would merge the
+   * log into the database and delete it, together with the evidence of any damage. Without a log, closing changes nothing.
+   */
+  #inspect(): KeptLogs | null {
+    const file = this.location;
+    if (!existsSync(`${file}-wal`)) return null;
+    const hadIndex = existsSync(`${file}-shm`);
+    try {
+      const tables = new LogTables(new DatabaseSync(file, { readOnly: true }), file, 'inspect');
+      try {
+        return this.#verify(tables);
+      } finally {
+        tables.close();
+      }
+    } catch (error) {
+      if (!lacksWalIndex(error)) throw error;
+      // A full disk must still open. The writable connection needs no index file, and verifies the rest.
+      checkWal(`${file}-wal`);
+      return null;
+    } finally {
+      // A read-only connection leaves its index of the write-ahead log behind.
+      if (!hadIndex) removeFile(`${file}-shm`);
+    }
+  }
+
+  /** Reads and verifies every row. Returns null if the database has no identity yet. */
+  #verify(tables: LogTables): KeptLogs | null {
+    let identity: StoreIdentity | null = null;
+    let record: Uint8Array = new Uint8Array(0);
+    this.#heads.clear();
+    for (const [name, fact] of tables.facts()) {
+      if (name === 'identity') identity = JSON.parse(String(fact)) as StoreIdentity;
+      else if (name === 'record') record = fact as Uint8Array;
+      else this.#heads.set(name as GroupId, JSON.parse(String(fact)) as SavedHead);
+    }
+    for (const { log } of this.#heads.values()) this.#logs = Math.max(this.#logs, log);
+    const logs = [...this.#heads].map((head) => outlineIn(tables, ...head));
+    const entries = logs.reduce((sum, { lengths }) => sum + lengths.length, 0);
+    invariant(entries === tables.countEntries(), 'there are entries that are of no log');
+    return identity && { identity, record, logs };
+  }
+
+  /** True if `storeOver` will refuse these logs as another node's. */
+  #isForeign(kept: KeptLogs | null): boolean {
+    return kept !== null && kept.identity.node !== this.#node;
   }
 
   #keep(changes: readonly LogChange[]): void {
@@ -148,11 +198,6 @@ export class SqliteMedium implements LogMedium {
     return this.#heads.get(group) ?? { log: ++this.#logs, ...fresh };
   }
 
-  #outline(group: GroupId, { log, configuration, ...head }: SavedHead): LogOutline {
-    const [inForce = null] = readFrames(fromHex(configuration ?? ''));
-    return outlineOf({ ...head, group, configuration: inForce }, this.#tables.read(log, 0, END));
-  }
-
   /** Does what can be left for later. */
   #ifThereIsRoom(work: () => void): void {
     try {
@@ -169,4 +214,13 @@ export class SqliteMedium implements LogMedium {
       throw meaningOf(error, this.location);
     }
   }
+}
+
+function outlineIn(
+  tables: LogTables,
+  group: GroupId,
+  { log, configuration, ...head }: SavedHead,
+): LogOutline {
+  const [inForce = null] = readFrames(fromHex(configuration ?? ''));
+  return outlineOf({ ...head, group, configuration: inForce }, tables.read(log, 0, END));
 }

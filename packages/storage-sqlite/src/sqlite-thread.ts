@@ -1,11 +1,12 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import { joinFrames, readFrames } from '@smalti/core';
+import { joinFrames, type PeerId, readFrames } from '@smalti/core';
 import { storageErrorOf } from '@smalti/core/storage';
 import { SqliteMedium } from './sqlite-medium.ts';
 import type { Answer, Question } from './thread-protocol.ts';
 
-/** The thread that has the database: started by `ThreadedMedium` with the path of the file. */
-const medium = new SqliteMedium(workerData as string);
+/** The thread that has the database: started by `ThreadedMedium` with the path of the file and the node's name. */
+const { file, node } = workerData as { readonly file: string; readonly node: PeerId };
+const medium = new SqliteMedium(file, node);
 
 async function answerTo(question: Question): Promise<unknown> {
   switch (question.kind) {

@@ -1,5 +1,13 @@
 import { Worker } from 'node:worker_threads';
-import { type Entry, type GroupId, type Index, joinFrames, readFrames, SmaltiError } from '@smalti/core';
+import {
+  type Entry,
+  type GroupId,
+  type Index,
+  joinFrames,
+  type PeerId,
+  readFrames,
+  SmaltiError,
+} from '@smalti/core';
 import type { KeptLogs, LogChange, LogMedium } from '@smalti/core/storage';
 import type { Answer, Question, SentChange } from './thread-protocol.ts';
 
@@ -21,11 +29,11 @@ export class ThreadedMedium implements LogMedium {
   #waiting: Waiting | null = null;
   #dead: Error | null = null;
 
-  constructor(file: string) {
+  constructor(file: string, node: PeerId) {
     this.location = file;
     // Older versions of Node.js warn that the interface of node:sqlite may change. That is our matter, and not the user's.
     const execArgv = ['--disable-warning=ExperimentalWarning'];
-    this.#thread = new Worker(THREAD, { workerData: file, execArgv, name: 'smalti sqlite' });
+    this.#thread = new Worker(THREAD, { workerData: { file, node }, execArgv, name: 'smalti sqlite' });
     this.#thread.on('message', (answer: Answer) => this.#hear(answer));
     this.#thread.on('error', (error) => this.#end(error));
     this.#thread.on('exit', () => this.#end(new Error('the thread of the database has ended')));

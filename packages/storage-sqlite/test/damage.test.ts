@@ -1,11 +1,12 @@
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { type Entry, ORIGIN, toIncarnation } from '@smalti/core';
+import { type Entry, ORIGIN, toIncarnation, toPeerId } from '@smalti/core';
 import { storageErrorOf } from '@smalti/core/storage';
-import { nodeHasher } from '@smalti/platform-node';
+import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { openSqlite } from '../src/index.ts';
 import { SqliteMedium } from '../src/sqlite-medium.ts';
 import { commands, GROUP, NODE } from './writing.ts';
 
@@ -23,7 +24,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
  */
 async function writeAll(): Promise<readonly Uint8Array[]> {
   const file = join(folder, 'closed.db');
-  const medium = new SqliteMedium(file);
+  const medium = new SqliteMedium(file, NODE);
   await medium.load();
   const identity = { node: NODE, incarnation: toIncarnation('ef'.repeat(16)) };
   await medium.commit([
@@ -42,7 +43,7 @@ async function writeAll(): Promise<readonly Uint8Array[]> {
 
 /** Opens a database, and reads all that it has. */
 async function read(file: string): Promise<readonly Entry[]> {
-  const medium = new SqliteMedium(file);
+  const medium = new SqliteMedium(file, NODE);
   try {
     const last = (await medium.load())?.logs[0]?.last.index ?? ORIGIN.index;
     return await medium.read(GROUP, ORIGIN.index, last);
@@ -140,4 +141,71 @@ it('leaves alone what another program, a newer version or another node has writt
     message: expect.stringContaining(file),
   });
   expect(readFileSync(file, 'utf8')).toBe('dear diary, '.repeat(500));
+});
+
+/** The names and checksums of all files in the folder. */
+function fingerprint(): readonly string[] {
+  return readdirSync(folder).map((name) => `${name} ${nodeHasher.crc32(readFileSync(join(folder, name)))}`);
+}
+
+it.each([
+  ['the write-ahead log', 'killed.db-wal', (bytes: Buffer) => bytes.length >> 1],
+  ['the header of the write-ahead log', 'killed.db-wal', () => 20],
+  ['the header of the database', 'closed.db', () => 3],
+  [
+    'an entry of a closed database',
+    'closed.db',
+    (bytes: Buffer) => bytes.lastIndexOf(Buffer.alloc(100, ENTRIES)),
+  ],
+])('refuses damage in %s every time, and changes no file', async (_, name, offsetIn) => {
+  await writeAll();
+  const bytes = readFileSync(join(folder, name));
+  writeFileSync(join(folder, name), flip(bytes, offsetIn(bytes)));
+  const before = fingerprint();
+  const file = join(folder, name.replace('-wal', ''));
+  for (let start = 0; start < 2; start++) {
+    await expect(read(file)).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
+    expect(fingerprint()).toEqual(before);
+  }
+});
+
+it('leaves an intact write-ahead log alone when the database under it is damaged', async () => {
+  await writeAll();
+  const medium = new SqliteMedium(join(folder, 'closed.db'), NODE);
+  await medium.load();
+  await medium.commit([{ kind: 'record', bytes: Uint8Array.of(1) }]);
+  const file = join(folder, 'again.db');
+  for (const suffix of ['', '-wal']) copyFileSync(join(folder, `closed.db${suffix}`), file + suffix);
+  await medium.close();
+  const bytes = readFileSync(file);
+  writeFileSync(file, flip(bytes, bytes.lastIndexOf(Buffer.alloc(100, ENTRIES))));
+  const before = fingerprint();
+  await expect(read(file)).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
+  expect(fingerprint()).toEqual(before);
+});
+
+it("leaves the write-ahead log of another node's database alone", async () => {
+  await writeAll();
+  const before = fingerprint();
+  const opening = openSqlite({ ...nodePlatform(), file: join(folder, 'killed.db'), node: toPeerId('n2') });
+  await expect(opening).rejects.toMatchObject({ code: 'STORAGE_FOREIGN' });
+  expect(fingerprint()).toEqual(before);
+});
+
+it('opens an empty database that a crash left with an empty write-ahead log', async () => {
+  const file = join(folder, 'empty.db');
+  const database = new DatabaseSync(file);
+  database.exec('PRAGMA journal_mode = WAL');
+  database.close();
+  writeFileSync(`${file}-wal`, '');
+  expect(await read(file)).toEqual([]);
+});
+
+it("asks macOS to flush the drive's cache", async () => {
+  const file = join(folder, 'synced.db');
+  const database = new DatabaseSync(file);
+  const medium = new SqliteMedium(file, NODE, () => database);
+  await medium.load();
+  expect(database.prepare('PRAGMA fullfsync').get()).toEqual({ fullfsync: 1 });
+  await medium.close();
 });

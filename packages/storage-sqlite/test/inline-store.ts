@@ -35,7 +35,7 @@ class InlineHarness implements LogStoreHarness {
     const mortal: Pick<Scheduler, 'endOfTurn'> = {
       endOfTurn: (work) => scheduler.endOfTurn(() => life === this.#lives && work()),
     };
-    return await storeOver(new SqliteMedium(this.#file, connect), {
+    return await storeOver(new SqliteMedium(this.#file, node, connect), {
       random,
       scheduler: mortal,
       node,

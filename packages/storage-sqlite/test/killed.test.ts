@@ -2,9 +2,12 @@ import { logStoreSuite, registerCases } from '@smalti/compliance';
 import { childProcessLogStore } from '@smalti/compliance/child-process';
 import { describe, it } from 'vitest';
 
-const killed = childProcessLogStore({ program: new URL('./sqlite-process.ts', import.meta.url) });
+const killed = childProcessLogStore({
+  program: new URL('./sqlite-process.ts', import.meta.url),
+  abilities: ['reopen', 'crash', 'lock', 'foreign', 'files'],
+});
 // What a process has to do with: the database in its thread is killed while it writes, and closed, and locked.
-const ids = ['reopen', 'crash-completed', 'crash-anywhere', 'lock'].map((id) => `log-store/${id}`);
+const ids = ['reopen', 'crash-completed', 'crash-anywhere', 'lock', 'refusal'].map((id) => `log-store/${id}`);
 const cases = logStoreSuite(killed, { seeds: 1 }).filter(({ id }) => ids.includes(id));
 
 registerCases({ describe, it }, 'the suite of log stores, on a real disk, killed', cases);

@@ -1,6 +1,6 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { PeerId } from '@smalti/core';
@@ -17,8 +17,11 @@ export interface ChildProcessLogStore {
   readonly program: URL;
   /** What `open` is given besides; it has to survive JSON. */
   readonly options?: unknown;
-  /** Default: `reopen`, `crash`, `lock`, `foreign`. The others need a hand on the disk, and cannot be declared here. */
-  readonly abilities?: readonly ('reopen' | 'crash' | 'lock' | 'foreign')[];
+  /**
+   * Default: `reopen`, `crash`, `lock`, `foreign`. Add `files` unless the store's library writes files, such as a diagnostic log,
+   * at every start. The other abilities need control of the disk, and cannot be declared here.
+   */
+  readonly abilities?: readonly ('reopen' | 'crash' | 'lock' | 'foreign' | 'files')[];
   /** Where directories are made. Default: the system's for temporary files. */
   readonly directory?: string;
 }
@@ -100,6 +103,23 @@ class ChildHarness implements LogStoreHarness {
 
   breakDown(): Promise<void> {
     return Promise.reject(new ComplianceError('the disk of a child process cannot be broken'));
+  }
+
+  async readFiles(): Promise<ReadonlyMap<string, Uint8Array>> {
+    const files = new Map<string, Uint8Array>();
+    const entries = await readdir(this.#directory, { recursive: true, withFileTypes: true });
+    const paths = entries
+      .filter((entry) => entry.isFile())
+      .map(({ parentPath, name }) => join(parentPath, name));
+    for (const path of paths.sort()) files.set(relative(this.#directory, path), await readFile(path));
+    return files;
+  }
+
+  async flipBit(path: string, offset: number): Promise<void> {
+    const file = join(this.#directory, path);
+    const bytes = await readFile(file);
+    bytes.writeUInt8(bytes.readUInt8(offset) ^ 1, offset);
+    await writeFile(file, bytes);
   }
 
   async dispose(): Promise<void> {

@@ -7,6 +7,8 @@ const NEEDS = {
   fill: 'full',
   free: 'full',
   breakDown: 'failure',
+  readFiles: 'files',
+  flipBit: 'files',
 } as const satisfies Partial<Record<keyof LogStoreHarness, LogStoreAbility>>;
 
 /** A harness that refuses what its factory has not declared: no case can lean on an ability that it does not name. */

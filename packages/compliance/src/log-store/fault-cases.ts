@@ -1,5 +1,6 @@
 import { type GroupLog, SmaltiError } from '@smalti/core';
 import { check, refused, same } from '../suite/expect.ts';
+import { checkRefusalOfDamage } from '../suite/refusal.ts';
 import type { Bench } from './bench.ts';
 import type { LogStoreCase } from './case-list.ts';
 import { commands, groupOf, hardState, NODE, OTHER_NODE } from './entries.ts';
@@ -121,9 +122,35 @@ export const faultCases: readonly LogStoreCase[] = [
         message.includes(NODE) && message.includes(OTHER_NODE),
         `"${message}" should name ${NODE} and ${OTHER_NODE}`,
       );
+      await refused(
+        bench.harness.drive(bench.harness.open(OTHER_NODE)),
+        'STORAGE_FOREIGN',
+        'opening as another node again',
+      );
       const again = await bench.open();
       same(again.identity, identity, 'the identity');
       await bench.expect(await bench.group(again, groupOf(1)), after(EMPTY, change));
+    },
+  },
+  {
+    id: 'refusal',
+    title: 'changes no file when it refuses damaged data, and refuses it again at the next start',
+    requires: ['files', 'crash'],
+    seeded: true,
+    async run(bench, seed) {
+      const { log } = await bench.openLog();
+      for (let index = 1; index <= 12; index++) {
+        const write = { entries: commands(index, index, 1, 700), hardState: hardState(index, 'n1') };
+        await bench.make(log, { kind: 'write', write });
+      }
+      await bench.harness.crash(seed);
+      await checkRefusalOfDamage(bench.harness, seed, async () => {
+        try {
+          await bench.open();
+        } finally {
+          await bench.harness.crash(seed);
+        }
+      });
     },
   },
 ];

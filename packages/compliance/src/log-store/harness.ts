@@ -1,4 +1,5 @@
 import type { LogStore, PeerId } from '@smalti/core';
+import type { StoreFiles } from '../suite/refusal.ts';
 
 /**
  * What a log store can be tested for.
@@ -8,12 +9,13 @@ import type { LogStore, PeerId } from '@smalti/core';
  * - `full`: the harness can leave the store without space, and give space back;
  * - `failure`: the harness can let the medium fail;
  * - `lock`: a second opening is refused;
- * - `foreign`: opening as another node is refused.
+ * - `foreign`: opening as another node is refused;
+ * - `files`: the harness can read and damage the files of a store that is not open.
  */
-export type LogStoreAbility = 'reopen' | 'crash' | 'full' | 'failure' | 'lock' | 'foreign';
+export type LogStoreAbility = 'reopen' | 'crash' | 'full' | 'failure' | 'lock' | 'foreign' | 'files';
 
 /** A log store under test, on a fresh medium of its own. */
-export interface LogStoreHarness {
+export interface LogStoreHarness extends StoreFiles {
   /**
    * Opens the store on this medium, as that node. The store that was opened before was closed, or has crashed, except
    * where `lock` is tested.

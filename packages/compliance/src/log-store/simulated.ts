@@ -1,5 +1,6 @@
 import type { LogStore, PeerId } from '@smalti/core';
 import { type SimDiskOptions, type SimPorts, SimRandom, Simulation } from '@smalti/simulator';
+import { simulatedFiles } from '../suite/refusal.ts';
 import type { LogStoreAbility, LogStoreFactory, LogStoreHarness } from './harness.ts';
 
 /** A log store that does everything through the ports. */
@@ -17,7 +18,7 @@ export interface SimulatedLogStore {
   readonly tornSectors?: boolean;
 }
 
-const ALL: readonly LogStoreAbility[] = ['reopen', 'crash', 'full', 'failure', 'lock', 'foreign'];
+const ALL: readonly LogStoreAbility[] = ['reopen', 'crash', 'full', 'failure', 'lock', 'foreign', 'files'];
 
 /** A factory for stores over the ports: each on a simulated node, with virtual time and exact crashes. */
 export function simulatedLogStore(store: SimulatedLogStore): LogStoreFactory {
@@ -53,6 +54,7 @@ function harnessOf({ open, disk, tornSectors = false }: SimulatedLogStore, seed:
       const kind = new SimRandom(faultSeed).pick(['write', 'sync'] as const);
       node.disk.fail({ kind, times: Number.POSITIVE_INFINITY });
     },
+    ...simulatedFiles(node.disk),
     async dispose() {},
   };
 }

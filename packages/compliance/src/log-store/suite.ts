@@ -13,7 +13,15 @@ import type { LogStoreAbility, LogStoreFactory } from './harness.ts';
 import { recordCases } from './record-cases.ts';
 import { reopenCases } from './reopen-cases.ts';
 
-const ABILITIES: readonly LogStoreAbility[] = ['reopen', 'crash', 'full', 'failure', 'lock', 'foreign'];
+const ABILITIES: readonly LogStoreAbility[] = [
+  'reopen',
+  'crash',
+  'full',
+  'failure',
+  'lock',
+  'foreign',
+  'files',
+];
 
 /** How thorough the suite is. */
 export interface LogStoreSuiteOptions {

@@ -1,4 +1,5 @@
 import type { SnapshotStore } from '@smalti/core';
+import type { StoreFiles } from '../suite/refusal.ts';
 
 /**
  * What a snapshot store can be tested for.
@@ -8,12 +9,13 @@ import type { SnapshotStore } from '@smalti/core';
  * - `full`: the harness can leave the store without space, and give space back;
  * - `failure`: the harness can let the medium fail;
  * - `lock`: a second opening is refused;
- * - `damage`: the harness can damage bytes on the medium.
+ * - `damage`: the harness can damage bytes on the medium;
+ * - `files`: the harness can read and damage the files of a store that is not open.
  */
-export type SnapshotStoreAbility = 'reopen' | 'crash' | 'full' | 'failure' | 'lock' | 'damage';
+export type SnapshotStoreAbility = 'reopen' | 'crash' | 'full' | 'failure' | 'lock' | 'damage' | 'files';
 
 /** A snapshot store under test, on a fresh medium of its own. */
-export interface SnapshotStoreHarness {
+export interface SnapshotStoreHarness extends StoreFiles {
   /** Opens the store on this medium. The one before was closed, or has crashed, except where `lock` is tested. */
   open(): Promise<SnapshotStore>;
   /** Lets time go on until the work is settled. */

@@ -1,5 +1,6 @@
 import { SimRandom } from '@smalti/simulator';
 import { check, refused, same } from '../suite/expect.ts';
+import { checkRefusalOfDamage } from '../suite/refusal.ts';
 import type { Bench } from './bench.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import { type Checkpoint, checkpoint } from './checkpoints.ts';
@@ -112,6 +113,25 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
       await bench.commit(store, kept.manifest);
       await bench.expectWhole(store, kept);
       lease.release();
+    },
+  },
+  {
+    id: 'refusal',
+    title: 'changes no file when it refuses damaged data, and refuses it again at the next start',
+    requires: ['files', 'crash'],
+    seeded: true,
+    async run(bench, seed) {
+      const store = await bench.open();
+      await bench.keep(store, checkpoint(10));
+      await bench.keep(store, checkpoint(20));
+      await bench.harness.crash(seed);
+      await checkRefusalOfDamage(bench.harness, seed, async () => {
+        try {
+          await bench.open();
+        } finally {
+          await bench.harness.crash(seed);
+        }
+      });
     },
   },
 ];

@@ -1,5 +1,6 @@
 import type { SnapshotStore } from '@smalti/core';
 import { type SimDiskOptions, type SimPorts, SimRandom, Simulation } from '@smalti/simulator';
+import { simulatedFiles } from '../suite/refusal.ts';
 import type { SnapshotStoreAbility, SnapshotStoreFactory, SnapshotStoreHarness } from './harness.ts';
 
 /** A snapshot store that does everything through the ports. */
@@ -14,7 +15,15 @@ export interface SimulatedSnapshotStore {
   readonly tornSectors?: boolean;
 }
 
-const ALL: readonly SnapshotStoreAbility[] = ['reopen', 'crash', 'full', 'failure', 'lock', 'damage'];
+const ALL: readonly SnapshotStoreAbility[] = [
+  'reopen',
+  'crash',
+  'full',
+  'failure',
+  'lock',
+  'damage',
+  'files',
+];
 
 /** A factory for stores over the ports: each on a simulated node, with virtual time and exact crashes. */
 export function simulatedSnapshotStore(store: SimulatedSnapshotStore): SnapshotStoreFactory {
@@ -65,6 +74,7 @@ function harnessOf(store: SimulatedSnapshotStore, seed: number): SnapshotStoreHa
         }
       }
     },
+    ...simulatedFiles(node.disk),
     async dispose() {},
   };
 }

@@ -7,7 +7,15 @@ import type { SnapshotStoreAbility, SnapshotStoreFactory } from './harness.ts';
 import { mediumCases } from './medium-cases.ts';
 import { plainCases } from './plain-cases.ts';
 
-const ABILITIES: readonly SnapshotStoreAbility[] = ['reopen', 'crash', 'full', 'failure', 'lock', 'damage'];
+const ABILITIES: readonly SnapshotStoreAbility[] = [
+  'reopen',
+  'crash',
+  'full',
+  'failure',
+  'lock',
+  'damage',
+  'files',
+];
 
 /** How thorough the suite is. */
 export interface SnapshotStoreSuiteOptions {

@@ -5,7 +5,7 @@ import { openStore } from '../src/index.ts';
 // On a simulated disk: it loses power at every step, and then whatever was not synced.
 const store = simulatedLogStore({
   // Add 'full' when the store can go on after its disk was full.
-  abilities: ['reopen', 'crash', 'failure', 'lock', 'foreign'],
+  abilities: ['reopen', 'crash', 'failure', 'lock', 'foreign', 'files'],
   open: (ports, node) => openStore(ports.disk, ports.random, node),
 });
 
