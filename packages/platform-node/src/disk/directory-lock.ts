@@ -7,6 +7,7 @@ import { toDiskError } from './disk-errors.ts';
 import { lockFile } from './file-lock.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
 import { isSocketHeld, lockSocket, type SocketLock } from './socket-lock.ts';
+import { whenGranted } from './until-granted.ts';
 
 /*
  * A lock is two, taken in this order and given back in the other:
@@ -77,7 +78,8 @@ async function takeSocket(found: BigIntStats, folder: string, name: string): Pro
   const socket = await lockSocket(found, name);
   if (socket === null) throw await locked(folder, name);
   try {
-    await writeFile(join(folder, name), `process ${process.pid} on ${hostname()}\n`, { mode: PRIVATE_FILE });
+    const holder = `process ${process.pid} on ${hostname()}\n`;
+    await whenGranted(() => writeFile(join(folder, name), holder, { mode: PRIVATE_FILE }));
   } catch (error) {
     // A full disk is opened all the same: what is on it may be what makes room.
     if (toDiskError(error as Error, name).code !== 'full') {

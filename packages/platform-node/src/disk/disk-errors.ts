@@ -6,6 +6,9 @@ import { DiskError, type DiskErrorCode } from '@smalti/core';
  */
 const LACKING: ReadonlySet<string> = new Set(['EMFILE', 'ENFILE', 'ENOMEM', 'ENOBUFS', 'EAGAIN', 'EINTR']);
 
+/** What Windows returns while a virus scanner, an indexer or a backup program has the file open. */
+const BUSY: ReadonlySet<string> = new Set(['EPERM', 'EBUSY', 'EACCES']);
+
 const CODES: Readonly<Record<string, DiskErrorCode>> = {
   ENOSPC: 'full',
   EDQUOT: 'full',
@@ -33,6 +36,11 @@ const CODES: Readonly<Record<string, DiskErrorCode>> = {
 /** True if the same call can succeed later, and nothing has happened. */
 export function isLacking(error: Error): boolean {
   return LACKING.has((error as NodeJS.ErrnoException).code ?? '');
+}
+
+/** True if the call may have failed only because another program has the file open. */
+export function mayBeBusy(error: Error): boolean {
+  return BUSY.has((error as NodeJS.ErrnoException).code ?? '');
 }
 
 /** What an error of the system means. What is not known to be harmless is `io`. */

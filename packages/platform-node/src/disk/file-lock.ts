@@ -51,7 +51,8 @@ export function lockFile(file: string): FileLock {
   } catch {
     return lock;
   } finally {
-    fs.rmSync(unknown, { force: true });
+    // With `recursive`, Node.js retries while a virus scanner has the new file open.
+    fs.rmSync(unknown, { force: true, recursive: true, maxRetries: 5 });
   }
 }
 

@@ -132,7 +132,7 @@ class NodeDisk implements Disk {
         fs.fsync(descriptor, (syncError) => {
           // Windows cannot sync a folder; NTFS keeps names in its own journal.
           const error = process.platform === 'win32' ? null : syncError;
-          fs.close(descriptor, () => done(error === null ? null : toSyncError(error, path)));
+          fs.close(descriptor, () => done(error ? toSyncError(error, path) : null));
         });
       },
     );

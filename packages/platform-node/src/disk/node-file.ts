@@ -88,7 +88,7 @@ export class NodeFile implements DiskFile {
     const finished = this.#begin(done);
     if (finished === null) return;
     fs.fstat(this.#descriptor, (error, stats) => {
-      if (error !== null) finished(toDiskError(error, this.path));
+      if (error) finished(toDiskError(error, this.path));
       else this.#fill(stats.size, stats.size, length, finished);
     });
   }
@@ -169,8 +169,8 @@ export class NodeFile implements DiskFile {
     }
     const changes = this.#changes;
     fs.fdatasync(this.#descriptor, (error) => {
-      if (error === null) this.#lasting = Math.max(this.#lasting, changes);
-      done(error === null ? this.#syncFailed : this.#failedSync(error));
+      if (!error) this.#lasting = Math.max(this.#lasting, changes);
+      done(error ? this.#failedSync(error) : this.#syncFailed);
     });
   }
 
@@ -218,8 +218,9 @@ export class NodeFile implements DiskFile {
     });
   }
 
-  #mapped(error: Error | null): DiskError | null {
-    return error === null ? null : toDiskError(error, this.path);
+  /** Deno reports success with undefined where Node.js passes null. */
+  #mapped(error: Error | null | undefined): DiskError | null {
+    return error ? toDiskError(error, this.path) : null;
   }
 
   #closedError(): DiskError {

@@ -18,6 +18,8 @@ import { join } from 'node:path';
 
 /** How long the owner of a socket file has to answer. */
 const PROBE_MS = 1000;
+/** The limit of macOS and the BSDs. A longer path is rejected, or truncated so that different locks collide. */
+const MAX_SOCKET_PATH_BYTES = 103;
 
 /** A lock that is held until it is released, or the process ends. */
 export interface SocketLock {
@@ -44,7 +46,9 @@ function addressOf(folder: BigIntStats, name: string): string {
   const key = createHash('sha256').update(`${folder.dev}:${folder.ino}:${name}`).digest('hex').slice(0, 32);
   if (process.platform === 'linux') return `\0smalti-${key}`;
   if (process.platform === 'win32') return `\\\\.\\pipe\\smalti-${key}`;
-  return join(tmpdir(), `smalti-${key}.sock`);
+  const file = `smalti-${key}.sock`;
+  const path = join(tmpdir(), file);
+  return Buffer.byteLength(path) <= MAX_SOCKET_PATH_BYTES ? path : join('/tmp', file);
 }
 
 /** Null if the address is in use. */

@@ -29,7 +29,7 @@ export class SyncedWriter {
     }
     const write = (at: number): void => {
       fs.write(descriptor, bytes, at, bytes.length - at, offset + at, (error, count) => {
-        if (error !== null) done(error);
+        if (error) done(error);
         else if (at + count === bytes.length) done(null);
         else if (count === 0) done(new Error('nothing could be written'));
         else write(at + count);
@@ -59,7 +59,7 @@ export class SyncedWriter {
       fs.constants.O_WRONLY | fs.constants.O_DSYNC,
       (error, descriptor) => {
         this.#opening = false;
-        if (error === null) this.#descriptor = descriptor;
+        if (!error) this.#descriptor = descriptor;
         this.#whenOpened?.();
       },
     );

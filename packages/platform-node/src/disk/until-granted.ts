@@ -1,32 +1,51 @@
-import { isLacking } from './disk-errors.ts';
+import { isLacking, mayBeBusy } from './disk-errors.ts';
 
-/** How long a call is put off that the system has no means for, in milliseconds. */
-const PAUSE_MS = 100;
-/** After so many times it is said, and then after each so many more. */
-const SAID_FIRST = 10;
-const SAID_AGAIN = 600;
+const RETRY_MS = 100;
+/** A lack of resources is reported after this many attempts, and again after every `WARN_EVERY_ATTEMPTS`. */
+const WARN_AFTER_ATTEMPTS = 10;
+const WARN_EVERY_ATTEMPTS = 600;
+/** How long a busy file is retried on Windows. */
+const MAX_BUSY_WINDOWS_MS = 10_000;
+/** Elsewhere these errors usually mean wrong permissions, but the directory may be shared by a Windows host. */
+const MAX_BUSY_MS = 1_000;
 
-/** A call of `node:fs`, but for its callback. */
-export type SystemCall<T> = (done: (error: Error | null, value: T) => void) => void;
+/** A call of `node:fs`, without its callback. On success, Node.js passes null as the error and Deno may pass undefined. */
+export type SystemCall<T> = (done: (error: Error | null | undefined, value: T) => void) => void;
 
 /**
- * Makes a call until the system has the means for it. Whoever runs out of descriptors or memory gets some back when others
- * are done, and a store that was told of an error would have to give up what is well on its disk.
+ * Retries a file system call through temporary errors, which would otherwise stop a store whose data is intact. A lack of
+ * descriptors or memory is retried without limit, and a file that another program holds open for a bounded time.
  */
 export function untilGranted<T>(call: SystemCall<T>, done: (error: Error | null, value: T) => void): void {
-  let times = 0;
+  let lackingAttempts = 0;
+  let busyMs = 0;
   const attempt = (): void => {
     call((error, value) => {
-      if (error === null || !isLacking(error)) {
-        done(error, value);
-        return;
-      }
-      times += 1;
-      if (times % SAID_AGAIN === SAID_FIRST) warn(error);
-      setTimeout(attempt, PAUSE_MS);
+      if (error && isLacking(error)) {
+        lackingAttempts += 1;
+        if (lackingAttempts % WARN_EVERY_ATTEMPTS === WARN_AFTER_ATTEMPTS) warn(error);
+        setTimeout(attempt, RETRY_MS);
+      } else if (error && mayBeBusy(error) && busyMs < maxBusyMs()) {
+        busyMs += RETRY_MS;
+        setTimeout(attempt, RETRY_MS);
+      } else done(error ?? null, value);
     });
   };
   attempt();
+}
+
+/** Retries a call of `node:fs/promises` as {@link untilGranted} does. */
+export function whenGranted(call: () => Promise<unknown>): Promise<void> {
+  return new Promise((resolve, reject) => {
+    untilGranted<void>(
+      (done) => void call().then(() => done(null), done as (error: Error) => void),
+      (error) => (error === null ? resolve() : reject(error)),
+    );
+  });
+}
+
+function maxBusyMs(): number {
+  return process.platform === 'win32' ? MAX_BUSY_WINDOWS_MS : MAX_BUSY_MS;
 }
 
 function warn(error: Error): void {
