@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net';
+import type { LookupFunction, Socket } from 'node:net';
 import type { Lane, Refusal } from '@smalti/core';
 import { WebSocket } from 'ws';
 import { parseAddress, showAddress } from './address.ts';
@@ -18,6 +18,7 @@ export interface DiallerParts {
   /** Without `tls`: reach also those who have it. */
   readonly followTls: boolean;
   readonly maxMessageBytes: number;
+  readonly lookup: LookupFunction;
 }
 
 /** The same of one try. */
@@ -32,10 +33,12 @@ export class Dialler {
   #tls: WsTlsOptions | undefined;
   readonly #follows: boolean;
   readonly #maxMessageBytes: number;
+  readonly #lookup: LookupFunction;
   /** Where TLS was spoken the last time, though this node has none. */
   readonly #secured = new Set<string>();
 
-  constructor({ tls, followTls, maxMessageBytes }: DiallerParts) {
+  constructor({ tls, followTls, maxMessageBytes, lookup }: DiallerParts) {
+    this.#lookup = lookup;
     this.#tls = tls;
     this.#follows = followTls && tls === undefined;
     this.#maxMessageBytes = maxMessageBytes;
@@ -90,6 +93,7 @@ export class Dialler {
     const ws = new WebSocket(url, {
       ...commonSettings(this.#maxMessageBytes),
       ...this.#tlsSettings(),
+      lookup: this.#lookup,
       generateMask: noMask,
       followRedirects: false,
     });

@@ -16,6 +16,8 @@ import { commonSettings, PATHS, refuseOddPair } from './ws-settings.ts';
 
 /** Bytes of an HTTP request's head. */
 const MAX_HTTP_HEAD = 8 * 1024;
+/** Errors of an address or name that the machine may still get, from DHCP, a VPN or a name server. */
+const NOT_YET_ASSIGNED: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAI_AGAIN', 'ENOTFOUND']);
 const ADVICE =
   'This is a node of a Smalti cluster. It speaks WebSocket to its peers, and nothing to anyone else.\n';
 
@@ -189,10 +191,11 @@ function cannotListen(error: NodeJS.ErrnoException, at: HostPort): SmaltiError {
   }
   return new SmaltiError(
     'BAD_OPTION',
-    `cannot listen at ${address}: ${error.message}: use an address of this machine`,
+    `cannot listen at ${address}: ${error.message}: use an address of this machine, or try again when it is assigned`,
     {
       cause: error,
       details,
+      retryable: NOT_YET_ASSIGNED.has(error.code ?? ''),
     },
   );
 }

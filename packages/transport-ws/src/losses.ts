@@ -3,7 +3,7 @@ import type { Refusal } from '@smalti/core';
 const CODES: Readonly<Record<string, readonly [Refusal['code'], string]>> = {
   ECONNREFUSED: ['LINK_LOST', 'nobody listens there: check the address, and that the node runs'],
   ENOTFOUND: ['LINK_LOST', 'there is no host of that name: check the address'],
-  EAI_AGAIN: ['LINK_LOST', 'the name of the host cannot be resolved now'],
+  EAI_AGAIN: ['LINK_LOST', 'the host name lookup failed or timed out: check the name servers'],
   ETIMEDOUT: ['LINK_LOST', 'no answer: check the address, and firewalls between'],
   EHOSTUNREACH: ['LINK_LOST', 'there is no way to that host'],
   ENETUNREACH: ['LINK_LOST', 'there is no way to that network'],

@@ -16,6 +16,7 @@ import { addressOption, isLoopback, isWildcard, parseAddress } from './address.t
 import { Admission, remoteOf } from './admission.ts';
 import { BulkLanes } from './bulk-lanes.ts';
 import { Dialler } from './dialler.ts';
+import { HostResolver } from './host-resolver.ts';
 import { Listener } from './listener.ts';
 import {
   DEFAULT_WS_LIMITS,
@@ -32,6 +33,8 @@ const LAST_TRY_MS = 3_000;
 /** What a handshake may take, in milliseconds: some five ways there and back. */
 const HANDSHAKE_MS = 1_000;
 const LOCAL_HANDSHAKE_MS = 250;
+/** The share of `handshakeMs` that a name lookup may take: the dial then fails with an error that names the cause. */
+const LOOKUP_SHARE = 0.8;
 const CUT_OFF = 'this node was cut off from all others, for a rehearsal';
 
 /** A {@link Transport} over WebSockets. */
@@ -66,7 +69,8 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     const connect = (address: string, events: LinkEvents): Link => this.#connect(address, events);
     this.#board = new Switchboard({ clock, scheduler, random, hasher, logger, limits: this.limits, connect });
     const turnedAway = this.#board.turnedAway.bind(this.#board);
-    this.#dialler = new Dialler({ tls, followTls, maxMessageBytes: this.maxMessageBytes });
+    const { lookup } = new HostResolver(clock, this.limits.handshakeMs * LOOKUP_SHARE);
+    this.#dialler = new Dialler({ tls, followTls, maxMessageBytes: this.maxMessageBytes, lookup });
     const dialler = this.#dialler;
     this.#bulk = new BulkLanes(hasher, { dialler, clock, random, logger, limits: this.limits });
     this.#admission = new Admission(clock, this.limits, turnedAway);
@@ -227,7 +231,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
  * Makes a transport over WebSockets, and listens where it is told to.
  *
  * @throws SmaltiError `ADDRESS_IN_USE` if another process has the port; `BAD_OPTION` if an address is none, or is not one of
- * this machine.
+ * this machine. That error is `retryable` if the machine may still get the address, as during boot.
  *
  * @example
  * ```ts

@@ -1,0 +1,75 @@
+import { type LookupAddress, type LookupOptions, promises } from 'node:dns';
+import type { LookupFunction } from 'node:net';
+import type { Clock } from '@smalti/core';
+
+/** How long a dial waits for a fresh answer before it uses the previous one. */
+const MAX_REFRESH_WAIT_MS = 250;
+/** Peers come and go, so the least recently resolved names are forgotten beyond this number. */
+const MAX_KNOWN_HOSTS = 1024;
+
+/** Resolves a host name to all of its addresses. */
+export type Resolve = (host: string, options: LookupOptions) => Promise<LookupAddress[]>;
+
+type Answer = LookupAddress[] | NodeJS.ErrnoException;
+
+const resolveBySystem: Resolve = (host, options) => promises.lookup(host, { ...options, all: true });
+
+/**
+ * Resolves the names of peers so that a slow name server delays only the first connection.
+ *
+ * A lookup cannot be cancelled, and occupies a thread of the pool that the disk also uses. So each name has at most one lookup in
+ * flight, and its answer is kept even if the dial that asked has timed out. Every dial asks again, because the peer may have moved.
+ */
+export class HostResolver {
+  readonly #clock: Clock;
+  readonly #timeoutMs: number;
+  readonly #resolve: Resolve;
+  readonly #known = new Map<string, LookupAddress[]>();
+  /** The dials that wait for each lookup in flight. */
+  readonly #waiting = new Map<string, Set<(answer: Answer) => void>>();
+
+  /** @param timeoutMs how long a dial waits for a name that was never resolved. */
+  constructor(clock: Clock, timeoutMs: number, resolve = resolveBySystem) {
+    this.#clock = clock;
+    this.#timeoutMs = timeoutMs;
+    this.#resolve = resolve;
+  }
+
+  /** The `lookup` option of `net.connect`. */
+  readonly lookup: LookupFunction = (host, options, done) => {
+    const waiting = this.#waiting.get(host) ?? this.#start(host, options);
+    const finish = (answer: Answer): void => {
+      timer.cancel();
+      waiting.delete(finish);
+      const result = Array.isArray(answer) ? answer : (this.#known.get(host) ?? answer);
+      if (!Array.isArray(result)) done(result, []);
+      else if (options.all) done(null, result);
+      else done(null, result[0]?.address ?? '', result[0]?.family);
+    };
+    const timer = this.#clock.setTimer(this.#known.has(host) ? MAX_REFRESH_WAIT_MS : this.#timeoutMs, () => {
+      finish(Object.assign(new Error(`the lookup of ${host} timed out`), { code: 'EAI_AGAIN' }));
+    });
+    waiting.add(finish);
+  };
+
+  #start(host: string, options: LookupOptions): Set<(answer: Answer) => void> {
+    const waiting = new Set<(answer: Answer) => void>();
+    this.#waiting.set(host, waiting);
+    const settle = (answer: Answer): void => {
+      this.#waiting.delete(host);
+      this.#remember(host, answer);
+      for (const finish of waiting) finish(answer);
+    };
+    this.#resolve(host, options).then(settle, settle);
+    return waiting;
+  }
+
+  #remember(host: string, answer: Answer): void {
+    // A name server that fails says nothing about the host. One that denies the name does.
+    if (!Array.isArray(answer) && answer.code !== 'ENOTFOUND') return;
+    this.#known.delete(host);
+    if (Array.isArray(answer)) this.#known.set(host, answer);
+    const [oldest] = this.#known.keys();
+    if (this.#known.size > MAX_KNOWN_HOSTS && oldest !== undefined) this.#known.delete(oldest);
+  }
+}
