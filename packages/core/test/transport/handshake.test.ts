@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import {
+  Acceptor,
   BondRefused,
   type Challenge,
   encodeHandshake,
@@ -67,6 +68,21 @@ describe('a handshake', () => {
     expect(refused.code).toBe(code);
     expect(refused.quiet).toBe(false);
     expect(refused.message).toMatch(/: /);
+  });
+
+  test('does not blame the key when the dialled node has no group open', () => {
+    const starting = new Acceptor({
+      candidates: [],
+      hasher: undefined as never,
+      random: undefined as never,
+      binding: NO_BINDING,
+      admit: () => {},
+    });
+    const refused = refusal(() => starting.receive(opener(party('n1')).start()));
+    expect([refused.code, refused.told]).toEqual([
+      'LINK_LOST',
+      expect.stringContaining('starting or stopping'),
+    ]);
   });
 
   test('names both ranges of versions, and both processes of one identity', () => {

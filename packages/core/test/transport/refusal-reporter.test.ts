@@ -25,3 +25,24 @@ it('the same reason is a warning once a minute, from whichever port it comes, an
   expect(warnings).toEqual(['a:1', 'a:3', 'a:5']);
   expect(heard).toEqual(['a:1', 'a:2', 'a:3', 'a:4', 'a:5']);
 });
+
+it('warns of an absent peer only after 30 seconds, and of a wrong key at once', () => {
+  let now = 0;
+  const warnings: string[] = [];
+  const logger = {
+    ...silentLogger,
+    warn: (_: string, fields = {}) => warnings.push(`${now} ${(fields as Refusal).code}`),
+  };
+  const group = { network: 'test', line: { refused: () => {} } } as never;
+  const reporter = new RefusalReporter({ now: () => now } as never, logger, []);
+  const dial = (at: number, code: Refusal['code']): void => {
+    now = at;
+    reporter.dialled(group, { code, detail: 'refused', address: 'a:1', claimed: null });
+  };
+  for (const at of [0, 29_999, 30_000, 40_000]) dial(at, 'LINK_LOST');
+  reporter.reached(group, 'a:1');
+  reporter.came(null, { code: 'LINK_LOST', detail: 'reset', address: 'a:2', claimed: null });
+  dial(50_000, 'LINK_LOST');
+  dial(50_001, 'UNKNOWN_GROUP');
+  expect(warnings).toEqual(['30000 LINK_LOST', '50001 UNKNOWN_GROUP']);
+});

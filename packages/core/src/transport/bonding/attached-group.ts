@@ -42,7 +42,8 @@ export class AttachedGroup implements TransportGroup {
     if (this.#closed || this.#dials.has(address)) return;
     const { clock, random, limits } = this.#board.parts;
     const attempt = (dial: Dial): void => this.#board.open(this, dial);
-    const dial = new Dial({ address, clock, random, limits, attempt });
+    const reached = (): void => this.#board.refusals.reached(this, address);
+    const dial = new Dial({ address, clock, random, limits, attempt, reached });
     this.#dials.set(address, dial);
     // Not within this call: a transport that knows at once that nobody is there must not answer within it.
     this.#board.parts.scheduler.endOfTurn(() => dial.start());

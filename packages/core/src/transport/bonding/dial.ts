@@ -14,6 +14,8 @@ export interface DialParts {
   readonly limits: BondLimits;
   /** Begins a handshake. Exactly one of the outcomes below follows, later. */
   attempt(dial: Dial): void;
+  /** Called when a bond exists with the node at the address. */
+  reached(): void;
 }
 
 /** One address that one group wants a bond with, and when to try it next. */
@@ -52,6 +54,7 @@ export class Dial {
   /** There is a bond with whoever is there, by this dial or by another way. */
   rests(key: MemberKey): void {
     this.#rest = key;
+    this.#parts.reached();
     this.#bondedAt = this.#parts.clock.now();
   }
 

@@ -7,6 +7,20 @@ const BURST = 32;
 const PER_SECOND = 8;
 /** A node with another key tries for hours: the same reason is a warning once in so many milliseconds. */
 const AGAIN_MS = 60_000;
+/** A peer that cannot be reached is probably starting or restarting. It is a warning only after this time. */
+const UNREACHABLE_GRACE_MS = 30_000;
+
+/** The dials to one address that have failed in a row. */
+interface FailedDials {
+  readonly since: number;
+  /** The last log line, with its level. */
+  readonly line: string;
+}
+
+/** True if the peer is absent, rather than configured differently. */
+function isAbsence({ code }: Refusal): boolean {
+  return code === 'LINK_LOST' || code === 'DEPARTED';
+}
 
 /**
  * Tells the operator and the groups of refusals. Those that strangers cause are counted instead once there are too
@@ -19,7 +33,7 @@ export class RefusalReporter {
   #tokens = BURST;
   #filledAt: number;
   #untold = 0;
-  readonly #lastDialled = new Map<string, string>();
+  readonly #failedDials = new Map<string, FailedDials>();
   /** When each reason of those that came was a warning. */
   readonly #warnedAt = new Map<string, number>();
 
@@ -45,6 +59,10 @@ export class RefusalReporter {
   }
 
   #log(refusal: Refusal, now: number): void {
+    if (isAbsence(refusal)) {
+      this.#logger.debug('an incoming connection ended during its handshake', { ...refusal });
+      return;
+    }
     const reason = `${refusal.code} ${refusal.detail}`;
     if (now - (this.#warnedAt.get(reason) ?? Number.NEGATIVE_INFINITY) < AGAIN_MS) {
       this.#logger.debug('refused an incoming bond again', { ...refusal });
@@ -57,15 +75,24 @@ export class RefusalReporter {
     this.#warnedAt.set(reason, now);
   }
 
+  /** The peer at that address has connected, so its next absence gets a new grace period. */
+  reached(group: AttachedGroup, address: string): void {
+    this.#failedDials.delete(`${group.network} ${address}`);
+  }
+
   /** A dial failed. They come no faster than dials do. */
   dialled(group: AttachedGroup, refusal: Refusal): void {
     const key = `${group.network} ${refusal.address}`;
-    const line = `${refusal.code} ${refusal.detail}`;
-    // A node that is down is dialled for hours: the same reason is told once.
-    if (this.#lastDialled.get(key) === line) this.#logger.debug('still no bond', { ...refusal });
-    else this.#logger.warn('no bond', { ...refusal });
-    if (this.#lastDialled.size >= 1024) this.#lastDialled.clear();
-    this.#lastDialled.set(key, line);
+    const now = this.#clock.now();
+    const before = this.#failedDials.get(key);
+    const since = before?.since ?? now;
+    const level = isAbsence(refusal) && now < since + UNREACHABLE_GRACE_MS ? 'info' : 'warn';
+    const line = `${level} ${refusal.code} ${refusal.detail}`;
+    // A node that is down is dialled for hours, so a repeated reason is logged once.
+    if (before?.line === line) this.#logger.debug('still no bond', { ...refusal });
+    else this.#logger[level]('no bond', { ...refusal });
+    if (this.#failedDials.size >= 1024) this.#failedDials.clear();
+    this.#failedDials.set(key, { since, line });
     group.line.refused(refusal);
   }
 }

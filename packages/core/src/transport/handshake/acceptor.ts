@@ -110,7 +110,10 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
       if (!haveCommon(credentials.groups(), open.groups)) continue;
       return { candidate, group: chooseGroup(groupsOf(credentials), credentials.local(), open) };
     }
-    if (others.size > 0 && !ofNetwork) {
+    // A node listens before its log is open and until its groups have closed. To a peer that is the same as not listening.
+    if (others.size === 0 && !ofNetwork)
+      throw new BondRefused('LINK_LOST', 'the dialled node has no group open: it is starting or stopping');
+    if (!ofNetwork) {
       const advice = 'give both the same network name, or correct the address';
       throw new BondRefused(
         'WRONG_NETWORK',
