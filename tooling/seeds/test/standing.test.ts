@@ -29,7 +29,13 @@ function stands(
   const log = { first: 1, last: scene.now.last, bytes: 0 };
   const status = { term: 2, log, sync, checkpoints: null, ...says } as unknown as GroupStatus;
   for (const end = scene.time + forMs; scene.time < end; scene.time += 100)
-    scene.truth.stands(node, status, { ofNode: () => 0, between: () => 0, isHonest: true, ...sound });
+    scene.truth.stands(node, status, {
+      ofNode: () => 0,
+      ofLine: () => 0,
+      between: () => 0,
+      isHonest: true,
+      ...sound,
+    });
 }
 
 describe('joint configurations are left in time', () => {
@@ -155,7 +161,7 @@ describe('who is ready says so', () => {
     [false, 'n1', 1, null],
   ] as const)('ready: %s, leader: %s, and entries that it lacks: %s', (ready, leader, lacks, said) => {
     const happens = (scene: Scene): void => {
-      const sound = { ofNode: () => 0, between: () => 0, isHonest: true };
+      const sound = { ofNode: () => 0, ofLine: () => 0, between: () => 0, isHonest: true };
       for (; scene.time < 3_000; scene.time += 100) {
         // Its leader goes on meanwhile.
         const applied = scene.at(scene.marker() - lacks);
@@ -171,7 +177,7 @@ describe('who is ready says so', () => {
     const happens = (scene: Scene, marker: number): void => {
       const applied = scene.at(marker);
       const status = { leader: 'n1', term: 3, trouble: null, applied } as unknown as GroupStatus;
-      const sound = { ofNode: () => 0, between: () => 0, isHonest: true };
+      const sound = { ofNode: () => 0, ofLine: () => 0, between: () => 0, isHonest: true };
       for (; scene.time < 3_000; scene.time += 100) scene.truth.stands('n2', status, sound, false);
     };
     expect(after(readyIsTrue, happens)).toBeNull();
@@ -181,7 +187,7 @@ describe('who is ready says so', () => {
     const happens = (scene: Scene): void => {
       scene.truth.ended('n1');
       const status = { leader: 'n1', term: 2, trouble: null, applied: scene.at(1) } as unknown as GroupStatus;
-      const sound = { ofNode: () => 0, between: () => 0, isHonest: true };
+      const sound = { ofNode: () => 0, ofLine: () => 0, between: () => 0, isHonest: true };
       for (; scene.time < 3_000; scene.time += 100) scene.truth.stands('n2', status, sound, false);
     };
     expect(after(readyIsTrue, happens)).toBeNull();

@@ -95,3 +95,66 @@ export interface Freshness {
 export function newFreshness(): Freshness {
   return { newest: null, term: 0 as Term, begun: [], confirmed: 0, answered: [], since: [] };
 }
+
+/** A leader's writes since the first slow one. The window ends early if their mean is not slow. */
+export interface DiskWindow {
+  readonly since: number;
+  writes: number;
+  totalMs: number;
+  slowWrites: number;
+  /** How many of the slow writes each follower acknowledged much sooner. */
+  readonly fastAcks: Map<MemberKey, number>;
+}
+
+export function newDiskWindow(since: number): DiskWindow {
+  return { since, writes: 0, totalMs: 0, slowWrites: 0, fastAcks: new Map() };
+}
+
+/** How punctual a leader's periodic heartbeats were, and the replies to them. */
+export interface LoopWindow {
+  readonly since: number;
+  lateBeats: number;
+  /** The total delay of the late heartbeats. */
+  blockedMs: number;
+  rounds: number;
+  /** The latest of these rounds, and when it was sent. */
+  round: { readonly number: number; readonly at: number } | null;
+  /** By follower: its wall clock in each reply, minus the time of sending. */
+  readonly replyDelays: Map<MemberKey, number[]>;
+}
+
+export function newLoopWindow(since: number): LoopWindow {
+  return { since, lateBeats: 0, blockedMs: 0, rounds: 0, round: null, replyDelays: new Map() };
+}
+
+/** What a leader measures to find out that it is slow: see `slow-leader.ts`. */
+export interface Slowness {
+  /** The write that is being timed, by its last entry. */
+  write: { readonly index: Index; readonly at: number } | null;
+  /** How long each follower took to acknowledge that write. */
+  readonly ackMs: Map<MemberKey, number>;
+  disk: DiskWindow | null;
+  loop: LoopWindow;
+  /** When a heartbeat was last late by half an election timeout. */
+  pausedAt: number;
+  /** Set if this node got that term by a transfer, until its event loop has been healthy for a window. */
+  successor: { readonly term: Term; readonly holdUntil: number } | null;
+  /** This node starts no transfer for slowness before this time, in any term. */
+  cooldownUntil: number;
+  /** What the status shows, and until when. */
+  finding: { readonly text: string; readonly until: number } | null;
+}
+
+export function newSlowness(now: number): Slowness {
+  const { NEGATIVE_INFINITY: never } = Number;
+  return {
+    write: null,
+    ackMs: new Map(),
+    disk: null,
+    loop: newLoopWindow(now),
+    pausedAt: never,
+    successor: null,
+    cooldownUntil: never,
+    finding: null,
+  };
+}

@@ -13,8 +13,10 @@ import {
   type Lease,
   newClocks,
   newFreshness,
+  newSlowness,
   type Pace,
   type Session,
+  type Slowness,
 } from './core-parts.ts';
 import type { Effect, EngineRole, LogShape } from './io.ts';
 import { EngineLog } from './log.ts';
@@ -186,8 +188,7 @@ export interface Core {
   reluctant: boolean;
   /** As a leader: leadership is being handed over. Nothing is proposed meanwhile. */
   transfer: { readonly to: MemberKey; readonly until: number; told: boolean } | null;
-  /** As a leader: when its process last stood still for long. */
-  blockedAt: number;
+  readonly slowness: Slowness;
   /** As a leader: the configuration whose being committed has had its consequences in this term. */
   settled: Index;
   /** What a leader told last; null if none did. */
@@ -279,7 +280,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     leaseEndedIn: 0 as Term,
     reluctant: options.reluctant ?? false,
     transfer: null,
-    blockedAt: Number.NEGATIVE_INFINITY,
+    slowness: newSlowness(now),
     settled: 0 as Index,
     removed: null,
     shown: { index: 0 as Index, committed: false },

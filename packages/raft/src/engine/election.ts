@@ -9,6 +9,7 @@ import { hasQuorum, quorumIsLost } from './quorum.ts';
 import { forgetReads } from './reads.ts';
 import { broadcastAppends, newPeer, trackedPeers } from './replication.ts';
 import { endSession, forgetKept } from './session-state.ts';
+import { beginMeasuring, noteSuccession } from './slow-leader.ts';
 import { successors } from './transfer.ts';
 
 /** Adopts a term, or a leader within it. Whatever this node was, it follows now (Raft §5.1). */
@@ -85,6 +86,7 @@ export function takeOver(core: Core): void {
   core.leader = null;
   forgetReads(core);
   startElection(core, true);
+  noteSuccession(core);
 }
 
 function startElection(core: Core, transfer = false): void {
@@ -180,6 +182,7 @@ function becomeLeader(core: Core): void {
   core.round = 0;
   core.commitAtBeat = core.commit;
   core.atWorkUntil = Number.NEGATIVE_INFINITY;
+  beginMeasuring(core);
   forgetReads(core);
   for (const key of trackedPeers(core)) newPeer(core, key);
   // Raft §8: nothing can be committed, and nothing read, before an entry of the new term.

@@ -36,7 +36,8 @@ import {
 } from './replication.ts';
 import { heard, objected } from './rest.ts';
 import { appendCommitted, commitInSession, finishSession } from './session-requests.ts';
-import { beginTransfer, expireTransfer, noteBlock } from './transfer.ts';
+import { checkDisk, checkEventLoop, timeRound, timeWrite } from './slow-leader.ts';
+import { beginTransfer, expireTransfer } from './transfer.ts';
 import { type EngineView, type SessionView, sessionOf, viewOf } from './view.ts';
 
 /**
@@ -298,6 +299,7 @@ export class Engine {
     const stamp = groupTime(core, core.now, core.wall);
     const entries = core.options.framer.seal(drafts, first, core.term, stamp);
     stageEntries(core, entries);
+    timeWrite(core);
     core.effects.push({ type: 'proposed', entries });
     // They tell what is committed.
     core.commitAt = Number.POSITIVE_INFINITY;
@@ -309,6 +311,7 @@ export class Engine {
     countOwnVote(core);
     if (core.role === 'leader') advanceCommit(core);
     else followCommit(core);
+    if (core.role === 'leader') checkDisk(core);
   }
 
   #diskFull(seq: number, shape: LogShape): void {
@@ -351,9 +354,11 @@ export class Engine {
     } else if (diskIsStalled(core)) {
       handOver(core, `its disk has not completed a write for ${options.diskStallMs} ms`);
     } else if (now >= core.heartbeatAt) {
-      noteBlock(core, now - core.heartbeatAt);
+      checkEventLoop(core, now - core.heartbeatAt);
       expireTransfer(core);
+      const { round } = core;
       beatOrRest(core);
+      if (core.round > round) timeRound(core);
       tellRemoved(core);
     } else {
       // What others say of it is known a moment later.

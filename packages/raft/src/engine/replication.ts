@@ -26,6 +26,7 @@ import { isObserver } from './quorum.ts';
 import { appendBytesFor, drawRation, hasHadRation, rationFor, renewRations } from './ration.ts';
 import { confirmReads, forgetReadsOf, forgetRemoteReads, startRound } from './reads.ts';
 import { beginRest, lookMs, mayRest, rests } from './rest.ts';
+import { timeAck, timeHeartbeatReply } from './slow-leader.ts';
 import { pursueTransfer } from './transfer.ts';
 
 /**
@@ -251,6 +252,7 @@ function noteMatch(core: Core, from: MemberKey, progress: Progress, match: Index
   progress.match = match;
   if (progress.next <= match) progress.next = (match + 1) as Index;
   settleInflight(progress, match);
+  timeAck(core, from, match);
   // What is committed already is not committed by it.
   if (match > core.commit) advanceCommit(core);
   pursueTransfer(core);
@@ -330,6 +332,7 @@ export function handleHeartbeatReply(core: Core, from: MemberKey, message: Heart
   if (progress === undefined) return;
   progress.heardAt = core.now;
   if (message.round > progress.round) {
+    timeHeartbeatReply(core, from, message.round, message.clock);
     progress.round = message.round;
     confirmRounds(core);
     confirmReads(core);

@@ -6,6 +6,7 @@ import type { EngineRole } from './io.ts';
 import { isJoint } from './membership.ts';
 import type { Progress } from './progress.ts';
 import { mustInstall } from './session-state.ts';
+import { slownessOf } from './slow-leader.ts';
 import { isHeard } from './transfer.ts';
 
 /** What can be seen of an engine. */
@@ -20,6 +21,8 @@ export interface EngineView {
   /** While it is in doubt: with whose votes together its own counts. */
   readonly neededInDoubt: readonly MemberKey[];
   readonly full: boolean;
+  /** Why this node was recently found to be a slow leader, and what it did; or null. */
+  readonly slowness: string | null;
   readonly configuration: Configuration;
   /** The entry that brought it. */
   readonly configurationIndex: Index;
@@ -89,6 +92,7 @@ export function viewOf(core: Core): EngineView {
     doubt: core.doubt,
     neededInDoubt: core.doubt ? neededBy(core) : [],
     full: core.disk.full,
+    slowness: slownessOf(core),
     configuration: core.log.configuration,
     configurationIndex: core.log.configurationIndex,
     changing: core.log.configurationIndex > core.commit || isJoint(core.log.configuration),

@@ -81,7 +81,7 @@ function troubleOf(group: GroupParts, machineFailure: MachineFailureStatus | nul
   const failure = group.sync?.status().failure ?? null;
   if (failure !== null) return `cannot catch up: ${failure.message}`;
   const doubt = doubtOf(group);
-  return doubt ?? uncountedText(group);
+  return doubt ?? uncountedText(group) ?? view.slowness;
 }
 
 /** What a node waits for that founds no cluster. */

@@ -46,6 +46,7 @@ import { rottenPart } from './rotten-part.ts';
 import { rottenTail } from './rotten-tail.ts';
 import { secondStart } from './second-start.ts';
 import { slowDisk } from './slow-disk.ts';
+import { slowLeader } from './slow-leader.ts';
 import { slowLink } from './slow-link.ts';
 import { slowMajority } from './slow-majority.ts';
 import { slowNetwork } from './slow-network.ts';
@@ -152,9 +153,15 @@ export const OF_BUGS: readonly Fault[] = [confusedNode];
 export const OF_PLUGINS: readonly Fault[] = [unrulyWay, wrongWays];
 
 export function faultOf(name: string): Fault {
-  const fault = [...FAULTS, ...LASTING, ...STAGED, ...OF_UPGRADES, ...OF_BUGS, ...OF_PLUGINS].find(
-    (each) => each.name === name,
-  );
+  const fault = [
+    ...FAULTS,
+    ...LASTING,
+    ...STAGED,
+    ...OF_UPGRADES,
+    ...OF_BUGS,
+    ...OF_PLUGINS,
+    slowLeader,
+  ].find((each) => each.name === name);
   if (fault === undefined) throw new Error(`no fault is called ${name}`);
   return fault;
 }

@@ -37,6 +37,7 @@ import { removedStayAway } from './removed-stay-away.ts';
 import { resetsKeepWhatFollows } from './resets-keep-what-follows.ts';
 import { rootsAreEqual } from './roots-are-equal.ts';
 import { skippedByAll } from './skipped-by-all.ts';
+import { slowLeaderStepsAside } from './slow-leader-steps-aside.ts';
 import { stateIsReplayed } from './state-is-replayed.ts';
 import { statusIsTrue } from './status-is-true.ts';
 import { storageKeeps } from './storage-keeps.ts';
@@ -88,4 +89,5 @@ export const INVARIANTS: readonly WatchMaker[] = [
   readyIsTrue,
   onlineIsComplete,
   leaderIsNotFarAhead,
+  slowLeaderStepsAside,
 ];

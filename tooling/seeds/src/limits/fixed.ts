@@ -71,7 +71,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/group-time:PACE',
     'raft/group-time:JUMP_MS',
     'raft/rest',
-    'raft/transfer',
+    'raft/slow-leader',
     'raft/last-to-cut',
     'raft/driver:PULSES_IN_A_TIMEOUT',
     'raft/policy-runner:SETTLED',

@@ -35,6 +35,14 @@ export const elections: readonly Mutant[] = [
     replace: '    vote: null,',
   },
   {
+    id: 'slow-leader-stays',
+    of: 'H29',
+    what: 'A leader compares its slow disk with the time at which it looks at the acknowledgements, so no follower seems faster',
+    file: 'packages/raft/src/engine/slow-leader.ts',
+    find: 'if (ackMs * MIN_SPEEDUP <= tookMs)',
+    replace: 'if (Math.max(ackMs, now - write.at) * MIN_SPEEDUP <= tookMs)',
+  },
+  {
     id: 'votes-twice',
     of: 'H3',
     what: 'A node votes for everybody who asks',

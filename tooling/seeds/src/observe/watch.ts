@@ -32,6 +32,8 @@ export interface Reset {
 /** Since when nothing has been wrong, from outside: infinity if something is. */
 export interface Sound {
   ofNode(node: string): number;
+  /** Of the line between two nodes alone. */
+  ofLine(a: string, b: string): number;
   /** Of the line between two nodes, and of both. */
   between(a: string, b: string): number;
   /** Nobody lies to those who catch up. */

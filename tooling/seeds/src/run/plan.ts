@@ -4,6 +4,7 @@ import { confusedNode } from '../faults/confused-node.ts';
 import { crowdedLines } from '../faults/crowded-lines.ts';
 import type { Fault, Particulars } from '../faults/fault.ts';
 import { oldProgram } from '../faults/old-program.ts';
+import { slowLeader } from '../faults/slow-leader.ts';
 import { surrounded } from '../faults/surrounded.ts';
 import { unheardAnswers } from '../faults/unheard-answers.ts';
 import { unrulyWay } from '../faults/unruly-way.ts';
@@ -92,6 +93,24 @@ function drawLasting(random: SimRandom, nodes: readonly string[], lengthMs: numb
   const particulars = fault.draw(random, nodes);
   const forMs = Math.round(random.between(...(fault.lasts ?? [0, 0])));
   return [{ at: Math.round(random.between(0, lengthMs / 2)), fault: fault.name, particulars, forMs }];
+}
+
+/** The share of runs that begin with a slow leader, and the time for which no other fault interferes. */
+const SLOW_LEADER = 1 / 16;
+const SLOW_LEADER_AT_MS = 1_000;
+const UNDISTURBED_MS = 15_000;
+
+function withSlowLeader(seed: number | string, faults: PlannedFault[], lengthMs: number): PlannedFault[] {
+  const random = new SimRandom(`slow leader ${seed}`);
+  if (!random.chance(SLOW_LEADER) || lengthMs <= UNDISTURBED_MS) return faults;
+  const forMs = Math.round(random.between(...(slowLeader.lasts ?? [0, 0])));
+  const slow = {
+    at: SLOW_LEADER_AT_MS,
+    fault: slowLeader.name,
+    particulars: slowLeader.draw(random, []),
+    forMs,
+  };
+  return [slow, ...faults.filter(({ at }) => at >= UNDISTURBED_MS)];
 }
 
 /** Of so many runs one has each of those that take several things in a row, a few times. */
@@ -311,7 +330,12 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     .map(({ name }) => name)
     // Whom the group has removed is not looked for any more; the other group has nobody who joins; and operators lose disks.
     .filter((name) => !(isAlone || isSpared) || name !== 'members');
-  return { settings, workloads, faults: faults.sort((a, b) => a.at - b.at), lengthMs };
+  return {
+    settings,
+    workloads,
+    faults: withSlowLeader(seed, faults, lengthMs).sort((a, b) => a.at - b.at),
+    lengthMs,
+  };
 }
 
 /** The one within whose share of all weights the number falls. */

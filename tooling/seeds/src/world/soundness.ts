@@ -46,9 +46,14 @@ export class Soundness {
     return this.#nodes.get(node)?.since ?? NEVER;
   }
 
+  /** Since when the line between two nodes has been healthy; infinity if it is not. */
+  ofLine(a: string, b: string): number {
+    return this.#lines.get(lineOf(a, b)) ?? NEVER;
+  }
+
   /** Since when the line between two nodes has been as it should, and both of them; infinity if something is wrong. */
   between(a: string, b: string): number {
-    return Math.max(this.#lines.get(lineOf(a, b)) ?? NEVER, this.ofNode(a), this.ofNode(b));
+    return Math.max(this.ofLine(a, b), this.ofNode(a), this.ofNode(b));
   }
 
   /** True if nobody lies to those who catch up. */

@@ -1,0 +1,200 @@
+import { type Index, type MemberKey, memberId } from '@smalti/core';
+import { type Core, note } from './core.ts';
+import { newDiskWindow, newLoopWindow } from './core-parts.ts';
+import { hasQuorum } from './quorum.ts';
+import { beginTransfer } from './transfer.ts';
+
+/*
+ * A leader whose disk or event loop is persistently slow delays every write, so it transfers leadership. It measures itself and
+ * its followers over a window, from messages that it exchanges anyway. A needless transfer is worse than a late one, hence:
+ * - the followers must have been fast in the same window, and must form a quorum without the leader;
+ * - a node tries at most once per cooldown;
+ * - load follows leadership, so a successor does not blame its own event loop until it has led well, or for a long time.
+ */
+
+/** A write or a heartbeat is slow from this delay on, with the default election timeout. */
+const SLOW_MS = 100;
+/** The shortest windows over which the disk and the event loop are judged. */
+const DISK_WINDOW_MS = 5_000;
+const LOOP_WINDOW_MS = 10_000;
+/** A window needs this many slow samples. */
+const MIN_SLOW_SAMPLES = 5;
+/** A follower is fast if it acknowledges a write this many times sooner than the leader's disk. */
+const MIN_SPEEDUP = 4;
+/** A follower must be fast in this share of the samples. */
+const MIN_FAST_SHARE = 0.8;
+/** An event loop is slow if it is blocked for this share of a window, and healthy below `MAX_HEALTHY_BLOCKED_SHARE`. */
+const MIN_SLOW_BLOCKED_SHARE = 1 / 3;
+const MAX_HEALTHY_BLOCKED_SHARE = 1 / 20;
+/** Two long pauses count together within this many of the longest election timeouts. */
+const PAUSES_TOGETHER = 10;
+/** The time between two transfers by one node. The status shows the reason for as long. */
+const COOLDOWN_MS = 60_000;
+/** How long a successor whose event loop has never been healthy keeps leading. */
+const SUCCESSOR_HOLD_MS = 600_000;
+
+/** The times above grow with an election timeout that is longer than the default. They never shrink with it. */
+const DEFAULT_ELECTION_MIN_MS = 1_000;
+
+function scaled(core: Core, ms: number): number {
+  return ms * Math.max(1, core.options.electionMinMs / DEFAULT_ELECTION_MIN_MS);
+}
+
+/** Starts the measurements of a new leader. */
+export function beginMeasuring({ slowness, now }: Core): void {
+  slowness.write = null;
+  slowness.disk = null;
+  slowness.loop = newLoopWindow(now);
+}
+
+/** Records that a leader has told this node to take over. */
+export function noteSuccession(core: Core): void {
+  core.slowness.successor = { term: core.term, holdUntil: core.now + scaled(core, SUCCESSOR_HOLD_MS) };
+}
+
+/** Returns why this node was recently found to be a slow leader, and what it did; or null. */
+export function slownessOf({ slowness: { finding }, now }: Core): string | null {
+  return finding !== null && now < finding.until ? finding.text : null;
+}
+
+// The disk
+
+/** Times the entries that were just proposed, unless an earlier write is still being timed. */
+export function timeWrite({ slowness, log, now }: Core): void {
+  if (slowness.write !== null) return;
+  slowness.write = { index: log.last.index, at: now };
+  slowness.ackMs.clear();
+}
+
+/** Records when a follower first acknowledges the write that is being timed. */
+export function timeAck({ slowness: { write, ackMs }, now }: Core, from: MemberKey, match: Index): void {
+  if (write !== null && match >= write.index && !ackMs.has(from)) ackMs.set(from, now - write.at);
+}
+
+/** Called when a write of the leader has completed. Judges the disk once a window is full. */
+export function checkDisk(core: Core): void {
+  const { slowness, now } = core;
+  const { write } = slowness;
+  if (write === null || core.disk.durable < write.index) return;
+  slowness.write = null;
+  const slowMs = scaled(core, SLOW_MS);
+  const tookMs = now - write.at;
+  if (tookMs >= slowMs) slowness.disk ??= newDiskWindow(write.at);
+  const window = slowness.disk;
+  if (window === null) return;
+  window.writes += 1;
+  window.totalMs += tookMs;
+  if (tookMs >= slowMs) {
+    window.slowWrites += 1;
+    for (const [key, ackMs] of slowness.ackMs) {
+      if (ackMs * MIN_SPEEDUP <= tookMs) window.fastAcks.set(key, (window.fastAcks.get(key) ?? 0) + 1);
+    }
+  }
+  const meanMs = window.totalMs / window.writes;
+  const isFull = window.slowWrites >= MIN_SLOW_SAMPLES && now >= window.since + scaled(core, DISK_WINDOW_MS);
+  if (meanMs < slowMs || isFull) slowness.disk = null;
+  if (meanMs < slowMs || !isFull) return;
+  const fast = [...window.fastAcks].filter(([, count]) => count >= MIN_FAST_SHARE * window.slowWrites);
+  const reason = `its disk is slow: writes took ${Math.round(meanMs)} ms on average`;
+  // If no follower is faster, the disks are alike, or the delay is not the disk's.
+  if (fast.length > 0) stepAside(core, reason, new Set(fast.map(([key]) => key)));
+}
+
+// The event loop
+
+/** Times the round of heartbeats that was just sent. */
+export function timeRound({ slowness: { loop }, round, now }: Core): void {
+  loop.rounds += 1;
+  loop.round = { number: round, at: now };
+}
+
+/**
+ * Records how late a follower first answered the round that is being timed. The time of arrival would include this node's own delay, so
+ * the follower's clock is used. Its offset is unknown, but constant: only the differences between samples count.
+ */
+export function timeHeartbeatReply(
+  { slowness: { loop } }: Core,
+  from: MemberKey,
+  round: number,
+  clock: number | undefined,
+): void {
+  if (clock === undefined || loop.round?.number !== round) return;
+  const delays = loop.replyDelays.get(from) ?? [];
+  delays.push(clock - loop.round.at);
+  loop.replyDelays.set(from, delays);
+}
+
+/** Called when heartbeats are due, with the time by which they are late. Judges the event loop once a window is full. */
+export function checkEventLoop(core: Core, lateMs: number): void {
+  const { slowness, now } = core;
+  const window = slowness.loop;
+  if (lateMs >= scaled(core, SLOW_MS)) {
+    window.lateBeats += 1;
+    window.blockedMs += lateMs;
+  }
+  checkPause(core, lateMs);
+  if (now < window.since + scaled(core, LOOP_WINDOW_MS)) return;
+  const blockedShare = window.blockedMs / (now - window.since);
+  if (blockedShare < MAX_HEALTHY_BLOCKED_SHARE) slowness.successor = null;
+  if (blockedShare >= MIN_SLOW_BLOCKED_SHARE && window.lateBeats >= MIN_SLOW_SAMPLES) {
+    const reason = `its event loop is slow: it was blocked for ${Math.round(100 * blockedShare)}% of the time`;
+    const fast = responsiveFollowers(core);
+    if (fast.size > 0) stepAside(core, reason, fast, isNewSuccessor(core));
+  }
+  slowness.loop = newLoopWindow(now);
+}
+
+/** The followers that answered most heartbeats of this window about as quickly as they ever did. */
+function responsiveFollowers(core: Core): ReadonlySet<MemberKey> {
+  const { replyDelays, rounds } = core.slowness.loop;
+  const responsive = new Set<MemberKey>();
+  for (const [key, delays] of replyDelays) {
+    const limit = Math.min(...delays) + scaled(core, SLOW_MS) / 2;
+    const prompt = delays.filter((delay) => delay <= limit).length;
+    if (prompt >= Math.max(MIN_SLOW_SAMPLES, MIN_FAST_SHARE * rounds)) responsive.add(key);
+  }
+  return responsive;
+}
+
+/** A leader that pauses for half an election timeout twice in a short while is about to be deposed, and cannot wait for a window. */
+function checkPause(core: Core, lateMs: number): void {
+  const { slowness, options, now } = core;
+  if (lateMs < options.electionMinMs / 2) return;
+  const again = now < slowness.pausedAt + PAUSES_TOGETHER * options.electionMaxMs;
+  slowness.pausedAt = now;
+  if (!again) return;
+  const reason = `its event loop was blocked repeatedly, last for ${Math.round(lateMs)} ms`;
+  stepAside(core, reason, new Set(core.peers.keys()), isNewSuccessor(core));
+}
+
+function isNewSuccessor({ slowness: { successor }, term, now }: Core): boolean {
+  return successor?.term === term && now < successor.holdUntil;
+}
+
+// The decision
+
+/**
+ * Transfers leadership to one of the `fast` followers if that is likely to help, and records the reason for the status.
+ *
+ * @param mayBeLoad true if the slowness may have come with the leadership.
+ */
+function stepAside(core: Core, reason: string, fast: ReadonlySet<MemberKey>, mayBeLoad = false): void {
+  const { slowness, transfer, now } = core;
+  if (transfer !== null) return;
+  const isFast = (key: MemberKey): boolean => fast.has(key);
+  const until = now + scaled(core, COOLDOWN_MS);
+  let obstacle: string | null;
+  if (mayBeLoad) obstacle = 'it has been slow since it took over, so the group is probably overloaded';
+  else if (now < slowness.cooldownUntil) obstacle = 'it has started a transfer recently';
+  else if (!hasQuorum(core.log.configuration, isFast))
+    obstacle = 'the faster voters are no quorum without it';
+  else obstacle = beginTransfer(core, null, isFast);
+  const successor = core.transfer?.to;
+  const text =
+    successor === undefined
+      ? `keeps leading although ${reason}; ${obstacle}`
+      : `chose ${memberId(successor)} as the next leader because ${reason}`;
+  if (successor !== undefined || slownessOf(core) === null) note(core, 'warn', text);
+  if (successor !== undefined) slowness.cooldownUntil = until;
+  slowness.finding = { text, until };
+}

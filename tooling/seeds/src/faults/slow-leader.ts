@@ -1,0 +1,17 @@
+import { type Fault, targetOf } from './fault.ts';
+
+/** Every sync of the current leader's disk is slow, for long enough that it has to transfer leadership. */
+export const slowLeader: Fault = {
+  name: 'slow leader',
+  lasts: [16_000, 22_000],
+  draw: (random) => ({ target: 'leader', syncMs: Math.round(random.between(250, 450)) }),
+  strike: (world, particulars) => {
+    const { disk } = targetOf(world, particulars).sim;
+    const { latency } = world;
+    disk.latency = (operation) =>
+      operation.kind === 'sync' ? Number(particulars.syncMs) : latency(operation);
+    return () => {
+      disk.latency = latency;
+    };
+  },
+};
