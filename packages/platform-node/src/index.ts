@@ -2,6 +2,7 @@ export { nodeClock } from './clock.ts';
 export { findHolder, type LockHolder } from './disk/directory-lock.ts';
 export { type NodeDiskOptions, openDisk } from './disk/node-disk.ts';
 export type { SyncMode } from './disk/node-file.ts';
+export { retryFileCall } from './disk/until-granted.ts';
 export { nodeHasher } from './hasher.ts';
 export {
   adaptLogger,

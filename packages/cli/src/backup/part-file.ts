@@ -2,6 +2,7 @@ import { type FileHandle, open, rename, rm, stat, unlink } from 'node:fs/promise
 import { dirname } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { syncFolder, UsageError } from '@smalti/node/internal';
+import { retryFileCall } from '@smalti/platform-node';
 
 /** A file that is there under its name once it is whole and on disk, and under `NAME.part` until then. */
 export class PartFile {
@@ -63,7 +64,7 @@ export class PartFile {
     this.#handle = null;
     await this.#checkName(force);
     try {
-      await rename(this.part, this.file);
+      await retryFileCall(() => rename(this.part, this.file));
       await syncFolder(dirname(this.file));
     } catch (error) {
       throw this.#failed(error);

@@ -76,7 +76,7 @@ export class LogOutput {
         this.#clock.setTimer(FULL_PIPE_MS, () => this.#writeFrom(bytes, at));
         return;
       }
-      if (error !== null) this.#failed(bytes, at, error);
+      if (error) this.#failed(bytes, at, error);
       else if (at + written < bytes.length) {
         this.#writeFrom(bytes, at + written);
         return;

@@ -2,6 +2,7 @@ import { open, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { contentOf, VERSION } from '@smalti/node/internal';
+import { retryFileCall } from '@smalti/platform-node';
 import { FileName } from './layout.ts';
 
 /** Says that a directory was made by `start`, and what it made there. */
@@ -46,7 +47,7 @@ export async function writeMarker(directory: string, { nodes, cluster, basePort 
   } finally {
     await file.close();
   }
-  await rename(`${path}.new`, path);
+  await retryFileCall(() => rename(`${path}.new`, path));
 }
 
 function parse(directory: string, content: string): Marker {

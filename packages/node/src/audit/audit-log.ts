@@ -1,6 +1,7 @@
 import { open, readFile, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, Logger } from '@smalti/core';
+import { retryFileCall } from '@smalti/platform-node';
 import { syncFolder } from '../service/index.ts';
 import { type AuditEntry, bounded, entryOf } from './audit-entry.ts';
 
@@ -110,7 +111,7 @@ export class AuditLog {
     } finally {
       await file.close();
     }
-    await rename(`${this.#file}.new`, this.#file);
+    await retryFileCall(() => rename(`${this.#file}.new`, this.#file));
     await syncFolder(this.#directory);
   }
 

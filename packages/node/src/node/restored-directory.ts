@@ -1,6 +1,7 @@
 import { access, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SmaltiError } from '@smalti/core';
+import { retryFileCall } from '@smalti/platform-node';
 import { syncFolder } from '../service/index.ts';
 import { contentOf, lockDirectory, NODE_LOCK, type Release } from './locked-directory.ts';
 
@@ -87,9 +88,9 @@ export async function finishRestore(data: string): Promise<void> {
   const names = (await contentOf(log)).filter((name) => name !== NODE_LOCK);
   // The identity comes last: without it there is no log, whatever else there is.
   for (const name of names.filter((each) => each !== IDENTITY))
-    await rename(join(log, name), join(data, name));
+    await retryFileCall(() => rename(join(log, name), join(data, name)));
   await syncFolder(data);
-  await rename(join(log, IDENTITY), join(data, IDENTITY));
+  await retryFileCall(() => rename(join(log, IDENTITY), join(data, IDENTITY)));
   await syncFolder(data);
   await rm(log, { recursive: true });
   await syncFolder(data);

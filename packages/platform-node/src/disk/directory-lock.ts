@@ -7,7 +7,7 @@ import { toDiskError } from './disk-errors.ts';
 import { lockFile } from './file-lock.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
 import { isSocketHeld, lockSocket, type SocketLock } from './socket-lock.ts';
-import { whenGranted } from './until-granted.ts';
+import { retryFileCall } from './until-granted.ts';
 
 /*
  * A lock is two, taken in this order and given back in the other:
@@ -79,7 +79,7 @@ async function takeSocket(found: BigIntStats, folder: string, name: string): Pro
   if (socket === null) throw await locked(folder, name);
   try {
     const holder = `process ${process.pid} on ${hostname()}\n`;
-    await whenGranted(() => writeFile(join(folder, name), holder, { mode: PRIVATE_FILE }));
+    await retryFileCall(() => writeFile(join(folder, name), holder, { mode: PRIVATE_FILE }));
   } catch (error) {
     // A full disk is opened all the same: what is on it may be what makes room.
     if (toDiskError(error as Error, name).code !== 'full') {

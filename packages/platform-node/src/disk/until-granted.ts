@@ -34,8 +34,11 @@ export function untilGranted<T>(call: SystemCall<T>, done: (error: Error | null,
   attempt();
 }
 
-/** Retries a call of `node:fs/promises` as {@link untilGranted} does. */
-export function whenGranted(call: () => Promise<unknown>): Promise<void> {
+/**
+ * Makes a call of `node:fs/promises`, and retries it as a disk does: for a bounded time while another program, such as a virus
+ * scanner, holds the file open, and for as long as descriptors are lacking. The call must be safe to repeat after it failed.
+ */
+export function retryFileCall(call: () => Promise<unknown>): Promise<void> {
   return new Promise((resolve, reject) => {
     untilGranted<void>(
       (done) => void call().then(() => done(null), done as (error: Error) => void),
