@@ -41,7 +41,10 @@ describe('a WebSocket transport', () => {
       message: expect.stringContaining(a.address),
     });
     await expect(Node.start('b', { listen: 'nonsense' })).rejects.toMatchObject({ code: 'BAD_OPTION' });
-    await expect(Node.start('b', { listen: '203.0.113.9:0' })).rejects.toMatchObject({ code: 'BAD_OPTION' });
+    await expect(Node.start('b', { listen: '203.0.113.9:0' })).rejects.toMatchObject({
+      code: 'BAD_OPTION',
+      retryable: true,
+    });
   });
 
   test('finds out where others reach it if it listens at all addresses', async () => {

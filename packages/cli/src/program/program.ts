@@ -109,9 +109,10 @@ function runBackupCommand(
   return actions.restore(settings, readKeyFile(settings.keyFile));
 }
 
-/** What a process ends with that cannot go on because of that error. */
+/** Returns the exit code for a fatal error. Supervisors do not restart after `usage`, so a temporary condition never gets it. */
 export function exitCodeOf(error: unknown): number {
-  return error instanceof SmaltiError && error.code === 'BAD_OPTION' ? ExitCode.usage : ExitCode.failed;
+  const isUsage = error instanceof SmaltiError && error.code === 'BAD_OPTION' && !error.retryable;
+  return isUsage ? ExitCode.usage : ExitCode.failed;
 }
 
 /** One line that says what went wrong: `smalti: CODE …`. */

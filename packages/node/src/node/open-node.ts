@@ -46,7 +46,10 @@ export async function openTransport(
     return transport;
   } catch (error) {
     if (!(error instanceof SmaltiError)) throw error;
-    throw new SmaltiError(error.code, `--listen ${listen}: ${error.message}`, { cause: error });
+    throw new SmaltiError(error.code, `--listen ${listen}: ${error.message}`, {
+      cause: error,
+      retryable: error.retryable,
+    });
   }
 }
 

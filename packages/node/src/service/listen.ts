@@ -2,11 +2,14 @@ import type { AddressInfo, Server } from 'node:net';
 import { SmaltiError } from '@smalti/core';
 import { splitAddress } from './address.ts';
 
+/** Errors of an address or name that the machine may still get, from DHCP, a VPN or a name server. */
+const NOT_YET_ASSIGNED: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAI_AGAIN', 'ENOTFOUND']);
+
 /**
  * Makes a server listen, and gives its port.
  *
  * @throws SmaltiError `ADDRESS_IN_USE` if something listens there already, `BAD_OPTION` if one cannot listen there;
- * both name the flag.
+ * both name the flag. The latter is `retryable` if the address may still be assigned.
  */
 export function listenOn(server: Server, flag: string, address: string): Promise<number> {
   const { host, port } = splitAddress(address);
@@ -38,11 +41,14 @@ function listenError(error: NodeJS.ErrnoException, flag: string, address: string
       { cause: error, details: { flag, address } },
     );
   }
+  const retryable = NOT_YET_ASSIGNED.has(error.code ?? '');
+  const advice = retryable ? '; use an address of this machine, or try again when it is assigned' : '';
   return new SmaltiError(
     'BAD_OPTION',
-    `${flag} ${address}: cannot listen there (${error.code ?? error.message})`,
+    `${flag} ${address}: cannot listen there (${error.code ?? error.message})${advice}`,
     {
       cause: error,
+      retryable,
       details: { flag, address },
     },
   );

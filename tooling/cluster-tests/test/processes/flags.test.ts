@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../processes/ports.ts';
 import { runToEnd } from '../../processes/program.ts';
 
-/** An address of a network for documentation: no machine has it. */
+/** An address of a network for documentation: no machine has it. It might be assigned later, so the exit code is 1 and not 2. */
 const ELSEWHERE = '192.0.2.1:9001';
 let directory: string;
 let right: Record<string, string>;
@@ -45,15 +45,15 @@ describe('a process with a wrong flag: says which, ends, and has made nothing', 
       ['id', 'a b', 2],
       ['listen', 'nowhere', 2],
       ['listen', '127.0.0.1:70000', 2],
-      ['listen', ELSEWHERE, 2],
+      ['listen', ELSEWHERE, 1],
       ['peers', 'n1', 2],
       ['peers', 'n2=127.0.0.1:9001', 2],
       ['resp', '127.0.0.1', 2],
-      ['resp', ELSEWHERE, 2],
+      ['resp', ELSEWHERE, 1],
       ['http', '127.0.0.1:http', 2],
       ['data', '/proc/nowhere', 1],
       ['data', '', 2],
-      ['http', ELSEWHERE, 2],
+      ['http', ELSEWHERE, 1],
       ['key-file', '/nowhere/group.key', 2],
       ['network', 'a network', 2],
       ['log-level', 'loud', 2],
