@@ -248,7 +248,7 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
   UNKNOWN_GROUP: {
     about: 'connections',
     meaning:
-      'The two nodes do not know the same group: their keys or networks differ, or one is still opening its log.',
+      'The two nodes do not know the same group: their keys or networks differ, or one has not opened this group yet.',
     advice:
       'If it lasts, give both the same key file. A node that was started with the wrong key needs an empty directory, too.',
   },

@@ -134,8 +134,10 @@ export interface TransportGroup {
   /**
    * Keeps a bond to whoever is at that address, dialling again with back-off and jitter whenever there is none.
    * Dialling oneself, or a node that is bonded already, is noticed and ends quietly. Idempotent.
+   *
+   * @param options `mayBeAbsent`: the node there comes and goes, so failing to reach it deserves no warning.
    */
-  dial(address: string): void;
+  dial(address: string, options?: { readonly mayBeAbsent?: boolean }): void;
   /** Stops dialling that address. A bond that exists stays. */
   undial(address: string): void;
   /** Departs politely from every peer and stops. No event comes after it. */

@@ -33,16 +33,21 @@ it('warns of an absent peer only after 30 seconds, and of a wrong key at once', 
     ...silentLogger,
     warn: (_: string, fields = {}) => warnings.push(`${now} ${(fields as Refusal).code}`),
   };
-  const group = { network: 'test', line: { refused: () => {} } } as never;
+  const group = {
+    network: 'test',
+    mayBeAbsent: (address: string) => address === 'observer:1',
+    line: { refused: () => {} },
+  } as never;
   const reporter = new RefusalReporter({ now: () => now } as never, logger, []);
-  const dial = (at: number, code: Refusal['code']): void => {
+  const dial = (at: number, code: Refusal['code'], address = 'a:1'): void => {
     now = at;
-    reporter.dialled(group, { code, detail: 'refused', address: 'a:1', claimed: null });
+    reporter.dialled(group, { code, detail: 'refused', address, claimed: null });
   };
   for (const at of [0, 29_999, 30_000, 40_000]) dial(at, 'LINK_LOST');
   reporter.reached(group, 'a:1');
   reporter.came(null, { code: 'LINK_LOST', detail: 'reset', address: 'a:2', claimed: null });
   dial(50_000, 'LINK_LOST');
   dial(50_001, 'UNKNOWN_GROUP');
+  for (const at of [60_000, 600_000]) dial(at, 'LINK_LOST', 'observer:1');
   expect(warnings).toEqual(['30000 LINK_LOST', '50001 UNKNOWN_GROUP']);
 });

@@ -33,7 +33,9 @@ function wordsOf(event: GroupEvent, self: string): Words | null {
     case 'bonded':
       return good(`reached ${event.peer}`, `${event.peer} can be reached`);
     case 'unbonded':
-      return bad(`gone ${event.peer}`, `${event.peer} cannot be reached any more`);
+      return event.code === 'DEPARTED'
+        ? plain(`gone ${event.peer}`, `${event.peer} has shut down or left`)
+        : bad(`gone ${event.peer}`, `${event.peer} cannot be reached any more`);
     case 'refused':
       return refused(event, self);
     case 'configuration':
@@ -69,7 +71,7 @@ function wordsOf(event: GroupEvent, self: string): Words | null {
 /** Who is dialled while it is down refuses again and again: that it is gone was told. */
 function refused({ refusal }: EventOf<'refused'>, self: string): Words | null {
   const { code, claimed, address, detail } = refusal;
-  if (code === 'LINK_LOST' || code === 'HANDSHAKE_TIMEOUT') return null;
+  if (code === 'LINK_LOST' || code === 'DEPARTED' || code === 'HANDSHAKE_TIMEOUT') return null;
   const who = claimed ?? address;
   return bad(`refused ${who} ${code}`, `${self} and ${who} do not come together: ${detail}`);
 }

@@ -8,6 +8,8 @@ const MOST = 40;
 const MOST_CHARACTERS = 300;
 /** How long a session that is over is shown, in milliseconds. */
 const SHOWN_MS = 15_000;
+/** A node that is back online within this time saw a leadership transfer, and no outage. */
+const MAX_TRANSFER_MS = 500;
 
 type CatchUp = Extract<GroupEvent, { readonly type: 'catch-up' }>;
 type Sources = Readonly<Record<string, number>>;
@@ -44,6 +46,7 @@ export class RecentEvents {
     if (event.type === 'disk') this.#isDiskFull = event.full;
     if (event.type === 'catch-up') this.#caughtUp(event);
     if (event.type === 'unbonded') this.#lost.add(event.peer);
+    if (event.type === 'online' && event.online) this.#excuseTransfer(event.time);
     // That it finds the others when it starts is no news.
     if (event.type === 'bonded' && !this.#lost.delete(event.peer)) return;
     const told = inWords(event, this.#self);
@@ -76,6 +79,14 @@ export class RecentEvents {
     if (until !== null && this.#now() - until > SHOWN_MS) return null;
     const now = until === null && progress !== null ? said(progress) : {};
     return { ...report, ...now, tookMs: Math.round((until ?? this.#now()) - since) };
+  }
+
+  #excuseTransfer(onlineAt: number): void {
+    const keys = [`lost ${this.#self}`, `offline ${this.#self}`];
+    for (const [at, told] of this.#told.entries()) {
+      if (keys.includes(told.key) && onlineAt - told.time <= MAX_TRANSFER_MS)
+        this.#told[at] = { ...told, tone: 'plain' };
+    }
   }
 
   #caughtUp(event: CatchUp): void {

@@ -1,5 +1,5 @@
 import { cursor, toIndex, toPeerId } from '@smalti/core';
-import type { GroupNews } from '@smalti/raft';
+import type { GroupEvent, GroupNews } from '@smalti/raft';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { CommandTimes } from '../../src/overview/index.ts';
 import { RecentEvents } from '../../src/overview/recent-events.ts';
@@ -131,4 +131,13 @@ it('looks at some commands, and only while somebody wants to know', () => {
   expect(times.report()).toEqual({ looked: 100, halfMs: 50, mostMs: 64 });
   now += 20_000;
   expect(times.report()).toBeNull();
+});
+
+it('shows a clean shutdown and a leadership transfer as plain events, and an outage as a bad one', () => {
+  const events = new RecentEvents('n1', () => ({}));
+  const stopped = { type: 'unbonded', peer: 'n2', code: 'DEPARTED', time: 0 };
+  events.heard(stopped as GroupEvent);
+  for (const [at, time] of [0, 20, 10_000, 12_000].entries())
+    events.heard({ type: 'online', online: at % 2 === 1, time });
+  expect(events.told.map(({ tone }) => tone)).toEqual(['plain', 'plain', 'good', 'bad', 'good']);
 });

@@ -10,7 +10,7 @@ import { forgetReads } from './reads.ts';
 import { broadcastAppends, newPeer, trackedPeers } from './replication.ts';
 import { endSession, forgetKept } from './session-state.ts';
 import { beginMeasuring, noteSuccession } from './slow-leader.ts';
-import { successors } from './transfer.ts';
+import { isHeard, successors } from './transfer.ts';
 
 /** Adopts a term, or a leader within it. Whatever this node was, it follows now (Raft §5.1). */
 export function becomeFollower(core: Core, term: Term, leader: MemberKey | null): void {
@@ -42,11 +42,19 @@ export function becomeFollower(core: Core, term: Term, leader: MemberKey | null)
 }
 
 /** Gives leadership, or the campaign for it, up without a successor; the term stays. */
-export function stepDown(core: Core, why: string): void {
-  note(core, 'warn', `gives up leading term ${core.term}: ${why}`);
+export function stepDown(core: Core, why: string, level: 'info' | 'warn' = 'warn'): void {
+  note(core, level, `gives up leading term ${core.term}: ${why}`);
   becomeFollower(core, core.term, null);
   // Others go first: whatever made this node step down may not be over.
   core.electionAt = Math.max(core.electionAt, core.now + 2 * core.options.electionMaxMs);
+}
+
+/** Steps down for lack of a quorum. That is no warning if the missing voters were stopped cleanly, as when the whole group stops. */
+export function loseQuorum(core: Core): void {
+  const hasDeparted = (key: MemberKey): boolean => core.peers.get(key)?.departed === true;
+  const isExplained = hasQuorum(core.log.configuration, (key) => isHeard(core, key) || hasDeparted(key));
+  if (isExplained) stepDown(core, 'too many voters have been stopped', 'info');
+  else stepDown(core, 'a quorum of voters has not been heard for an election timeout');
 }
 
 /**

@@ -13,7 +13,7 @@ import { advanceCommit, followCommit } from './commit.ts';
 import { type Core, diskIsStalled, type EngineOptions, newCore, note, type Recovered } from './core.ts';
 import type { Fresh } from './core-parts.ts';
 import { distrust } from './distrust.ts';
-import { campaign, countOwnVote, handOver, stepDown } from './election.ts';
+import { campaign, countOwnVote, handOver, loseQuorum } from './election.ts';
 import { acknowledge } from './follower.ts';
 import { clockJumped, groupTime, isAgreed, knowsTime } from './group-time.ts';
 import { receive } from './inbox.ts';
@@ -237,7 +237,7 @@ export class Engine {
         peerBonded(core, input.peer, input.boot, input.pulses);
         return;
       case 'unbonded':
-        peerUnbonded(core, input.peer);
+        peerUnbonded(core, input.peer, input.departed);
         return;
       case 'session-append':
         this.#answer(appendCommitted(core, input.epoch, input.entries));
@@ -350,7 +350,7 @@ export class Engine {
     const jumped = clockJumped(core);
     // Raft thesis §6.2: a leader that a quorum does not answer is one no more.
     if (now >= this.#quorumHeardAt() + options.electionMinMs) {
-      stepDown(core, 'a quorum of voters has not been heard for an election timeout');
+      loseQuorum(core);
     } else if (diskIsStalled(core)) {
       handOver(core, `its disk has not completed a write for ${options.diskStallMs} ms`);
     } else if (now >= core.heartbeatAt) {

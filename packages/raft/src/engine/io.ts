@@ -39,7 +39,8 @@ export type Input =
   | { readonly type: 'space-back' }
   /** `pulses`: the bond can stand for heartbeats while nothing changes. */
   | { readonly type: 'bonded'; readonly peer: MemberKey; readonly boot: string; readonly pulses?: boolean }
-  | { readonly type: 'unbonded'; readonly peer: MemberKey }
+  /** `departed`: the peer has announced that it stops. */
+  | { readonly type: 'unbonded'; readonly peer: MemberKey; readonly departed?: boolean }
   /** A peer was heard at that time, by pulses of the bond: the leader we rest under, or a follower that rests. */
   | { readonly type: 'heard'; readonly peer: MemberKey; readonly at: number }
   /** A peer denies that it rests under us. */

@@ -46,6 +46,8 @@ export interface Progress {
   /** Somebody there waits: it gets everything at once until then. */
   eagerUntil: number;
   bonded: boolean;
+  /** True if its last bond ended because it stopped cleanly. */
+  departed: boolean;
   boot: string | null;
   /** When anything came from it in this term. */
   heardAt: number;
@@ -83,6 +85,7 @@ export function newProgress(next: Index, now: number): Progress {
     paced: false,
     eagerUntil: Number.NEGATIVE_INFINITY,
     bonded: false,
+    departed: false,
     boot: null,
     heardAt: now,
     round: 0,

@@ -69,6 +69,7 @@ export function peerBonded(core: Core, peer: MemberKey, boot: string, pulses = f
     progress.boot = boot;
   }
   progress.bonded = true;
+  progress.departed = false;
   progress.pulses = pulses;
   progress.resting = false;
   progress.toldCommit = 0 as Index;
@@ -76,7 +77,7 @@ export function peerBonded(core: Core, peer: MemberKey, boot: string, pulses = f
   sendAppends(core, peer, progress);
 }
 
-export function peerUnbonded(core: Core, peer: MemberKey): void {
+export function peerUnbonded(core: Core, peer: MemberKey, departed = false): void {
   core.bonded.delete(peer);
   core.pulsing.delete(peer);
   forgetReadsWith(core, peer);
@@ -84,6 +85,7 @@ export function peerUnbonded(core: Core, peer: MemberKey): void {
   const progress = core.peers.get(peer);
   if (progress === undefined) return;
   progress.bonded = false;
+  progress.departed = departed;
   progress.pulses = progress.resting = false;
   probeFrom(progress, (progress.match + 1) as Index);
 }

@@ -2,7 +2,7 @@ import { type Index, type MemberKey, memberId } from '@smalti/core';
 import { type Core, note } from './core.ts';
 import { newDiskWindow, newLoopWindow } from './core-parts.ts';
 import { hasQuorum } from './quorum.ts';
-import { beginTransfer } from './transfer.ts';
+import { beginTransfer, isHeard } from './transfer.ts';
 
 /*
  * A leader whose disk or event loop is persistently slow delays every write, so it transfers leadership. It measures itself and
@@ -164,7 +164,8 @@ function checkPause(core: Core, lateMs: number): void {
   slowness.pausedAt = now;
   if (!again) return;
   const reason = `its event loop was blocked repeatedly, last for ${Math.round(lateMs)} ms`;
-  stepAside(core, reason, new Set(core.peers.keys()), isNewSuccessor(core));
+  const heard = [...core.peers.keys()].filter((key) => isHeard(core, key));
+  stepAside(core, reason, new Set(heard), isNewSuccessor(core));
 }
 
 function isNewSuccessor({ slowness: { successor }, term, now }: Core): boolean {

@@ -74,7 +74,7 @@ export class Arrivals implements BondEvents {
     if (bonds.of(peer) === undefined) this.#group.sync?.unbonded(peer);
     if (key === nodeState.followed) this.#group.leaderLost();
     const { replica } = this.#group;
-    replica?.driver.step({ type: 'unbonded', peer: key });
+    replica?.driver.step({ type: 'unbonded', peer: key, departed: code === 'DEPARTED' });
     replica?.unbonded(key);
     ownCluster.check();
     this.#group.wake();

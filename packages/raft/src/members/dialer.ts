@@ -35,7 +35,9 @@ export class Dialer {
     const next = new Set(others.map((member) => member.address).filter((address) => address !== ''));
     const before = this.#members;
     this.#members = next;
-    for (const address of next) if (!before.has(address)) this.#dial(address);
+    for (const { address, preference } of others) {
+      if (address !== '') this.#dial(address, preference === 'observer');
+    }
     for (const address of before) if (!next.has(address)) this.#undial(address);
   }
 
@@ -53,8 +55,8 @@ export class Dialer {
     }
   }
 
-  #dial(address: string): void {
-    if (address !== this.#own()) this.#transportGroup.dial(address);
+  #dial(address: string, mayBeAbsent = false): void {
+    if (address !== this.#own()) this.#transportGroup.dial(address, { mayBeAbsent });
   }
 
   #undial(address: string): void {

@@ -76,6 +76,15 @@ describe('what the page says of a cluster', () => {
     );
   });
 
+  it('raises no alarm for an observer that is gone', () => {
+    const observer: MemberView = { ...member('n3', null), role: 'learner', preference: 'observer' };
+    expect(summaryOf(viewOf([leader, member('n2'), observer]))).toEqual({
+      isWell: true,
+      title: 'All 2 nodes are well',
+      more: 'n1 has led for 1 min, in term 4. Observers that are not connected: n3.',
+    });
+  });
+
   it('has an event once that several nodes have seen, and again when it happens again', () => {
     const event = (time: number, key: string) =>
       ({ time, key, tone: 'plain', text: `${key} ${time}` }) as const;

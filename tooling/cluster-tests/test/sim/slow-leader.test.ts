@@ -84,7 +84,7 @@ describe('a leader with a slow disk', () => {
     const { cluster, sim, leader, elections } = await busyCluster();
     slowDown(leader, 200);
     await sim.runFor(8_000);
-    await sim.complete((await cluster.untilLeader()).group.transferLeadership(leader.id));
+    await sim.complete((await cluster.untilLeader()).group.members.transfer(leader.id));
     await sim.runFor(30_000);
     expect([elections(), troubleOf(leader)]).toEqual([2, expect.stringContaining('a transfer recently')]);
     await sim.runFor(40_000);

@@ -86,7 +86,10 @@ export class RefusalReporter {
     const now = this.#clock.now();
     const before = this.#failedDials.get(key);
     const since = before?.since ?? now;
-    const level = isAbsence(refusal) && now < since + UNREACHABLE_GRACE_MS ? 'info' : 'warn';
+    const isExcused = now < since + UNREACHABLE_GRACE_MS || group.mayBeAbsent(refusal.address);
+    // An address whose machine or container is gone does not refuse a dial: it times out.
+    const isAbsent = isAbsence(refusal) || refusal.code === 'HANDSHAKE_TIMEOUT';
+    const level = isAbsent && isExcused ? 'info' : 'warn';
     const line = `${level} ${refusal.code} ${refusal.detail}`;
     // A node that is down is dialled for hours, so a repeated reason is logged once.
     if (before?.line === line) this.#logger.debug('still no bond', { ...refusal });

@@ -8,6 +8,7 @@ export type Condition =
   | 'catches up'
   | 'offline'
   | 'unreachable'
+  | 'away'
   | 'killed'
   | 'paused'
   | 'cut off'
@@ -27,11 +28,12 @@ const STRUCK: Readonly<Record<RehearsedNode['state'], Condition | null>> = {
   'cut-off': 'cut off',
 };
 
-export function conditionOf(view: ClusterView, { id, role, report }: MemberView): Condition {
+export function conditionOf(view: ClusterView, { id, role, preference, report }: MemberView): Condition {
   const struck = view.rehearsal?.nodes.find((node) => node.id === id);
   const why = struck === undefined ? null : STRUCK[struck.state];
   if (why !== null) return why;
-  if (report === null) return 'unreachable';
+  // Observers come and go, and the group never waits for one.
+  if (report === null) return role === 'learner' && preference === 'observer' ? 'away' : 'unreachable';
   if (role === 'blank') return 'blank';
   if (report.catchUp !== null && report.catchUp.outcome === null) return 'catches up';
   if (!report.online) return 'offline';
@@ -53,7 +55,9 @@ export function summaryOf(view: ClusterView): Summary {
   if (leader === undefined) return leaderless(view, missing);
   const [{ id, report }] = leader;
   const since = report?.ledMs == null ? '' : ` for ${duration(report.ledMs)}`;
-  const more = `${id} has led${since}, in term ${count(report?.term ?? view.term)}.`;
+  const away = are('away');
+  const observers = away.length === 0 ? '' : ` Observers that are not connected: ${list(away)}.`;
+  const more = `${id} has led${since}, in term ${count(report?.term ?? view.term)}.${observers}`;
   const learning = are('catches up');
   if (missing.length > 0) {
     return {
@@ -69,7 +73,8 @@ export function summaryOf(view: ClusterView): Summary {
       more,
     };
   }
-  const all = conditions.length === 1 ? 'The only node is well' : `All ${conditions.length} nodes are well`;
+  const present = conditions.length - away.length;
+  const all = present === 1 ? 'The only node is well' : `All ${present} nodes are well`;
   return { isWell: true, title: all, more };
 }
 
