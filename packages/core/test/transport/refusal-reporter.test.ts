@@ -35,7 +35,6 @@ it('warns of an absent peer only after 30 seconds, and of a wrong key at once', 
   };
   const group = {
     network: 'test',
-    mayBeAbsent: (address: string) => address === 'observer:1',
     line: { refused: () => {} },
   } as never;
   const reporter = new RefusalReporter({ now: () => now } as never, logger, []);
@@ -48,6 +47,7 @@ it('warns of an absent peer only after 30 seconds, and of a wrong key at once', 
   reporter.came(null, { code: 'LINK_LOST', detail: 'reset', address: 'a:2', claimed: null });
   dial(50_000, 'LINK_LOST');
   dial(50_001, 'UNKNOWN_GROUP');
+  reporter.allowAbsence(group, 'observer:1', true);
   for (const at of [60_000, 600_000]) dial(at, 'LINK_LOST', 'observer:1');
   expect(warnings).toEqual(['30000 LINK_LOST', '50001 UNKNOWN_GROUP']);
 });

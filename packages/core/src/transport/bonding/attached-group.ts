@@ -14,7 +14,6 @@ export class AttachedGroup implements TransportGroup {
   readonly line: EventLine;
   readonly #board: Switchboard;
   readonly #dials = new Map<string, Dial>();
-  readonly #mayBeAbsent = new Set<string>();
   #closed = false;
 
   constructor(board: Switchboard, credentials: BondCredentials, events: BondEvents) {
@@ -39,14 +38,8 @@ export class AttachedGroup implements TransportGroup {
     return this.table.bonds;
   }
 
-  /** True if failing to reach that address deserves no warning. */
-  mayBeAbsent(address: string): boolean {
-    return this.#mayBeAbsent.has(address);
-  }
-
   dial(address: string, { mayBeAbsent = false } = {}): void {
-    if (mayBeAbsent) this.#mayBeAbsent.add(address);
-    else this.#mayBeAbsent.delete(address);
+    this.#board.refusals.allowAbsence(this, address, mayBeAbsent);
     if (this.#closed || this.#dials.has(address)) return;
     const { clock, random, limits } = this.#board.parts;
     const attempt = (dial: Dial): void => this.#board.open(this, dial);
@@ -60,7 +53,7 @@ export class AttachedGroup implements TransportGroup {
   undial(address: string): void {
     this.#dials.get(address)?.stop();
     this.#dials.delete(address);
-    this.#mayBeAbsent.delete(address);
+    this.#board.refusals.allowAbsence(this, address, false);
   }
 
   close(): void {

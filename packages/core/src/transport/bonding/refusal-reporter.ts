@@ -34,6 +34,7 @@ export class RefusalReporter {
   #filledAt: number;
   #untold = 0;
   readonly #failedDials = new Map<string, FailedDials>();
+  readonly #mayBeAbsent = new WeakMap<AttachedGroup, Set<string>>();
   /** When each reason of those that came was a warning. */
   readonly #warnedAt = new Map<string, number>();
 
@@ -75,6 +76,14 @@ export class RefusalReporter {
     this.#warnedAt.set(reason, now);
   }
 
+  /** Sets whether the node at that address comes and goes, so that failing to reach it is never a warning. */
+  allowAbsence(group: AttachedGroup, address: string, isAllowed: boolean): void {
+    const addresses = this.#mayBeAbsent.get(group) ?? new Set<string>();
+    if (isAllowed) addresses.add(address);
+    else addresses.delete(address);
+    this.#mayBeAbsent.set(group, addresses);
+  }
+
   /** The peer at that address has connected, so its next absence gets a new grace period. */
   reached(group: AttachedGroup, address: string): void {
     this.#failedDials.delete(`${group.network} ${address}`);
@@ -86,7 +95,8 @@ export class RefusalReporter {
     const now = this.#clock.now();
     const before = this.#failedDials.get(key);
     const since = before?.since ?? now;
-    const isExcused = now < since + UNREACHABLE_GRACE_MS || group.mayBeAbsent(refusal.address);
+    const isExcused =
+      now < since + UNREACHABLE_GRACE_MS || this.#mayBeAbsent.get(group)?.has(refusal.address);
     // An address whose machine or container is gone does not refuse a dial: it times out.
     const isAbsent = isAbsence(refusal) || refusal.code === 'HANDSHAKE_TIMEOUT';
     const level = isAbsent && isExcused ? 'info' : 'warn';
