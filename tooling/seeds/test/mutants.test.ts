@@ -12,6 +12,7 @@ const HANDFUL = {
   'done-before-sync': 1,
   'unknown-said-not-applied': 1,
   'installed-before-it-is-kept': 1,
+  'slow-leader-stays': 16,
 };
 
 it('every bug has its place in the source, and a name of its own', () => {

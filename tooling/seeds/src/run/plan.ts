@@ -100,9 +100,9 @@ const SLOW_LEADER = 1 / 16;
 const SLOW_LEADER_AT_MS = 1_000;
 const UNDISTURBED_MS = 15_000;
 
-function withSlowLeader(seed: number | string, faults: PlannedFault[], lengthMs: number): PlannedFault[] {
-  const random = new SimRandom(`slow leader ${seed}`);
-  if (!random.chance(SLOW_LEADER) || lengthMs <= UNDISTURBED_MS) return faults;
+function withSlowLeader(plan: Plan): Plan {
+  const random = new SimRandom(`slow leader ${plan.settings.seed}`);
+  if (!random.chance(SLOW_LEADER) || plan.lengthMs <= UNDISTURBED_MS) return plan;
   const forMs = Math.round(random.between(...(slowLeader.lasts ?? [0, 0])));
   const slow = {
     at: SLOW_LEADER_AT_MS,
@@ -110,7 +110,12 @@ function withSlowLeader(seed: number | string, faults: PlannedFault[], lengthMs:
     particulars: slowLeader.draw(random, []),
     forMs,
   };
-  return [slow, ...faults.filter(({ at }) => at >= UNDISTURBED_MS)];
+  return {
+    ...plan,
+    // An operator would move the leadership before the leader does.
+    workloads: plan.workloads.filter((name) => name !== 'members'),
+    faults: [slow, ...plan.faults.filter(({ at }) => at >= UNDISTURBED_MS)],
+  };
 }
 
 /** Of so many runs one has each of those that take several things in a row, a few times. */
@@ -330,12 +335,7 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     .map(({ name }) => name)
     // Whom the group has removed is not looked for any more; the other group has nobody who joins; and operators lose disks.
     .filter((name) => !(isAlone || isSpared) || name !== 'members');
-  return {
-    settings,
-    workloads,
-    faults: withSlowLeader(seed, faults, lengthMs).sort((a, b) => a.at - b.at),
-    lengthMs,
-  };
+  return withSlowLeader({ settings, workloads, faults: faults.sort((a, b) => a.at - b.at), lengthMs });
 }
 
 /** The one within whose share of all weights the number falls. */
