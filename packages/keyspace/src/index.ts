@@ -21,7 +21,7 @@ export type {
   KvStep,
   KvTransaction,
 } from './machine/types.ts';
-export { type KvPage, KvStream, MAX_DIRECT_STEPS } from './reads/stream.ts';
+export { type KvPage, KvStream, MAX_DIRECT_STEPS, READ_BARRIER } from './reads/stream.ts';
 export { MemberScan, MemberScans } from './scans/member-scans.ts';
 export { kept, scored } from './sorted-sets/member.ts';
 export type { KvSetIf } from './strings/set.ts';

@@ -35,6 +35,9 @@ export function openCollections(
   return new Collections(clientOf({ group, machine, calls, tracer: spans }, platform));
 }
 
+/** How long an iterator, together with the loop that consumes it, may hold the event loop, in milliseconds. */
+const SLICE_MS = 4;
+
 /** The parts of a member that the typed API runs on. */
 interface ClientDeps {
   readonly group: KvGroup;
@@ -58,6 +61,16 @@ export function clientOf(
       return tracer === null ? ask() : tracer.ofProgram(query.op, ask);
     },
     peek: (query) => machine.query(query),
+    async *pages(query, consistency, options) {
+      const read = () => calls.read(() => machine.read(query), consistency, options);
+      const { result } = await (tracer === null ? read() : tracer.ofProgram(query.op, read));
+      if (result.kind !== 'stream') return yield result;
+      try {
+        yield* inTimeSlices(result.pages(), clock);
+      } finally {
+        result.release();
+      }
+    },
     conditionOn: (key, member) => machine.conditionOn(key, member),
     holds: (condition) => machine.holds(condition),
     get changes() {
@@ -74,4 +87,15 @@ export function clientOf(
     applied: () => group.status().applied.index,
     reaches: (at, options) => group.when.reaches('applied', at, options),
   };
+}
+
+/** Yields the pages, and lets the event loop run after each time slice: awaiting a promise alone does not. */
+async function* inTimeSlices<Page>(pages: Iterable<Page>, clock: Clock): AsyncIterable<Page> {
+  let end = clock.now() + SLICE_MS;
+  for (const page of pages) {
+    yield page;
+    if (clock.now() < end) continue;
+    await new Promise<void>((resolve) => clock.setTimer(0, resolve));
+    end = clock.now() + SLICE_MS;
+  }
 }

@@ -132,17 +132,30 @@ export class Attempt implements Transaction {
         const { at } = await this.#upToDate();
         return { result: this.#look(what, query), at };
       },
+      pages: (query) => this.#pages(what, query),
       logger: this.#client.logger,
       peek: (query) => this.#look(what, query),
       conditionOn: (key) => this.#client.conditionOn(key),
     });
   }
 
-  /** What this process has; and that it stays so is a condition from now on. */
+  /** Reads this process's copy. */
   #look(what: string, query: KvQuery): KvResult {
+    this.#require(what, query);
+    return this.#client.peek(query);
+  }
+
+  /** A write between the conditions and the snapshot makes the conditions fail, so the transaction is retried. */
+  async *#pages(what: string, query: KvQuery): AsyncIterable<KvResult> {
+    await this.#upToDate();
+    this.#require(what, query);
+    yield* this.#client.pages?.(query, 'weak') ?? [this.#client.peek(query)];
+  }
+
+  /** Makes it a condition of the transaction that the query's keys do not change from now on. */
+  #require(what: string, query: KvQuery): void {
     if (this.#over) throw tooLate(what);
     this.read.push(...conditionsOn(what, query, this.#client));
-    return this.#client.peek(query);
   }
 }
 

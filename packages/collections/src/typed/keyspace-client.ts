@@ -45,6 +45,11 @@ export interface KeyspaceClient {
   query(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): Promise<Placed>;
   /** What this process has in memory. */
   peek(query: KvQuery): KvResult;
+  /**
+   * Optional. Yields the result of a query in parts, all from one snapshot, and lets other work run in between. A list can be cut anywhere,
+   * and a part can be empty; any other result is a single part. Without this member, iterators use `query` and read at most 64 MiB.
+   */
+  pages?(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): AsyncIterable<KvResult>;
   /** That a key, or that member of it, goes on holding what this process has of it. */
   conditionOn(key: string, member?: string): KvCondition;
   /** True if that is so in what this process has. */

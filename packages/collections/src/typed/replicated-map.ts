@@ -190,10 +190,15 @@ export class ReplicatedMap<V> {
     return integerOf((await this.#at.query({ op: 'size', key: this.#at.key, type: 'hash' }, options)).result);
   }
 
-  /** All entries of one moment, in the byte order of their keys: 64 MiB at most. */
+  /** Yields all entries from one snapshot, in the byte order of their keys. A large map is read as the loop advances. */
   async *entries(options: ReadOptions = {}): AsyncIterableIterator<[string, V]> {
-    const { result } = await this.#at.query({ op: 'hall', key: this.#at.key, what: 'both' }, options);
-    yield* this.#pairs(valuesOf(result), (read) => [read()]);
+    // A page can end between a key and its value.
+    let unpaired: readonly (string | null)[] = [];
+    for await (const page of this.#at.pages({ op: 'hall', key: this.#at.key, what: 'both' }, options)) {
+      const flat = unpaired.concat(valuesOf(page));
+      yield* this.#pairs(flat, (read) => [read()]);
+      unpaired = flat.length % 2 === 0 ? [] : flat.slice(-1);
+    }
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<[string, V]> {

@@ -222,12 +222,13 @@ export class ReplicatedPriorityQueue<V> {
     return integerOf((await this.#at.query({ op: 'size', key: this.#at.key, type: 'zset' }, options)).result);
   }
 
-  /** All of one moment, the least priority first, or the greatest: 64 MiB at most. */
+  /** Yields all entries from one snapshot, ordered by priority. A large queue is read as the loop advances. */
   async *entries(options: EntriesOptions = {}): AsyncIterableIterator<QueueEntry<V>> {
     const { order = 'up', ...read } = this.#at.options(options, ENTRIES_OPTIONS);
     if (order !== 'up' && order !== 'down')
       throw bad(`${this.#at.where}: order is ${kindOf(order)}, and has to be up or down`);
-    yield* this.#all((await this.#at.query(this.#range(order, null), read)).result, (decode) => [decode()]);
+    for await (const page of this.#at.pages(this.#range(order, null), read))
+      yield* this.#all(page, (decode) => [decode()]);
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<QueueEntry<V>> {

@@ -81,13 +81,15 @@ export class ReplicatedSet<T = string> {
   /** True if the other set has all that this one has, at one moment. */
   async isSubsetOf(other: Name, options: ReadOptions = {}): Promise<boolean> {
     const keys = [this.#at.key, toStored(other, 'the name of a set')];
-    const { result } = await this.#at.query({ op: 'scombine', how: 'diff', keys, limit: 1 }, options);
-    return valuesOf(result).length === 0;
+    return (
+      (await this.#at.firstValue({ op: 'scombine', how: 'diff', keys, limit: 1 }, options)) === undefined
+    );
   }
 
-  /** All of one moment, in byte order: 64 MiB at most. */
+  /** Yields all values from one snapshot, in byte order. A large set is read as the loop advances. */
   async *values(options: ReadOptions = {}): AsyncIterableIterator<T> {
-    yield* this.#all(valuesOf((await this.#at.query(this.#union, options)).result), (read) => [read()]);
+    for await (const page of this.#at.pages(this.#union, options))
+      yield* this.#all(valuesOf(page), (read) => [read()]);
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<T> {

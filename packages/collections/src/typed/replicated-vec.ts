@@ -144,16 +144,17 @@ export class ReplicatedVec<V> {
   async indexOf(value: V, options: ReadOptions = {}): Promise<number> {
     const stored = await this.#values.toStored(value);
     const query = { op: 'lfind', key: this.#at.key, value: stored, rank: 1, count: 1, most: 0 } as const;
-    return Number(valuesOf((await this.#at.query(query, options)).result)[0] ?? -1);
+    return Number((await this.#at.firstValue(query, options)) ?? -1);
   }
 
   async size(options: ReadOptions = {}): Promise<number> {
     return integerOf((await this.#at.query({ op: 'size', key: this.#at.key, type: 'list' }, options)).result);
   }
 
-  /** All of one moment, in order: 64 MiB at most. */
+  /** Yields all values from one snapshot, in order. A large vec is read as the loop advances. */
   async *values(options: ReadOptions = {}): AsyncIterableIterator<V> {
-    yield* this.#all(valuesOf((await this.#at.query(this.#range, options)).result), (read) => [read()]);
+    for await (const page of this.#at.pages(this.#range, options))
+      yield* this.#all(valuesOf(page), (read) => [read()]);
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<V> {

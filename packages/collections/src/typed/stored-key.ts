@@ -102,6 +102,23 @@ export class StoredKey {
     return placed;
   }
 
+  /** Yields the result of a query in parts, all from one snapshot: see {@link KeyspaceClient.pages}. */
+  async *pages(query: KvQuery, options: ReadOptions): AsyncIterable<KvResult> {
+    if (this.client.pages === undefined) return yield (await this.query(query, options)).result;
+    const read = this.options(options, READ_OPTIONS);
+    for await (const page of this.client.pages(query, read.consistency ?? 'strong', callOf(read))) {
+      yield checked(page, this.where);
+    }
+  }
+
+  /** Returns the first value of a query that may have to search a large collection for it; undefined if there is none. */
+  async firstValue(query: KvQuery, options: ReadOptions): Promise<string | null | undefined> {
+    for await (const page of this.pages(query, options)) {
+      if (page.kind === 'values' && page.values.length > 0) return page.values[0];
+    }
+    return undefined;
+  }
+
   /** What this process has in memory. */
   peek(query: KvQuery): KvResult {
     return checked(this.client.peek(query), this.where);

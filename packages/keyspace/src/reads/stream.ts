@@ -9,6 +9,9 @@ const MAX_DIRECT_BYTES = 256 * 1024;
 export const MAX_PAGE_STEPS = 1_024;
 const MAX_PAGE_BYTES = 64 * 1024;
 
+/** A query that costs nothing. Its answer marks the position at which the machine may be read directly. */
+export const READ_BARRIER = Object.freeze({ op: 'exists', keys: [] } as const);
+
 /** Consecutive items of a query's result. */
 export type KvPage = Extract<KvResult, { readonly kind: 'values' | 'scored' }>;
 

@@ -32,9 +32,17 @@ const RESERVED_SHARE = 1 / 8;
 /** The last machine version whose operations have no fallbacks. */
 const FALLBACK_VERSION = 3;
 
+/** Called while the machine is at the position of the answer. */
+type OnAnswer = (answer: Answer<KvResult>) => void;
+
 type Request =
   | { readonly command: KvCommand; readonly query?: undefined }
-  | { readonly command?: undefined; readonly query: KvQuery; readonly consistency: Consistency };
+  | {
+      readonly command?: undefined;
+      readonly query: KvQuery;
+      readonly consistency: Consistency;
+      readonly onAnswer: OnAnswer | undefined;
+    };
 
 /** A call from when it is made until it has settled. Waiting calls form a doubly linked list, so that any of them can leave at once. */
 interface Call {
@@ -92,8 +100,13 @@ export class CallQueue {
     return this.#call({ command }, options, isReserved);
   }
 
-  query(query: KvQuery, consistency: Consistency, options: CallOptions): Promise<Answer<KvResult>> {
-    return this.#call({ query, consistency }, options, false);
+  query(
+    query: KvQuery,
+    consistency: Consistency,
+    options: CallOptions,
+    onAnswer?: OnAnswer,
+  ): Promise<Answer<KvResult>> {
+    return this.#call({ query, consistency, onAnswer }, options, false);
   }
 
   /** Fails all waiting and later calls, because the group has ended on this node. */
@@ -133,8 +146,12 @@ export class CallQueue {
     const options = now === call.calledAt ? call.options : { ...call.options, timeoutMs };
     if (request.command === undefined) {
       if (handle.hasRoom?.(null) === false) return false;
-      const { query, consistency } = request;
-      handle.ask(query, (error, answer) => this.#settle(call, error, answer), { ...options, consistency });
+      const { query, consistency, onAnswer } = request;
+      const answered = (error: SmaltiError | null, answer: Answer<KvResult> | null): void => {
+        if (answer !== null) onAnswer?.(answer);
+        this.#settle(call, error, answer);
+      };
+      handle.ask(query, answered, { ...options, consistency });
       return true;
     }
     if (this.#inFlightBytes > 0 && this.#inFlightBytes + bytes > MAX_IN_FLIGHT_BYTES) return false;

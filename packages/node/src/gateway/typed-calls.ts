@@ -1,5 +1,5 @@
 import type { Clock, SmaltiError } from '@smalti/core';
-import { type KvCommand, type KvQuery, type KvResult, priorityOf } from '@smalti/keyspace';
+import { type KvCommand, type KvQuery, type KvResult, priorityOf, READ_BARRIER } from '@smalti/keyspace';
 import type { Answer, CallOptions, Consistency, Executed } from '@smalti/raft';
 import { processHeap } from '../memory/index.ts';
 import type { KvGroup, KvHandle } from '../service/index.ts';
@@ -63,6 +63,26 @@ export class TypedCalls {
     if (this.#ordered.takesRead || this.#isLocal(consistency))
       return this.#group.query(query, consistency, options);
     return this.#ordered.query(query, consistency, options);
+  }
+
+  /** Calls `look` at the position at which {@link query} would answer, before later writes of this process are applied. */
+  read<Result>(
+    look: () => Result,
+    consistency: Consistency,
+    options: CallOptions = {},
+  ): Promise<Answer<Result>> {
+    return new Promise((resolve, reject) => {
+      const onAnswer = (answer: Answer<KvResult>): void => resolve({ ...answer, result: look() });
+      if (this.#ordered.takesRead || this.#isLocal(consistency)) {
+        this.#group.ask(
+          READ_BARRIER,
+          (error, answer) => (answer === null ? reject(error) : onAnswer(answer)),
+          { ...options, consistency },
+        );
+      } else {
+        this.#ordered.query(READ_BARRIER, consistency, options, onAnswer).catch(reject);
+      }
+    });
   }
 
   /** Waits for the writes that were called before now, as long as they make progress and for {@link MAX_FLUSH_MS} at most. */

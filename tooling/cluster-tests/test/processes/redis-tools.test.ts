@@ -139,6 +139,21 @@ describe('ioredis', () => {
     }
   });
 
+  it('aborts EXEC on a follower after another node has changed a watched key and changed it back', async () => {
+    const [{ place } = leader] = followers;
+    const client = new Redis({ host: place.host, port: place.ports.resp });
+    try {
+      await client.watch('jobs');
+      await cli(leader, 'rpush', 'jobs', 'a');
+      await cli(leader, 'lpop', 'jobs');
+      expect(await client.multi().set('done', 1).exec()).toBeNull();
+      await client.watch('jobs');
+      expect(await client.multi().set('done', 1).exec()).toEqual([[null, 'OK']]);
+    } finally {
+      client.disconnect();
+    }
+  });
+
   it.each([2, 3] as const)(
     'RESP%i: moves money in transactions, over all nodes, and none is lost',
     async (protocol) => {

@@ -1,13 +1,17 @@
-import type { KvMachine, KvPage, KvQuery, KvResult, KvStream } from '@smalti/keyspace';
+import {
+  type KvMachine,
+  type KvPage,
+  type KvQuery,
+  type KvResult,
+  type KvStream,
+  READ_BARRIER,
+} from '@smalti/keyspace';
 import { errorReply } from '../error-reply.ts';
 import type { Protocol, Reply, StreamedReply } from '../reply.ts';
 import { withinTurn } from '../time-slices.ts';
 import { inShape, LOADING, rendererOf } from './calls.ts';
 import type { Call, Render } from './command.ts';
 import { ARRAY, itemsOf, nameOrNil, type Shape } from './shapes.ts';
-
-/** A query that costs nothing. It waits for the position at which a read is linearizable. */
-export const READ_BARRIER: KvQuery = Object.freeze({ op: 'exists', keys: [] });
 
 /** The size of the pieces of a streamed reply. A longer value is cut into pieces of this size. */
 const PIECE_BYTES = 256 * 1024;

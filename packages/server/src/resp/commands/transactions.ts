@@ -1,12 +1,12 @@
 import { invariant } from '@smalti/core';
-import type { KeyWatch, KvCondition, KvResult, KvStep } from '@smalti/keyspace';
+import { type KeyWatch, type KvCondition, type KvResult, type KvStep, READ_BARRIER } from '@smalti/keyspace';
 import { errorReply } from '../error-reply.ts';
 import { array, failure, isFailure, nullArray, OK, sharingArray, simple } from '../reply.ts';
 import type { QueuedCommand } from '../transaction.ts';
 import { rendererOf, submit } from './calls.ts';
 import type { Call, RespCommand } from './command.ts';
 import { endsWhenRefused } from './ends-when-refused.ts';
-import { READ_BARRIER, readMachine } from './reads.ts';
+import { readMachine } from './reads.ts';
 
 const QUEUED = simple('QUEUED');
 const ABORTED = failure('EXECABORT Transaction discarded because of previous errors.');
