@@ -62,7 +62,6 @@ export const takejobs = operation({
       const results: KvResult[] = [
         { kind: 'jobs', jobs: taken },
         { kind: 'scored', key: null, members: expired },
-        { kind: 'integer', value: isolated === null ? 0 : 1 },
       ];
       return { kind: 'results', results };
     });
@@ -148,15 +147,13 @@ export interface ExpiredLease {
 export interface TakenJobs {
   readonly jobs: readonly TakenJob[];
   readonly expired: readonly ExpiredLease[];
-  /** True if `jobs` is one suspect. */
-  readonly isSuspect: boolean;
 }
 
 /** Reads the result of `takejobs`, or of its fallback `take`. */
 export function takenIn(result: KvResult): TakenJobs {
   if (result.kind === 'jobs')
-    return { jobs: result.jobs.map((job) => ({ ...job, ...NO_HEADER })), expired: [], isSuspect: false };
-  const [taken, expired, suspect] = result.kind === 'results' ? result.results : [];
+    return { jobs: result.jobs.map((job) => ({ ...job, ...NO_HEADER })), expired: [] };
+  const [taken, expired] = result.kind === 'results' ? result.results : [];
   return {
     jobs: (taken?.kind === 'jobs' ? taken.jobs : []).map((job) => {
       return { ...job, ...headerIn(job.value, 0), value: job.value.slice(JOB_HEADER_BYTES) };
@@ -164,6 +161,5 @@ export function takenIn(result: KvResult): TakenJobs {
     expired: (expired?.kind === 'scored' ? expired.members : []).flatMap((each) => {
       return each === null ? [] : { id: each.member, lostLeases: each.score, isDead: each.value !== null };
     }),
-    isSuspect: suspect?.kind === 'integer' && suspect.value === 1,
   };
 }
