@@ -1,4 +1,4 @@
-import { type Codec, jsonCodec, SmaltiError, textCodec } from '@smalti/core';
+import { type Codec, decodeTrusted, jsonCodec, SmaltiError, textCodec } from '@smalti/core';
 import { dequal } from 'dequal';
 import { warnOfJsonLoss } from './json-losses.ts';
 import type { Schema, ValueOptions } from './keyspace-client.ts';
@@ -98,7 +98,8 @@ export class Values<V> {
    */
   fromStored(stored: string, name?: string | number | (() => string)): V {
     try {
-      return this.codec.decode(bytesOf(stored));
+      // An empty string, which a Redis client can write, reads as undefined with the default codec.
+      return decodeTrusted(this.codec, bytesOf(stored));
     } catch (cause) {
       const key = typeof name === 'function' ? name() : name;
       const advice =

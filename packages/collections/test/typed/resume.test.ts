@@ -118,6 +118,12 @@ describe('a value that cannot be decoded', () => {
     await expect(take(collections.vec('v').values(), 2)).rejects.toMatchObject(named(1));
   });
 
+  it('does not include an empty string, which reads as undefined', async () => {
+    const { collections } = bench();
+    await collections.cell('c', { codec: textCodec }).set('');
+    expect(await collections.cell('c').get()).toBeUndefined();
+  });
+
   it('is skipped by a watch with onError, in single changes and in the whole content', async () => {
     const { collections, map } = await damaged();
     const errors: SmaltiError[] = [];

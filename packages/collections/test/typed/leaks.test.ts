@@ -1,0 +1,68 @@
+import { queryObjects } from 'node:v8';
+import { expect, it } from 'vitest';
+import { type Process, pause, three } from '../locks/lock-bench.ts';
+
+const ROUNDS = 300;
+
+/** A leak keeps closures, promises or weak references alive, and counting them is exact where heap sizes are not. */
+function liveObjects(): number {
+  return [Function, Promise, WeakRef].reduce((sum, type) => sum + queryObjects(type, { format: 'count' }), 0);
+}
+
+type Round = () => Promise<unknown>;
+
+/** Each starts something that lasts, and returns one round of work beside it. `signal` lasts too. */
+const loops: Record<string, (process: Process, signal: AbortSignal) => Promise<Round>> = {
+  async 'a worker beside long jobs'(process, signal) {
+    const queue = process.collections.queue('q');
+    await queue.putAll(['long', 'long']);
+    void queue.work((job) => (job.value === 'long' ? new Promise(() => {}) : job.signal), {
+      concurrency: 3,
+      signal,
+    });
+    return () => queue.put('short').then(() => pause(process, 10));
+  },
+  async 'locks and elections'({ collections }, signal) {
+    void collections.elect('e', () => {}, { signal });
+    return () => collections.lock('x').run(() => {}, { signal });
+  },
+  async 'waits that give up behind one that does not'({ collections }, signal) {
+    const [lock, queue] = [collections.lock('held'), collections.queue('empty')];
+    await lock.acquire();
+    for (const wait of [lock.acquire(), queue.take()]) wait.catch(() => {});
+    return () =>
+      Promise.allSettled([lock.acquire({ signal, timeoutMs: 10 }), queue.take({ signal, timeoutMs: 10 })]);
+  },
+  async 'watches, transactions and updates'({ collections }, signal) {
+    const cell = collections.cell<number>('c');
+    const lasting = cell.watch({ signal });
+    return async () => {
+      const quiet = collections.map('quiet').watch({ signal });
+      const add = (n = 0): number => n + 1;
+      await Promise.all([
+        quiet.next(),
+        quiet.return?.(),
+        lasting.next().then(() => lasting.next()),
+        cell.update(add, { signal }),
+        collections.transaction(async (tx) => tx.on(cell).set(add(await tx.on(cell).get())), { signal }),
+      ]);
+    };
+  },
+};
+
+it('no long-lived loop, signal or watcher grows', { timeout: 120_000 }, async () => {
+  const { bench, sim } = three();
+  const { signal } = new AbortController();
+  const rounds = await sim.complete(
+    Promise.all(Object.values(loops).map((start, i) => start(bench.process(`p${i}`), signal))),
+  );
+  const liveAfter = async (count: number): Promise<number> => {
+    for (let i = 0; i < count; i++) await sim.complete(Promise.all(rounds.map((round) => round())));
+    // The simulation drops a cancelled timer when its time has come.
+    await sim.runFor(60_000);
+    return liveObjects();
+  };
+  const before = await liveAfter(20);
+  // The change feed, which is bounded, has a weak reference to the event of each change that it keeps: two for each round.
+  expect((await liveAfter(ROUNDS)) - before - 2 * ROUNDS).toBeLessThan(ROUNDS / 2);
+});
