@@ -1,6 +1,6 @@
 export { KvCapture, KvMachine } from '@smalti/keyspace';
 export { adaptMeter, adaptTracer } from './embedded/adapt-telemetry.ts';
-export type { MemberOptions } from './embedded/member-options.ts';
+export type { MemberOptions, ServerOptions, TlsOptions } from './embedded/generated/options.ts';
 export { type Member, openMember } from './embedded/open-member.ts';
 export {
   type HeldGroup,
@@ -8,7 +8,6 @@ export {
   type OpenServers,
   openServers,
 } from './embedded/open-servers.ts';
-export type { ServerOptions, TlsOptions } from './embedded/server-options.ts';
 export { type MetricWords, metricWords } from './metrics/metric-words.ts';
 export {
   KvNode,

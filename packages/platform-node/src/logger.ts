@@ -63,7 +63,7 @@ export interface MessageFirstLogger {
 }
 
 /** What a `logger` option accepts: `console`, pino, winston, bunyan, a `Logger`, or an object with some of their methods. */
-export type LoggerLike = MessageFirstLogger | { child(...args: never[]): unknown };
+export type LoggerLike = Logger | MessageFirstLogger | { child(...args: never[]): unknown };
 
 type Level = 'debug' | 'info' | 'warn' | 'error';
 type Methods = Readonly<Record<string, unknown>>;
@@ -125,7 +125,7 @@ function wrap(target: Methods, bound: LogFields): Logger {
     with(fields) {
       try {
         const child = (target as MessageFirstLogger).with?.(fields);
-        if (child) return wrap(child as Methods, bound);
+        if (child) return wrap(Object(child) as Methods, bound);
       } catch {
         // The fields are added to each line instead.
       }

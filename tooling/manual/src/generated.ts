@@ -3,7 +3,7 @@ import { errorCodes, httpErrorCodes } from './tables/errors.ts';
 import { eventsOf } from './tables/events.ts';
 import { httpRoutes } from './tables/http.ts';
 import { metrics } from './tables/metrics.ts';
-import { fieldsOf, optionsOf, wordsOf } from './tables/options.ts';
+import { fieldsOf, optionsOf, settingNamesTable, wordsOf } from './tables/options.ts';
 
 const RAFT = 'packages/raft/src';
 const NODE = 'packages/node/src';
@@ -15,9 +15,10 @@ const REASON = ['reason', 'what it means, and what to do'] as const;
 /** What the pages under docs have places for: `<!-- generated: NAME -->`. */
 export const GENERATED: Readonly<Record<string, () => string>> = {
   'command-line': commandLine,
-  'member-options': () => optionsOf(`${NODE}/embedded/member-options.ts`, 'MemberOptions'),
-  'server-options': () => optionsOf(`${NODE}/embedded/server-options.ts`, 'ServerOptions'),
-  'tls-options': () => optionsOf(`${NODE}/embedded/server-options.ts`, 'TlsOptions'),
+  'member-options': () => optionsOf(`${NODE}/embedded/generated/options.ts`, 'MemberOptions'),
+  'server-options': () => optionsOf(`${NODE}/embedded/generated/options.ts`, 'ServerOptions'),
+  'tls-options': () => optionsOf(`${NODE}/embedded/generated/options.ts`, 'TlsOptions'),
+  'setting-names': settingNamesTable,
   timing: () => fieldsOf(`${RAFT}/api/options.ts`, 'Timing', ['name', 'what it is, in milliseconds']),
   'group-limits': () => fieldsOf(`${RAFT}/api/options.ts`, 'Limits', LIMIT),
   'server-limits': () => fieldsOf(`${NODE}/settings/settings.ts`, 'ServerLimits', LIMIT),

@@ -1,6 +1,6 @@
-import { isatty } from 'node:tty';
-import type { LogFields, Logger } from '@smalti/core';
+import { type LogFields, type Logger, SmaltiError } from '@smalti/core';
 import {
+  checkEnvironment,
   type GroupKeys,
   KvNode,
   type LogLevel,
@@ -17,6 +17,7 @@ import { ExitCode, errorLine, exitCodeOf } from '../program/index.ts';
 import { lastLineHere } from '../progress/index.ts';
 import { type LogOutput, standardOutput } from './log-output.ts';
 import { tellParent } from './node-messages.ts';
+import { NodeSignals } from './signals.ts';
 import { StartTeller } from './start-teller.ts';
 import { ToldRehearsal } from './told-rehearsal.ts';
 
@@ -33,6 +34,8 @@ export async function runNodeProcess(
   keys: GroupKeys,
   parts: NodeParts,
 ): Promise<number> {
+  const hasPassword = Boolean(settings.passwordFile ?? settings.passwords?.length);
+  const warnings = checkEnvironment(process.env, hasPassword);
   paceCollector(processHeap, process.execArgv);
   const output = standardOutput(2, (count, because) => {
     // Whatever else is logged: it is what was to be logged that is missing.
@@ -45,7 +48,8 @@ export async function runNodeProcess(
   };
   const logger: Logger = pinoLogger(settings.logLevel, { node: settings.id }, lines);
   const teller = new StartTeller(logger, lastLine);
-  const stop = whenToldToStop();
+  const signals = new NodeSignals();
+  for (const warning of warnings) logger.warn(warning);
   if (keys.doubt !== null) logger.warn(keys.doubt, { file: settings.keyFile });
   if (keys.exposed) logger.warn('others on this machine can read the key file', { file: settings.keyFile });
   let node: KvNode | null;
@@ -54,11 +58,21 @@ export async function runNodeProcess(
       online: (each, online) => told(each, logger, online),
       reading: (done, all) => teller.tell({ what: 'reading the log', unit: 'bytes', done, all }),
     };
-    const started = KvNode.start(settings, keys.keys, logger, events, undefined, parts);
-    node = await Promise.race([started, stop.then(tooLate)]);
+    const started = KvNode.start(
+      { ...settings, keyComments: keys.comments ?? [] },
+      keys.keys,
+      logger,
+      events,
+      signals.stopping,
+      parts,
+    );
+    node = await Promise.race([started, signals.stop.then(tooLate)]);
   } catch (error) {
     teller.end();
-    return fail(error, output);
+    const isAborted = signals.stopping.aborted && error instanceof SmaltiError && error.code === 'ABORTED';
+    if (!isAborted) return fail(error, output);
+    logger.info('stopped', { because: await signals.stop });
+    return ExitCode.done;
   }
   if (node === null) {
     logger.error(`stopped before it had started: that took more than ${STOP_MS} ms; look at the disk`);
@@ -66,7 +80,7 @@ export async function runNodeProcess(
   }
   teller.watch(node);
   try {
-    return await runNode(node, settings, stop, logger, lines);
+    return await runNode(node, settings, signals, logger, lines);
   } finally {
     teller.end();
   }
@@ -76,7 +90,7 @@ export async function runNodeProcess(
 async function runNode(
   node: KvNode,
   settings: NodeSettings,
-  stop: Promise<string>,
+  signals: NodeSignals,
   logger: Logger,
   output: Lines,
 ): Promise<number> {
@@ -88,10 +102,14 @@ async function runNode(
   node.rehearsal = rehearsal;
   rehearsal.listen();
   tellParent({ type: 'started', pid: process.pid });
-  // Without such files the signal ends the process, as it does in a terminal that is closed.
-  if (node.hasLiveFiles && !isatty(0)) process.on('SIGHUP', () => void node.readFilesAgain());
+  signals.onReload(() => {
+    logger.info(
+      node.hasLiveFiles ? 'SIGHUP: reloading password and certificate files' : 'SIGHUP: nothing to reload',
+    );
+    void node.readFilesAgain();
+  });
   const waiting = setInterval(() => tellWhy(node), WAITING_MS);
-  const end = await Promise.race([stop, node.failed, node.removed]);
+  const end = await Promise.race([signals.stop, node.failed, node.removed]);
   clearInterval(waiting);
   if (typeof end !== 'string' && end.code !== 'REMOVED') {
     const code = fail(end, output);
@@ -104,15 +122,6 @@ async function runNode(
   const closed = await closeInTime(node, logger);
   logger.info('stopped');
   return closed ? ExitCode.done : ExitCode.failed;
-}
-
-/** Resolves with the reason: a signal, or that the process that started this one is gone. */
-function whenToldToStop(): Promise<string> {
-  return new Promise((resolve) => {
-    // A terminal and the process above may both send one: those that follow the first change nothing.
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => resolve(signal));
-    process.on('disconnect', () => resolve('the process that started this one is gone'));
-  });
 }
 
 /** A node that is told to stop while it starts ends when it has. A disk that hangs may never let it. */

@@ -1,5 +1,6 @@
 import type { Flags } from '@smalti/node/internal';
 import type { Command } from 'commander';
+import { repeatable } from './client-commands.ts';
 
 /** What is done with backups. */
 export type BackupCommand = 'backup' | 'verify' | 'restore' | 'recover';
@@ -17,6 +18,7 @@ export function addBackupCommands(program: Command, run: Run): void {
     .option(
       '--http <list>',
       'where nodes serve HTTP, e.g. 127.0.0.1:8001,127.0.0.1:8002; the first that can gives it (default: 127.0.0.1:8001)',
+      repeatable(),
     )
     .option('--fresh', 'have the group take a checkpoint now, instead of using the newest that there is')
     .option('--force', 'replace a file of that name')

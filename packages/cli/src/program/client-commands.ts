@@ -1,4 +1,4 @@
-import type { Flags } from '@smalti/node/internal';
+import { checks, type Flags } from '@smalti/node/internal';
 import type { Command } from 'commander';
 import type { ClientCommand } from '../settings/index.ts';
 
@@ -39,14 +39,20 @@ export function addClientCommands(program: Command, run: Run): void {
   ).option('--reason <text>', 'why, for those who come later: it is kept in the log (needed)');
 }
 
+/** Returns a parser for a flag that may be repeated. */
+export function repeatable(combine = checks.joinLists): (later: string, earlier?: string) => string {
+  return (later, earlier) => (earlier === undefined ? later : combine(earlier, later));
+}
+
 /** With the flags that say where the nodes are, and let one in. */
 function reaching(command: Command): Command {
   return command
     .option(
       '--http <list>',
       'where nodes serve HTTP, e.g. 127.0.0.1:8001,127.0.0.1:8002; not needed for those of smalti start in this folder (default: 127.0.0.1:8001)',
+      repeatable(),
     )
-    .option('--timeout <ms>', 'how long to wait (default: 10000)')
+    .option('--timeout <ms>', 'how long to wait, such as 30s (default: 10000)')
     .option('--json', 'tell it as one JSON document, for programs')
     .option('--password-file <file>', 'the file with the password of the nodes (default: SMALTI_PASSWORD)')
     .option('--tls', 'the nodes speak TLS, with certificates that this machine trusts')
@@ -64,10 +70,15 @@ export function addBenchCommand(program: Command, run: (flags: Flags) => Promise
     .option(
       '--resp <list>',
       'where the same nodes speak the Redis protocol, if it is not where they say, as behind a port of a container',
+      repeatable(),
     )
-    .option('--connections <list>', 'so many clients at once; 1,50 measures both (default: 50)')
-    .option('--size <list>', 'bytes of each value (default: 100)')
-    .option('--pipeline <list>', 'commands that a client sends before it waits for answers (default: 1)')
+    .option('--connections <list>', 'so many clients at once; 1,50 measures both (default: 50)', repeatable())
+    .option('--size <list>', 'bytes of each value (default: 100)', repeatable())
+    .option(
+      '--pipeline <list>',
+      'commands that a client sends before it waits for answers (default: 1)',
+      repeatable(),
+    )
     .option('--keys <count>', 'how many keys it writes, again and again (default: 1000)')
     .option('--seconds <count>', 'how long each is measured (default: 3)')
     .action(() => run(command.opts()));

@@ -1,11 +1,16 @@
 import { SmaltiError } from '@smalti/core';
 import {
+  defaultTextOf,
   type Flags,
   type GroupKeys,
   type NodeSettings,
   nodeSettings,
   oddWordIn,
   readKeyFile,
+  SETTING_ROWS,
+  SETTINGS,
+  type Setting,
+  type SettingKey,
   type StartSettings,
   VERSION,
 } from '@smalti/node/internal';
@@ -25,12 +30,13 @@ import {
   type RestoreSettings,
   recoverSettings,
   restoreSettings,
+  START_SETTINGS,
   startSettings,
   type VerifySettings,
   verifySettings,
 } from '../settings/index.ts';
 import { addBackupCommands, type BackupCommand } from './backup-commands.ts';
-import { addBenchCommand, addClientCommands } from './client-commands.ts';
+import { addBenchCommand, addClientCommands, repeatable } from './client-commands.ts';
 import { completionOf } from './completion/completion-of.ts';
 import { ExitCode } from './exit-codes.ts';
 
@@ -154,95 +160,25 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
     })
     .exitOverride();
 
-  // Nothing is required here, and values are taken as they are: what they mean is checked together with the file.
-  program
+  // Commander only collects the values. They are checked later, together with the environment and the config file.
+  const node = program
     .command('node')
-    .description('Run one node of a group in this process.')
-    .option('--id <name>', 'the name of this node, e.g. n1')
-    .option('--listen <host:port>', 'where the other nodes reach it')
-    .option(
-      '--advertise <host:port>',
-      'where the others reach it, if not as --peers or --listen say (of 0.0.0.0, the address that they reach first)',
-    )
-    .option('--peers <list>', 'all members of a new group, e.g. n1=127.0.0.1:9001,n2=127.0.0.1:9002')
-    .option('--join <list>', 'join the group that has members there, e.g. 127.0.0.1:9001')
-    .option('--preference <what>', 'normal, reluctant (leads if nobody else can) or observer (never votes)')
-    .option(
-      '--policy <name>',
-      'what a leader does about the members by itself: autopilot or none (default: autopilot)',
-    )
-    .option('--max-voters <count>', 'the most voters that the autopilot makes, odd (default: 5)')
-    .option('--promote-after <ms>', 'how long a learner keeps up before it votes (default: 2000)')
-    .option(
-      '--replace-after <ms>',
-      'how long a voter is gone before a learner takes its place (default: 60000)',
-    )
-    .option('--forget-after <ms>', 'how long an observer is gone before it is removed (default: 3600000)')
-    .option('--resp <host:port>', 'where Redis clients connect')
-    .option('--http <host:port>', 'where HTTP is served')
-    .option('--data <dir>', 'the directory of this node, made if it is not there')
-    .option('--key-file <file>', "the group's key: a line of 16 bytes or more, the same for all members")
-    .option(
-      '--admin-token-file <file>',
-      'what lets one change the members over HTTP (default: SMALTI_TOKEN, or nobody)',
-    )
-    .option(
-      '--password-file <file>',
-      'what clients of Redis and HTTP must know: a password a line, each is accepted; read again when it has changed ' +
-        '(default: SMALTI_PASSWORD, or none is needed)',
-    )
-    .option('--protected-mode', 'without a password, serve only clients of this machine')
-    .option(
-      '--tls-cert-file <file>',
-      "this node's certificate, with its chain, in PEM: all its ports speak TLS; read again when it has changed",
-    )
-    .option('--tls-key-file <file>', 'the key of that certificate')
-    .option('--tls-optional', 'clients may also come without TLS, while they change over')
-    .option(
-      '--sync <way>',
-      'how this node catches up: replay (the log), snapshot (a checkpoint) or auto, by cost (default: auto)',
-    )
-    .option(
-      '--checkpoint-bytes <bytes>',
-      'a checkpoint of the state is taken after so many bytes of log (default: 67108864)',
-    )
-    .option(
-      '--max-memory <MiB>',
-      'refuse writes that need memory when the node uses so much (default, and at most: 3/4 of the heap of Node.js)',
-    )
-    .option(
-      '--bootstrap',
-      'found a group with --peers, or alone; ignored once there is one (default: those with equal --peers found it)',
-    )
-    .option(
-      '--group <id>',
-      'the id of the group, once the key it was born with is gone from the key file; the id is in /status',
-    )
-    .option('--cluster <id>', 'belong to this cluster alone, and never found one; the id is in /status')
-    .option('--network <name>', 'nodes of different networks never meet (default: smalti)')
-    .option('--log-level <level>', 'debug, info, warn, error or silent (default: info)')
-    .option(
-      '--config <file>',
-      'a JSON file with the same names, and with timing, limits and checkpoints; flags win',
-    )
-    .action((options: Readonly<Record<string, unknown>>) => run.node(byFlag(options)));
+    .description(
+      'Run one node of a group in this process. Each flag can also be set by a variable: --key-file by SMALTI_KEY_FILE.',
+    );
+  addSettings(
+    node,
+    SETTING_ROWS.map(([key]) => key),
+  ).action((options: Flags) => run.node(byFlag(options)));
 
-  program
+  const start = program
     .command('start')
     .description('Run a whole group on this machine, each node a process of its own, until Ctrl-C.')
     .option('--nodes <count>', 'how many nodes (default: as many as the directory has, or 3)')
     .option('--base-port <port>', 'Redis protocol on port+i, HTTP on port+1000+i (default: 7000)')
     .option('--data <dir>', 'where everything is kept (default: .smalti)')
-    .option('--fresh', 'begin anew: removes what an earlier start made in the directory, and nothing else')
-    .option(
-      '--password-file <file>',
-      'what clients must know: a password a line (default: SMALTI_PASSWORD, or none is needed)',
-    )
-    .option('--tls-cert-file <file>', 'a certificate for 127.0.0.1, in PEM: all ports speak TLS')
-    .option('--tls-key-file <file>', 'the key of that certificate')
-    .option('--tls-optional', 'clients may also come without TLS')
-    .option('--log-level <level>', "of the nodes' logs: debug, info, warn, error or silent (default: info)")
-    .action((options: Readonly<Record<string, unknown>>) => run.start(byFlag(options)));
+    .option('--fresh', 'begin anew: removes what an earlier start made in the directory, and nothing else');
+  addSettings(start, START_SETTINGS).action((options: Flags) => run.start(byFlag(options)));
   addClientCommands(program, (name, words, options) => run.client(name, words, byFlag(options)));
   addBenchCommand(program, (options) => run.bench(byFlag(options)));
   addBackupCommands(program, (name, file, options) => run.backup(name, file, byFlag(options)));
@@ -258,6 +194,22 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
     .description('Write what has bash, zsh or fish complete this command: source <(smalti completion bash)')
     .action((shell: string) => output.out(completionOf(program, shell)));
   return program;
+}
+
+/** Adds the flags of these settings to a command. */
+function addSettings(command: Command, keys: readonly SettingKey[]): Command {
+  for (const key of keys) {
+    const setting: Setting = SETTINGS[key];
+    if (setting.flag === undefined) continue;
+    const { placeholder, combine } = setting.type;
+    const byDefault = defaultTextOf(setting);
+    const flag = placeholder === undefined ? `--${setting.flag}` : `--${setting.flag} <${placeholder}>`;
+    const sentence = setting.help.replace(/^./, (letter) => letter.toLowerCase()).replace(/\.$/, '');
+    const help = byDefault === undefined ? sentence : `${sentence} (default: ${byDefault})`;
+    if (combine === undefined) command.option(flag, help);
+    else command.option(flag, help, repeatable(combine));
+  }
+  return command;
 }
 
 /** `keyFile` is `key-file` on the command line and in the file. */

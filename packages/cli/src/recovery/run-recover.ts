@@ -32,7 +32,7 @@ export type Ask = ((question: string) => Promise<string>) | null;
  */
 export async function runRecover(
   settings: RecoverSettings,
-  { keys, doubt }: GroupKeys,
+  { keys, comments = [], doubt }: GroupKeys,
   output: Output,
   ask: Ask,
 ): Promise<number> {
@@ -43,7 +43,7 @@ export async function runRecover(
     await refuseUsed(into.data);
   }
   const successor = await successorOf(data);
-  const old = await OldNode.open(settings, keys);
+  const old = await OldNode.open({ ...settings, keyComments: comments }, keys);
   try {
     const remains = await findRemains(old, nodeHasher);
     const call = () => callMembers(remains, old.identity, settings.network, keys);

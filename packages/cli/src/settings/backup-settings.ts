@@ -85,7 +85,7 @@ export function backupSettings(file: string, flags: Flags): BackupSettings {
     ...clientAccess(flags),
     fresh: take(flags, 'fresh', checks.flag, false),
     force: take(flags, 'force', checks.flag, false),
-    timeoutMs: take(flags, 'timeout', checks.wholeNumber(1, MAX_TIMEOUT_MS), DEFAULT_TIMEOUT_MS),
+    timeoutMs: take(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), DEFAULT_TIMEOUT_MS),
     json: take(flags, 'json', checks.flag, false),
   };
 }

@@ -27,7 +27,7 @@ export function benchSettings(flags: Flags): BenchSettings {
   const { http: all, password = null, tls = null } = clientAccess(flags);
   // What one node bears is measured there, unless several are named.
   const http = flags.http === undefined ? all.slice(0, 1) : all;
-  const resp = take<readonly string[] | null>(flags, 'resp', checks.addresses, null);
+  const resp = take<readonly string[] | null>(flags, 'resp', checks.redisAddresses, null);
   if (resp !== null && resp.length !== http.length) {
     throw new UsageError(
       '--resp',
@@ -35,7 +35,7 @@ export function benchSettings(flags: Flags): BenchSettings {
       `must name as many places as --http, which names ${http.length}`,
     );
   }
-  const sizes = take(flags, 'size', numbers(1, MAX_SIZE), [100]);
+  const sizes = take(flags, 'size', numbers(checks.size(1, MAX_SIZE)), [100]);
   const keys = take(flags, 'keys', checks.wholeNumber(1, MAX_KEYS), 1_000);
   if (keys * Math.max(...sizes) > MAX_BYTES) {
     throw new UsageError('--keys', keys, `of ${Math.max(...sizes)} bytes are more than 1 GiB: take fewer`);
@@ -47,17 +47,16 @@ export function benchSettings(flags: Flags): BenchSettings {
     resp,
     timeoutMs: clientTimeout(flags),
     json: take(flags, 'json', checks.flag, false),
-    connections: take(flags, 'connections', numbers(1, MAX_CONNECTIONS), [50]),
+    connections: take(flags, 'connections', numbers(checks.wholeNumber(1, MAX_CONNECTIONS)), [50]),
     sizes,
-    pipelines: take(flags, 'pipeline', numbers(1, MAX_PIPELINE), [1]),
+    pipelines: take(flags, 'pipeline', numbers(checks.wholeNumber(1, MAX_PIPELINE)), [1]),
     keys,
-    seconds: take(flags, 'seconds', checks.wholeNumber(1, MAX_SECONDS), 3),
+    seconds: take(flags, 'seconds', checks.duration(1_000, MAX_SECONDS * 1_000, 's'), 3_000) / 1_000,
   };
 }
 
 /** `1,10,100` */
-function numbers(least: number, most: number): checks.Check<readonly number[]> {
-  const one = checks.wholeNumber(least, most);
+function numbers(one: checks.Check<number>): checks.Check<readonly number[]> {
   return (value) => [
     ...new Set(
       checks

@@ -8,6 +8,7 @@ import {
   clientPassword,
   clientTls,
   type Flags,
+  SettingsSource,
   take,
   typedToken,
   UsageError,
@@ -71,7 +72,7 @@ export function clientSettings(
 
 /** How long an answer is waited for. @throws UsageError. */
 export function clientTimeout(flags: Flags): number {
-  return take(flags, 'timeout', checks.wholeNumber(1, MAX_TIMEOUT_MS), 10_000);
+  return take(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), 10_000);
 }
 
 /** Which nodes are asked, and with which token. @throws UsageError. */
@@ -81,11 +82,15 @@ export function clientAccess(flags: Flags): Pick<ClientSettings, 'http' | 'token
     http: take(
       flags,
       'http',
-      checks.addresses,
+      checks.httpAddresses,
       started.length === 0 ? [DEFAULT_HTTP] : started.map(({ http }) => http),
     ),
     token: tokenOf(flags),
-    password: clientPassword(take<string | null>(flags, 'password-file', checks.path, null)),
+    password: clientPassword(
+      SettingsSource.ofCommand(flags, { SMALTI_PASSWORD_FILE: process.env.SMALTI_PASSWORD_FILE }).get(
+        'passwordFile',
+      ),
+    ),
     tls: clientTls(flags),
   };
 }

@@ -12,4 +12,4 @@ export {
 export { type BenchSettings, benchSettings } from './bench-settings.ts';
 export { type ClientCommand, type ClientSettings, clientSettings } from './client-settings.ts';
 export { type DoctorSettings, doctorSettings } from './doctor-settings.ts';
-export { startSettings } from './start-settings.ts';
+export { START_SETTINGS, startSettings } from './start-settings.ts';

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import {
+  checkEnvironment,
   checks,
   type Flags,
   SettingsSource,
@@ -14,18 +15,31 @@ const MAX_NODES = 25;
 /** The group's WebSocket is so much above the base port. */
 const HIGHEST_OFFSET = 2_000;
 
+/** The settings that `smalti start` passes on to its nodes. */
+export const START_SETTINGS = [
+  'passwordFile',
+  'tlsCertFile',
+  'tlsKeyFile',
+  'tlsOptional',
+  'logLevel',
+] as const;
+
 /** @throws UsageError naming the flag, what was given, and what to do. */
 export function startSettings(flags: Flags): StartSettings {
   const nodes = take<number | null>(flags, 'nodes', checks.wholeNumber(1, MAX_NODES), null);
   const highest = 65_535 - HIGHEST_OFFSET - (nodes ?? MAX_NODES);
   const basePort = take(flags, 'base-port', checks.wholeNumber(1, highest), START_PORT);
+  const source = SettingsSource.ofCommand(flags, process.env);
+  const passwordFile = source.get('passwordFile');
+  // Each node logs the warnings itself.
+  checkEnvironment(process.env, passwordFile !== null || source.get('password') !== undefined);
   return {
     nodes,
     basePort,
     data: resolve(take(flags, 'data', checks.path, START_DATA)),
     fresh: take(flags, 'fresh', checks.flag, false),
-    logLevel: take(flags, 'log-level', checks.logLevel, 'info'),
-    passwordFile: take<string | null>(flags, 'password-file', checks.path, null),
-    tls: tlsFiles(new SettingsSource(flags, [])),
+    logLevel: source.get('logLevel'),
+    passwordFile,
+    tls: tlsFiles(source),
   };
 }

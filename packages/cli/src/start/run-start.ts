@@ -1,5 +1,5 @@
 import type { StartSettings } from '@smalti/node/internal';
-import type { Output } from '../program/index.ts';
+import { ExitCode, type Output } from '../program/index.ts';
 import { Cluster } from './cluster.ts';
 import { writeMarker } from './marker.ts';
 import { prepare } from './prepare.ts';
@@ -15,7 +15,16 @@ export async function runStart(
   program: readonly string[],
   output: Output,
 ): Promise<number> {
+  let isStopped = false;
+  let stop = (): void => {
+    isStopped = true;
+  };
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop());
   const { layout, made, cluster: known, kept, release } = await prepare(settings);
+  if (isStopped) {
+    await release();
+    return ExitCode.done;
+  }
   for (const name of kept) output.out(`left ${name}, which start did not make\n`);
   const what = made ? 'a new group' : 'the group';
   output.out(
@@ -28,7 +37,7 @@ export async function runStart(
     });
   };
   const cluster = new Cluster(layout, settings, program, output, known, remember);
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => cluster.stop());
+  stop = () => cluster.stop();
   const code = await cluster.run();
   await release();
   return code;

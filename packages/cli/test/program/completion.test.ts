@@ -67,7 +67,7 @@ describe('smalti completion', () => {
   it('writes scripts for zsh and fish, and says what else there is', async () => {
     expect((await scriptFor('zsh')).out).toMatch(/^#compdef smalti\n/);
     expect((await scriptFor('zsh')).out).toContain(
-      "'--data=[the directory of this node, made if it is not there]:directory:_files -/'",
+      "'--data=[the data directory. It is created if it is missing, and no other process may use it]:directory:_files -/'",
     );
     expect((await scriptFor('fish')).out).toContain(
       "complete -c smalti -n '__fish_seen_subcommand_from verify' -F\n",

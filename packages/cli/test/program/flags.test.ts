@@ -154,11 +154,11 @@ describe('smalti node', () => {
     ['policy', 'some', /must be one of autopilot, none/],
     ['max-voters', '4', /must be odd: 4 voters bear no more failures than 3/],
     ['max-voters', '0', /must be a whole number from 1 to 255/],
-    ['promote-after', 'soon', /must be a whole number/],
-    ['replace-after', '0', /must be a whole number/],
-    ['forget-after', '-1', /must be a whole number/],
+    ['promote-after', 'soon', /must be a duration/],
+    ['replace-after', '0', /must be a duration/],
+    ['forget-after', '-1', /must be a duration/],
     ['sync', 'magic', /must be one of auto, replay, snapshot/],
-    ['checkpoint-bytes', '100', /must be a whole number from 4096/],
+    ['checkpoint-bytes', '100', /must be a size/],
     ['admin-token-file', 'nowhere.token', /cannot be read \(ENOENT\)/],
     ['admin-token-file', 'short.token', /must hold a token of 16 to 1024 .*, and holds one of 4 characters/],
     ['resp', ':7001', /must be HOST:PORT/],
@@ -193,19 +193,15 @@ describe('smalti node', () => {
   });
 
   it.each([
-    [
-      'unknown.json',
-      undefined,
-      /"idd" in .*unknown.json: is not known; known are id, network, cluster, group/,
-    ],
+    ['unknown.json', undefined, /"idd" in .*unknown.json: is not known; known are id, data, listen/],
     ['proto.json', undefined, /"__proto__" in .*: is not known/],
     ['bad-id.json', 'id', /"id" in .*bad-id.json 1: must be a text/],
-    ['timing.json', undefined, /"timing.heartbeatMs" in .* 0: must be a whole number from 1/],
+    ['timing.json', undefined, /"timing.heartbeatMs" in .* 0: must be a duration from 1/],
     ['timing-name.json', undefined, /"timing.toString" in .*: is not known/],
     ['timing-order.json', undefined, /"timing.electionMaxMs" in .* 400: must be more than electionMinMs/],
     ['timing-ratio.json', undefined, /must be at least three times heartbeatMs/],
     ['timing-type.json', undefined, /"timing" in .* 5: must be an object/],
-    ['limits.json', undefined, /"limits.maxCommandBytes" in .* 99999999: must be a whole number/],
+    ['limits.json', undefined, /"limits.maxCommandBytes" in .* 99999999: must be a size/],
   ])('names what is wrong in %s', async (file, without, rule) => {
     const { code, error, node } = await run(...nodeArgs(without), '--config', join(dir, file));
     expect({ code, node }).toEqual({ code: 2, node: null });
@@ -302,6 +298,59 @@ describe('smalti node', () => {
   });
 });
 
+describe('values as people type them', () => {
+  it('reach a node', async () => {
+    const typed = '--max-memory 2G --replace-after 5m --log-level INFO --resp redis://localhost --http 8080';
+    const { node } = await run(...nodeArgs(), ...typed.split(' '));
+    expect(node).toMatchObject({
+      maxMemoryBytes: 2 ** 31,
+      autopilot: { replaceAfterMs: 300_000 },
+      logLevel: 'info',
+      resp: 'localhost:6379',
+      http: '127.0.0.1:8080',
+    });
+  });
+
+  it('add up if --peers is repeated, unless the later list names a node again', async () => {
+    const peersWith = async (later: string) =>
+      Object.keys((await run(...nodeArgs(), '--peers', later)).node?.peers ?? {});
+    expect(await peersWith('n3=9003')).toEqual(['n1', 'n2', 'n3']);
+    expect(await peersWith('n1=9001')).toEqual(['n1']);
+  });
+
+  it('reach a client command', async () => {
+    const { client } = await run(
+      'status',
+      '--http',
+      'http://a:8001/',
+      '--http',
+      '8002,b:8003',
+      '--timeout',
+      '2s',
+    );
+    expect(client).toMatchObject({
+      http: ['a:8001', '127.0.0.1:8002', 'b:8003'],
+      timeoutMs: 2000,
+      tls: null,
+    });
+  });
+
+  it('make a client command use TLS for an https URL', async () => {
+    expect((await run('status', '--http', 'https://a')).client).toMatchObject({
+      http: ['a:443'],
+      tls: { ca: null },
+    });
+  });
+
+  it('stop smalti start if its nodes would silently have no password', async () => {
+    vi.stubEnv('SMALTI_PASSWD', 'secret');
+    expect(await run('start')).toMatchObject({
+      code: 2,
+      error: expect.stringContaining('did you mean SMALTI_PASSWORD?'),
+    });
+  });
+});
+
 describe('smalti start', () => {
   it('has defaults', async () => {
     const { start } = await run('start');
@@ -380,7 +429,7 @@ describe('what an operator asks of a group', () => {
     [['remove', 'n4,n5'], /NODE "n4,n5": must be 1 to 64 characters/],
     [['members', 'n4'], /too many arguments/],
     [['members', '--http', 'nowhere'], /--http "nowhere": must be HOST:PORT/],
-    [['transfer', '--timeout', '0'], /--timeout "0": must be a whole number/],
+    [['transfer', '--timeout', '0'], /--timeout "0": must be a duration/],
     [['skip', '7'], /--reason: must say why/],
     [['skip', '7', '--reason', ' '], /--reason " ": must be a text of 1 to 1024 bytes/],
     [['skip', 'x', '--reason', 'y'], /INDEX "x": must be a whole number/],

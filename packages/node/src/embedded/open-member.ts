@@ -2,8 +2,8 @@ import { toLogger } from '@smalti/platform-node';
 import type { TypedCalls } from '../gateway/index.ts';
 import { KvNode, type NodeParts } from '../node/index.ts';
 import type { KvGroup } from '../service/index.ts';
-import { keysOf, type MemberOptions, memberSettings } from './member-options.ts';
-import { errorInOptions, loggerInOptions } from './option-names.ts';
+import type { MemberOptions } from './generated/options.ts';
+import { keysOf, memberSettings } from './member-options.ts';
 import { StartLogger, waitForGroup } from './wait-for-group.ts';
 
 /** A node whose group is there. */
@@ -16,29 +16,29 @@ export type Member = KvNode & { readonly group: KvGroup; readonly calls: TypedCa
  * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open then.
  */
 export async function openMember(options: MemberOptions, parts: NodeParts = {}): Promise<Member> {
-  const [settings, keys] = [memberSettings(options), keysOf(options)];
-  const { signal } = options;
+  const [settings, { keys, comments = [], doubt }] = [memberSettings(options), keysOf(options)];
+  const { signal, meter, tracer } = options;
   const quiet = new StartLogger();
-  const logger = loggerInOptions(toLogger(options.logger, quiet));
+  const logger = toLogger(options.logger, quiet);
+  if (doubt !== null) logger.warn(doubt);
+  // Each of these may also be null or false, which means absent.
+  const [abort, telemetry] = [signal || undefined, { meter: meter || null, tracer: tracer || null }];
+  const events = { online: () => {} };
+  const member = (await KvNode.start(
+    { ...settings, keyComments: comments },
+    keys,
+    logger,
+    events,
+    abort,
+    parts,
+  )) as Member;
   try {
-    const member = (await KvNode.start(
-      settings,
-      keys,
-      logger,
-      { online: () => {} },
-      signal,
-      parts,
-    )) as Member;
-    try {
-      member.reportTo(options);
-      await waitForGroup(member, logger, signal);
-    } catch (error) {
-      await member.close().catch(() => {});
-      throw error;
-    }
-    quiet.started();
-    return member;
+    member.reportTo(telemetry);
+    await waitForGroup(member, logger, abort);
   } catch (error) {
-    throw errorInOptions(error);
+    await member.close().catch(() => {});
+    throw error;
   }
+  quiet.started();
+  return member;
 }

@@ -1,12 +1,13 @@
-import { checkOptions, type OptionNames } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import { type LoggerLike, toLogger } from '@smalti/platform-node';
 import { NodeMetrics } from '../metrics/index.ts';
 import { type NodeParts, NodeServers, OnlineTracker, tellAll } from '../node/index.ts';
 import type { KvGroup, KvService, KvTraffic } from '../service/index.ts';
+import { SETTINGS } from '../settings/schema.ts';
+import { SettingsSource } from '../settings/settings-source.ts';
 import { VERSION } from '../version.ts';
-import { errorInOptions, loggerInOptions } from './option-names.ts';
-import { SERVER_OPTIONS, type ServerOptions, servedSettings } from './server-options.ts';
+import type { ServerOptions } from './generated/options.ts';
+import { optionSettings } from './member-options.ts';
 
 /** A group that a program holds, and the machine that it has joined it with. */
 export interface HeldGroup {
@@ -18,8 +19,6 @@ export interface HeldGroup {
 export interface LoggedServers extends ServerOptions {
   readonly logger?: LoggerLike;
 }
-
-const LOGGED_OPTIONS: OptionNames<LoggedServers> = { ...SERVER_OPTIONS, logger: true };
 
 /** Servers on the process of a program. */
 export interface OpenServers {
@@ -42,16 +41,12 @@ export async function openServers(
   given: LoggedServers,
   parts: NodeParts,
 ): Promise<OpenServers> {
-  checkOptions('', given, LOGGED_OPTIONS);
+  const source = SettingsSource.ofOptions(given, (setting) => setting.server ?? setting === SETTINGS.logger);
+  const settings = optionSettings(source, given);
   const logger = toLogger(given.logger);
   const service = new HeldService(held);
   try {
-    const servers = await NodeServers.open(
-      service,
-      servedSettings(given),
-      loggerInOptions(logger),
-      parts.loadProtocols,
-    );
+    const servers = await NodeServers.open(service, settings, logger, parts.loadProtocols);
     const { resp: redis, http } = servers;
     service.servers = servers;
     service.addresses = { resp: redis ?? '', http: http ?? '' };
@@ -62,7 +57,7 @@ export async function openServers(
     return { redis, http, close };
   } catch (error) {
     service.forget();
-    throw errorInOptions(error);
+    throw error;
   }
 }
 

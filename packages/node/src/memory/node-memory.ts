@@ -33,6 +33,8 @@ export interface NodeMemoryDeps {
   readonly logger: Logger;
   /** `maxMemoryBytes`, or null if it is not set. */
   readonly limit: number | null;
+  /** The flag or option that sets `limit`, for messages. */
+  readonly limitName?: string;
 }
 
 /**
@@ -185,7 +187,7 @@ export class NodeMemory implements KvMemory {
     this.#warnedAt = clock.now();
     logger.warn(
       'no memory is left for a larger state: the group refuses writes that need some, if this node votes. Delete keys, or ' +
-        'give the node more (a larger container, --max-old-space-size of Node.js, or --max-memory)',
+        `give the node more (a larger container, --max-old-space-size of Node.js, or ${this.#deps.limitName ?? '--max-memory'})`,
       { usedMiB: Math.round(used / MIB), limitMiB: Math.round(limit / MIB) },
     );
   }

@@ -8,18 +8,19 @@ import { syncFolder } from '../service/index.ts';
  *
  * @throws SmaltiError `STORAGE_ACCESS` naming the directory and what to do.
  */
-export async function checkDirectory(directory: string): Promise<void> {
+export async function checkDirectory(directory: string, setting = '--data'): Promise<void> {
   const path = resolve(directory);
   try {
     const found = await stat(path);
-    if (!found.isDirectory()) throw denied(path, 'is not a directory; name another');
+    if (!found.isDirectory()) throw denied(setting, path, 'is not a directory; name another');
     await access(path, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch (error) {
     if (error instanceof SmaltiError) throw error;
     const { code } = error as NodeJS.ErrnoException;
     // A file where a folder should be makes what is below it neither there nor missing.
-    if (code === 'ENOENT' || code === 'ENOTDIR') return await checkParent(path);
+    if (code === 'ENOENT' || code === 'ENOTDIR') return await checkParent(path, setting);
     throw denied(
+      setting,
       path,
       `cannot be read and written (${code}); correct its permissions, or name another`,
       error,
@@ -32,7 +33,7 @@ export async function checkDirectory(directory: string): Promise<void> {
  *
  * @throws SmaltiError `STORAGE_ACCESS`; `STORAGE_FULL` if there is no room for it now.
  */
-export async function makeDirectory(directory: string): Promise<void> {
+export async function makeDirectory(directory: string, setting = '--data'): Promise<void> {
   const path = resolve(directory);
   try {
     // One by one: where a file system takes no folders, such as /proc, `recursive` tries for ever.
@@ -44,8 +45,8 @@ export async function makeDirectory(directory: string): Promise<void> {
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (code !== 'ENOSPC' && code !== 'EDQUOT')
-      throw denied(path, `cannot be made (${code}); name another`, error);
-    const message = `--data ${path}: cannot be made, as no space is left (${code}); make room`;
+      throw denied(setting, path, `cannot be made (${code}); name another`, error);
+    const message = `${setting} ${path}: cannot be made, as no space is left (${code}); make room`;
     throw new SmaltiError('STORAGE_FULL', message, { cause: error, retryable: true, details: { path } });
   }
 }
@@ -71,21 +72,21 @@ async function makeOne(path: string): Promise<void> {
 }
 
 /** What is not there yet can be made if the nearest folder above it can be written. */
-async function checkParent(path: string): Promise<void> {
+async function checkParent(path: string, setting: string): Promise<void> {
   for (let above = dirname(path); ; above = dirname(above)) {
     try {
       const found = await stat(above);
-      if (!found.isDirectory()) throw denied(path, `cannot be made: ${above} is not a directory`);
+      if (!found.isDirectory()) throw denied(setting, path, `cannot be made: ${above} is not a directory`);
       return await access(above, constants.W_OK | constants.X_OK);
     } catch (error) {
       if (error instanceof SmaltiError) throw error;
       const { code } = error as NodeJS.ErrnoException;
       if ((code === 'ENOENT' || code === 'ENOTDIR') && above !== dirname(above)) continue;
-      throw denied(path, `cannot be made: ${above} cannot be written (${code})`, error);
+      throw denied(setting, path, `cannot be made: ${above} cannot be written (${code})`, error);
     }
   }
 }
 
-function denied(path: string, rule: string, cause?: unknown): SmaltiError {
-  return new SmaltiError('STORAGE_ACCESS', `--data ${path}: ${rule}`, { cause, details: { path } });
+function denied(setting: string, path: string, rule: string, cause?: unknown): SmaltiError {
+  return new SmaltiError('STORAGE_ACCESS', `${setting} ${path}: ${rule}`, { cause, details: { path } });
 }

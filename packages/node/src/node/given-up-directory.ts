@@ -60,14 +60,14 @@ export async function successorOf(directory: string): Promise<Successor | null> 
  *
  * @throws SmaltiError `STORAGE_FOREIGN` saying what to do.
  */
-export async function refuseGivenUp(directory: string): Promise<void> {
+export async function refuseGivenUp(directory: string, setting = '--data'): Promise<void> {
   const successor = await successorOf(directory);
   if (successor === null) return;
   const { cluster, data } = successor;
   const text =
     `its cluster was given up: smalti recover has made cluster ${cluster} of it, in ${data}. Start the node with ` +
-    `--data ${data}. To go on with the old cluster instead, stop all nodes of the new one and remove ${join(resolve(directory), GIVEN_UP)}`;
-  throw new SmaltiError('STORAGE_FOREIGN', `--data ${resolve(directory)}: ${text}`, {
+    `${setting} ${data}. To go on with the old cluster instead, stop all nodes of the new one and remove ${join(resolve(directory), GIVEN_UP)}`;
+  throw new SmaltiError('STORAGE_FOREIGN', `${setting} ${resolve(directory)}: ${text}`, {
     details: { directory, cluster, data },
   });
 }

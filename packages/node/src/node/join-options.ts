@@ -1,7 +1,7 @@
 import { CHECKPOINT_VERSION, type CheckpointFormat, type SnapshotStore } from '@smalti/core';
 import type { KvCommand, KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import { autopilot, type JoinOptions, type Order } from '@smalti/raft';
-import type { MemberSettings } from '../settings/index.ts';
+import type { AllSettings } from '../settings/index.ts';
 import type { Plugins } from './parts.ts';
 import { strategies } from './strategies.ts';
 
@@ -18,7 +18,7 @@ const FORMAT: CheckpointFormat = {
 
 /** How a node joins its group, or founds it. */
 export function joinOptions(
-  settings: MemberSettings,
+  settings: AllSettings,
   keys: readonly Uint8Array[],
   machine: KvMachine,
   store: SnapshotStore,

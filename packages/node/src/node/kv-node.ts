@@ -10,7 +10,7 @@ import { NodeMetrics } from '../metrics/index.ts';
 import { ClusterOverview } from '../overview/cluster-overview.ts';
 import { CommandTimes } from '../overview/command-times.ts';
 import type { KvGroup, KvRehearsal, KvService, KvTracer, KvTraffic } from '../service/index.ts';
-import type { MemberSettings } from '../settings/index.ts';
+import { type MemberSettings, settingName } from '../settings/index.ts';
 import {
   CommandTracer,
   type OpenTelemetryMeter,
@@ -221,9 +221,10 @@ export class KvNode implements KvService {
     events: NodeEvents,
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    await checkDirectory(settings.data);
-    await refuseUnfinished(settings.data);
-    await refuseGivenUp(settings.data);
+    const dataName = settingName(settings, 'data');
+    await checkDirectory(settings.data, dataName);
+    await refuseUnfinished(settings.data, dataName);
+    await refuseGivenUp(settings.data, dataName);
     await refuseUnreachable(settings, logger);
     await refuseItself(settings, logger);
     const servers = await this.#serve(settings, logger);
@@ -233,8 +234,12 @@ export class KvNode implements KvService {
     this.#transport = transport;
     this.#closers.push(() => transport.close());
     const room: InRoom = (work) => whenRoom(work, platform, signal);
-    await room(() => makeDirectory(settings.data));
-    const { node, checkpoints: store } = await openNode(
+    await room(() => makeDirectory(settings.data, dataName));
+    const {
+      node,
+      checkpoints: store,
+      group: groupId,
+    } = await openNode(
       settings,
       keys,
       transport,
@@ -256,9 +261,11 @@ export class KvNode implements KvService {
     const ordered = (order: Order): void => this.#ordered(order);
     try {
       // Again: only now nobody else can have the directory.
-      await refuseGivenUp(settings.data);
+      await refuseGivenUp(settings.data, dataName);
       const group = await room(() =>
-        node.join(joinOptions(settings, keys, this.machine, checkpoints, ordered, this.#parts)),
+        node.join(
+          joinOptions({ ...settings, group: groupId }, keys, this.machine, checkpoints, ordered, this.#parts),
+        ),
       );
       this.#serveGroup(group, checkpoints, platform, events);
     } catch (error) {
@@ -285,9 +292,16 @@ export class KvNode implements KvService {
     if (entry !== undefined) this.overview.ordered(entry);
   }
 
-  #watchMemory({ maxMemoryBytes }: MemberSettings, { clock, logger }: Platform): NodeMemory {
-    const limit = maxMemoryBytes ?? null;
-    const memory = new NodeMemory({ heap: processHeap, state: this.machine, clock, logger, limit });
+  #watchMemory(settings: MemberSettings, { clock, logger }: Platform): NodeMemory {
+    const [limit, limitName] = [settings.maxMemoryBytes ?? null, settingName(settings, 'maxMemoryBytes')];
+    const memory = new NodeMemory({
+      heap: processHeap,
+      state: this.machine,
+      clock,
+      logger,
+      limit,
+      limitName,
+    });
     this.#closers.push(async () => memory.close());
     return memory;
   }

@@ -34,13 +34,13 @@ export async function lockDirectory(directory: string, name: string, user: strin
  *
  * @throws SmaltiError `STORAGE_ACCESS`.
  */
-export async function contentOf(directory: string): Promise<readonly string[]> {
+export async function contentOf(directory: string, setting = '--data'): Promise<readonly string[]> {
   if ((await lstat(directory).catch(() => null)) === null) return [];
   const disk = await openDisk(directory, { create: false });
   return await new Promise((resolve, reject) => {
     disk.list('', (error, names) => {
       if (error === null) return resolve(names);
-      const message = `--data ${directory}: cannot be read: ${error.message}`;
+      const message = `${setting} ${directory}: cannot be read: ${error.message}`;
       reject(new SmaltiError('STORAGE_ACCESS', message, { cause: error, details: { directory } }));
     });
   });

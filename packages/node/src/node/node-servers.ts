@@ -1,6 +1,6 @@
 import { type Logger, SmaltiError } from '@smalti/core';
 import { Access, type KvService, type KvTraffic, NodeTls } from '../service/index.ts';
-import { certificateOf, passwordsOf } from '../settings/index.ts';
+import { certificateOf, passwordsOf, settingName } from '../settings/index.ts';
 import { type ClientPort, exposureOf } from './exposure.ts';
 import { LiveFiles } from './live-files.ts';
 import type { LoadProtocols, ProtocolServer, ServedSettings } from './protocols.ts';
@@ -82,20 +82,20 @@ export class NodeServers {
     const deps = { service, settings, logger, access, tls: this.tls };
     if (settings.resp !== null) {
       const resp = await (await load()).resp(deps);
-      this.resp = await this.#listen(resp, '--resp', settings.resp);
+      this.resp = await this.#listen(resp, settingName(settings, 'resp'), settings.resp);
       this.#serverOf.redis = resp;
     }
     if (settings.http !== null) {
       const http = await (await load()).http(deps);
-      this.http = await this.#listen(http, '--http', settings.http);
+      this.http = await this.#listen(http, settingName(settings, 'http'), settings.http);
       this.#serverOf.http = http;
     }
-    this.exposed = exposureOf(this.#ports, access);
+    this.exposed = exposureOf(this.#ports, access, settings);
     if (this.exposed !== null) logger.warn(this.exposed);
   }
 
   async #listen(server: ProtocolServer, flag: string, given: string): Promise<string> {
-    const port = await server.listen(given);
+    const port = await server.listen(given, flag);
     this.#servers.push(server);
     this.#ports.push({ flag, given, boundTo: server.boundTo });
     return `${given.slice(0, given.lastIndexOf(':'))}:${port}`;
@@ -113,8 +113,9 @@ async function accessOf(settings: ServedSettings, files: LiveFiles): Promise<Acc
   const { passwords = [], passwordFile: file = null, protectedMode = false } = settings;
   const access = new Access(passwords, protectedMode);
   if (file !== null) {
-    await files.add([{ flag: '--password-file', file }], ([bytes = NOTHING]) => {
-      access.accept(passwordsOf(file, bytes));
+    const flag = settingName(settings, 'passwordFile');
+    await files.add([{ flag, file }], ([bytes = NOTHING]) => {
+      access.accept(passwordsOf(file, bytes, flag));
     });
   }
   return access;
@@ -126,11 +127,11 @@ async function tlsOf(settings: ServedSettings, files: LiveFiles, logger: Logger)
   const { certFile, keyFile, optional } = named;
   const made: NodeTls[] = [];
   const both = [
-    { flag: '--tls-cert-file', file: certFile },
-    { flag: '--tls-key-file', file: keyFile },
+    { flag: settingName(settings, 'tlsCertFile'), file: certFile },
+    { flag: settingName(settings, 'tlsKeyFile'), file: keyFile },
   ];
   await files.add(both, ([cert = NOTHING, key = NOTHING]) => {
-    const certificate = certificateOf(named, cert, key);
+    const certificate = certificateOf(named, cert, key, settings);
     const until = certificate.until.toISOString();
     if (certificate.until.getTime() < Date.now())
       logger.warn('the certificate has expired: clients refuse it', { certFile, until });

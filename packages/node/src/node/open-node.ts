@@ -14,7 +14,8 @@ import { openDisk } from '@smalti/platform-node';
 import { createNode, type Platform, type SmaltiNode } from '@smalti/raft';
 import type { WsTransport } from '@smalti/transport-ws';
 import type { NodeTls } from '../service/index.ts';
-import type { MemberSettings } from '../settings/index.ts';
+import { type MemberSettings, type SettingsOrigin, settingName } from '../settings/index.ts';
+import { MIN_KEY_BYTES } from '../settings/key-file.ts';
 import { openCheckpoints } from './open-checkpoints.ts';
 import { DEFAULT_PLUGINS, type Plugins } from './parts.ts';
 import { strategies } from './strategies.ts';
@@ -46,7 +47,7 @@ export async function openTransport(
     return transport;
   } catch (error) {
     if (!(error instanceof SmaltiError)) throw error;
-    throw new SmaltiError(error.code, `--listen ${listen}: ${error.message}`, {
+    throw new SmaltiError(error.code, `${settingName(settings, 'listen')} ${listen}: ${error.message}`, {
       cause: error,
       retryable: error.retryable,
     });
@@ -58,6 +59,8 @@ export interface OpenNode {
   readonly node: SmaltiNode;
   /** The group that is joined closes them. */
   readonly checkpoints: SnapshotStore;
+  /** The group id to join with, if the log is stored under one that the keys do not give. */
+  readonly group: GroupId | null;
 }
 
 /**
@@ -77,7 +80,13 @@ export async function openNode(
   plugins: Plugins,
 ): Promise<OpenNode> {
   const { data } = settings;
-  const { named, accept } = groupsNamed(settings, `--data ${data}`, keys, platform.hasher, plugins);
+  const { named, fromComments, accept } = groupsNamed(
+    settings,
+    `${settingName(settings, 'data')} ${data}`,
+    keys,
+    platform.hasher,
+    plugins,
+  );
   const openLog = async () =>
     plugins.openLog({
       ...platform,
@@ -89,9 +98,17 @@ export async function openNode(
   const store = await room(openLog);
   const node = createNode({ network: toNetworkId(settings.network), platform, store, transport });
   const group = named.find((id) => store.groups.includes(id)) ?? (named[0] as GroupId);
+  const isFromComment = group !== settings.group && fromComments.includes(group);
+  if (isFromComment) {
+    platform.logger.warn(
+      `this group was bootstrapped with a comment line in ${settings.keyFile} as its key. The comment is not accepted from peers, but ` +
+        'anyone who knew it could join: check the members and rotate the key, as docs/security.md describes. Keep the comment unchanged ' +
+        `until this node is started with ${settingName(settings, 'group')} ${group}`,
+    );
+  }
   try {
     const open = () => openCheckpoints(data, store.identity, group, platform, plugins);
-    return { node, checkpoints: await room(open) };
+    return { node, checkpoints: await room(open), group: isFromComment ? group : settings.group };
   } catch (error) {
     await node.close().catch(() => {});
     throw error;
@@ -99,10 +116,11 @@ export async function openNode(
 }
 
 /** What says which group's log a directory may hold. */
-export interface GroupNaming {
+export interface GroupNaming extends SettingsOrigin {
   readonly data: string;
   readonly network: string;
   readonly keyFile: string;
+  readonly keyComments?: readonly Uint8Array[];
   /** The group's id, where the key that it was born with is not accepted any more; else null. */
   readonly group: GroupId | null;
 }
@@ -110,32 +128,42 @@ export interface GroupNaming {
 /** The ids under which a node looks for its log, and a look at those that a directory has, for its store. */
 export interface GroupsNamed {
   readonly named: readonly GroupId[];
+  /** The last ids in `named`. They find an existing log, and never name a new one. */
+  readonly fromComments: readonly GroupId[];
   /** @throws SmaltiError `STORAGE_FOREIGN` if the directory has the logs of others alone. */
   accept(groups: readonly GroupId[]): void;
 }
 
 /** @param where how the directory was given, for messages. */
 export function groupsNamed(
-  { data, network, keyFile, group }: GroupNaming,
+  naming: GroupNaming,
   where: string,
   keys: readonly Uint8Array[],
   hasher: Hasher,
   plugins: Plugins = DEFAULT_PLUGINS,
 ): GroupsNamed {
+  const { data, network, keyFile, keyComments = [], group } = naming;
   const derived = groupsOf(toNetworkId(network), keys, hasher, plugins);
-  const named = group === null ? derived : [group, ...derived];
+  const commented = groupsOf(
+    toNetworkId(network),
+    keyComments.filter(({ length }) => length >= MIN_KEY_BYTES),
+    hasher,
+    plugins,
+  );
+  const fromComments = commented.filter((id) => !derived.includes(id));
+  const named = [...(group === null ? [] : [group]), ...derived, ...fromComments];
   const accept = (groups: readonly GroupId[]): void => {
     if (groups.length === 0 || named.some((id) => groups.includes(id))) return;
     throw new SmaltiError(
       'STORAGE_FOREIGN',
       `${where}: holds the log of another group (${short(groups[0])}) than the key in ` +
         `${keyFile} and the network ${network} name (${short(named[0])}): ` +
-        'use the key that the group was born with, name the group with --group if that key was given up, or take an ' +
+        `use the key that the group was born with, name the group with ${settingName(naming, 'group')} ${groups[0]} if that key was given up, or take an ` +
         'empty directory',
       { details: { data, groups, named } },
     );
   };
-  return { named, accept };
+  return { named, fromComments, accept };
 }
 
 /** The ids that a group of this server has by its keys, in their order. */

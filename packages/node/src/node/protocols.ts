@@ -5,6 +5,7 @@ import type { MemberSettings } from '../settings/index.ts';
 /** The settings that protocol servers read: addresses, credentials and limits. */
 export type ServedSettings = Pick<
   MemberSettings,
+  | 'origin'
   | 'resp'
   | 'http'
   | 'adminToken'
@@ -20,7 +21,8 @@ export type ServedSettings = Pick<
 export interface ProtocolServer {
   readonly counts: ServerCounts;
   readonly boundTo: string;
-  listen(address: string): Promise<number>;
+  /** @param setting names the flag or option in errors. */
+  listen(address: string, setting: string): Promise<number>;
   drain(timeoutMs: number): Promise<void>;
   close(): Promise<void>;
 }

@@ -1,6 +1,6 @@
 import type { Logger } from '@smalti/core';
 import { isOwnAddress } from '../service/index.ts';
-import { type MemberSettings, UsageError } from '../settings/index.ts';
+import { type MemberSettings, settingName, UsageError } from '../settings/index.ts';
 import { contentOf } from './locked-directory.ts';
 
 /**
@@ -15,6 +15,8 @@ export async function refuseItself(settings: MemberSettings, logger: Logger): Pr
   if (join.length === 0 || !join.every((place) => told.includes(place) || isOwnAddress(place, listen)))
     return;
   const rule = 'names this node itself: give the address of another member';
-  if ((await contentOf(data)).length === 0) throw new UsageError('--join', join.join(), rule);
-  logger.warn(`--join ${join.join()}: ${rule}`);
+  const name = settingName(settings, 'join');
+  if ((await contentOf(data, settingName(settings, 'data'))).length === 0)
+    throw new UsageError(name, join.join(), rule);
+  logger.warn(`${name} ${join.join()}: ${rule}`);
 }

@@ -1,6 +1,6 @@
 import type { Logger } from '@smalti/core';
 import { isWildcard, unreachable } from '../service/index.ts';
-import { type MemberSettings, UsageError } from '../settings/index.ts';
+import { type MemberSettings, settingName, UsageError } from '../settings/index.ts';
 import { contentOf } from './locked-directory.ts';
 
 /**
@@ -15,7 +15,9 @@ export async function refuseUnreachable(settings: MemberSettings, logger: Logger
   const others = Object.entries(peers).flatMap(([peer, place]) => (peer === id ? [] : [place]));
   const why = unreachable(own, [...join, ...others]);
   if (why === null) return;
-  const rule = `${why}: listen at an address that they reach, or at 0.0.0.0, or name one with --advertise`;
-  if ((await contentOf(data)).length === 0) throw new UsageError('--listen', listen, rule);
-  logger.warn(`--listen ${listen}: ${rule}`);
+  const rule = `${why}: listen at an address that they reach, or at 0.0.0.0, or name one with ${settingName(settings, 'advertise')}`;
+  const name = settingName(settings, 'listen');
+  if ((await contentOf(data, settingName(settings, 'data'))).length === 0)
+    throw new UsageError(name, listen, rule);
+  logger.warn(`${name} ${listen}: ${rule}`);
 }

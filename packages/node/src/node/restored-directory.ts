@@ -23,12 +23,12 @@ const USER = 'a node, or another restore,';
  *
  * @throws SmaltiError `STORAGE_CORRUPT` saying what to do.
  */
-export async function refuseUnfinished(data: string): Promise<void> {
+export async function refuseUnfinished(data: string, setting = '--data'): Promise<void> {
   if (!(await isUnfinished(data))) return;
   const text =
     'a backup was being restored into it and that was not finished: run the same smalti restore again, or smalti recover ' +
     'if it was that, which begins anew';
-  throw new SmaltiError('STORAGE_CORRUPT', `--data ${resolve(data)}: ${text}`, { details: { data } });
+  throw new SmaltiError('STORAGE_CORRUPT', `${setting} ${resolve(data)}: ${text}`, { details: { data } });
 }
 
 /**

@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { decodeText } from '../service/index.ts';
+import { SETTINGS } from './schema.ts';
+import { secretLines } from './secret-lines.ts';
 import { UsageError } from './usage-error.ts';
 
 /** The variable that holds the token where no file is named. */
-const TOKEN_VARIABLE = 'SMALTI_TOKEN';
+const TOKEN_VARIABLE = SETTINGS.adminToken.variable;
 
 const MIN_LENGTH = 16;
 const MAX_LENGTH = 1_024;
@@ -19,14 +21,19 @@ export function adminToken(
   file: string | null,
   environment: Readonly<Record<string, string | undefined>> = process.env,
 ): string | null {
-  if (file !== null) return checkToken(flag, file, read(flag, file));
+  if (file !== null) return readTokenFile(flag, file);
   const value = environment[TOKEN_VARIABLE];
-  return value === undefined || value === '' ? null : checkToken(TOKEN_VARIABLE, undefined, value.trim());
+  return value === undefined || value === '' ? null : checkToken(TOKEN_VARIABLE, undefined, value);
+}
+
+/** @throws UsageError. It never shows the token. */
+export function readTokenFile(flag: string, file: string): string {
+  return checkToken(flag, file, read(flag, file));
 }
 
 function read(flag: string, file: string): string {
   try {
-    return decodeText(readFileSync(file)).trim();
+    return decodeText(readFileSync(file));
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code ?? String(error);
     const advice = 'make one with: openssl rand -hex 32 > FILE, and give all members the same';
@@ -36,7 +43,7 @@ function read(flag: string, file: string): string {
 
 /** A token as it is given on the command line. Whether it is one is for the nodes to say. @throws UsageError. */
 export function typedToken(flag: string, given: string): string {
-  const token = given.trim();
+  const token = withoutComments(given);
   if (!PRINTABLE.test(token))
     throw new UsageError(flag, undefined, `must be a token, and ${oddityOf(token)}`);
   return token;
@@ -46,15 +53,20 @@ export function typedToken(flag: string, given: string): string {
 const PRINTABLE = /^[!-~]+$/;
 
 /**
- * A token that lets one change the members.
+ * Returns the admin token in a text, without comments and surrounding whitespace.
  *
  * @param shown the file that it is from. @throws UsageError. It never shows the token.
  */
-export function checkToken(where: string, shown: string | undefined, token: string): string {
+export function checkToken(where: string, shown: string | undefined, text: string): string {
+  const token = withoutComments(text);
   const isRight = token.length >= MIN_LENGTH && token.length <= MAX_LENGTH && PRINTABLE.test(token);
   if (isRight) return token;
   const rule = `must hold a token of ${MIN_LENGTH} to ${MAX_LENGTH} printable characters without blanks`;
   throw new UsageError(where, shown, `${rule}, and ${oddityOf(token)}`);
+}
+
+function withoutComments(text: string): string {
+  return secretLines(text.split(/[\r\n]/)).secrets.join('\n');
 }
 
 /** Says nothing of the token but that. */

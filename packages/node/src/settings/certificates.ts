@@ -3,13 +3,12 @@ import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { type Certificate, decodeText } from '../service/index.ts';
 import * as checks from './checks.ts';
+import { type SettingsOrigin, settingName } from './schema.ts';
 import type { TlsFiles } from './settings.ts';
-import type { Flags, SettingsSource } from './settings-source.ts';
-import { take } from './take.ts';
+import type { SettingsSource } from './settings-source.ts';
+import { type Flags, take } from './take.ts';
 import { UsageError } from './usage-error.ts';
 
-const CERT_FLAG = '--tls-cert-file';
-const KEY_FLAG = '--tls-key-file';
 const CA_FLAG = '--tls-ca-file';
 
 /** How nodes are reached over TLS. */
@@ -20,13 +19,15 @@ export interface ClientTls {
 
 /** The files of a node with TLS, or null. @throws UsageError if one is missing. */
 export function tlsFiles(source: SettingsSource): TlsFiles | null {
-  const certFile = source.optional<string | null>('tls-cert-file', checks.path, null);
-  const keyFile = source.optional<string | null>('tls-key-file', checks.path, null);
-  const optional = source.optional('tls-optional', checks.flag, false);
+  const [certFile, keyFile, optional] = [
+    source.get('tlsCertFile'),
+    source.get('tlsKeyFile'),
+    source.get('tlsOptional'),
+  ];
   if (certFile !== null && keyFile !== null) return { certFile, keyFile, optional };
   if (certFile === null && keyFile === null && !optional) return null;
-  const missing = certFile === null ? 'tls-cert-file' : 'tls-key-file';
-  throw new UsageError(`--${missing}`, undefined, 'is missing: TLS needs a certificate and its key');
+  const missing = certFile === null ? 'tlsCertFile' : 'tlsKeyFile';
+  throw source.error(missing, undefined, 'is missing: TLS needs a certificate and its key');
 }
 
 /**
@@ -38,24 +39,29 @@ export function certificateOf(
   { certFile, keyFile }: TlsFiles,
   cert: Uint8Array,
   key: Uint8Array,
+  origin: SettingsOrigin = {},
 ): Certificate {
   const [chain, secret] = [decodeText(cert), decodeText(key)];
-  const first = firstOf(CERT_FLAG, certFile, chain);
+  const first = firstOf(settingName(origin, 'tlsCertFile'), certFile, chain);
   let known: KeyObject;
   try {
     known = createPrivateKey(secret);
   } catch (error) {
     const rule = `holds no private key in PEM that needs no passphrase (${reasonOf(error)})`;
-    throw new UsageError(KEY_FLAG, keyFile, rule);
+    throw new UsageError(settingName(origin, 'tlsKeyFile'), keyFile, rule);
   }
   if (!first.checkPrivateKey(known)) {
     const rule = `is not the key of the first certificate in ${certFile}: that has to be this node's own`;
-    throw new UsageError(KEY_FLAG, keyFile, rule);
+    throw new UsageError(settingName(origin, 'tlsKeyFile'), keyFile, rule);
   }
   try {
     createSecureContext({ cert: chain, key: secret });
   } catch (error) {
-    throw new UsageError(CERT_FLAG, certFile, `cannot be used (${reasonOf(error)}); is it whole?`);
+    throw new UsageError(
+      settingName(origin, 'tlsCertFile'),
+      certFile,
+      `cannot be used (${reasonOf(error)}); is it whole?`,
+    );
   }
   return { cert: chain, key: secret, until: new Date(first.validTo) };
 }
@@ -63,7 +69,8 @@ export function certificateOf(
 /** Whether, and by whose certificates, a command asks nodes over TLS; null if it does not. @throws UsageError. */
 export function clientTls(flags: Flags): ClientTls | null {
   const file = take<string | null>(flags, 'tls-ca-file', checks.path, null);
-  if (file === null) return take(flags, 'tls', checks.flag, false) ? { ca: null } : null;
+  const isAsked = take(flags, 'tls', checks.flag, false) || [flags.http, flags.resp].some(checks.isTlsUrl);
+  if (file === null) return isAsked ? { ca: null } : null;
   let ca: string;
   try {
     ca = decodeText(readFileSync(file));

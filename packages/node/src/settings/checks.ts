@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { isUint8Array } from 'node:util/types';
 import {
   type GroupId,
   isSkipReason,
@@ -12,7 +13,7 @@ import {
 import { isWildcard, splitAddress } from '../service/index.ts';
 import { mistypedIn, unreplacedIn } from './typing-hints.ts';
 
-/** Takes a value as it was given, and gives what it means. @throws RangeError with the rule that it breaks. */
+/** Parses a value as it was given. @throws RangeError with the rule that the value breaks. */
 export type Check<T> = (value: unknown) => T;
 
 export const LOG_LEVELS = Object.freeze(['debug', 'info', 'warn', 'error', 'silent'] as const);
@@ -35,10 +36,42 @@ export const path: Check<string> = (value) => {
   return name;
 };
 
+const BOOLEANS = new Map([
+  ...['true', '1', 'yes', 'on'].map((word) => [word, true] as const),
+  ...['false', '0', 'no', 'off'].map((word) => [word, false] as const),
+]);
+
 export const flag: Check<boolean> = (value) => {
-  if (typeof value !== 'boolean') throw new RangeError('must be true or false');
+  const parsed = typeof value === 'object' ? undefined : BOOLEANS.get(String(value).toLowerCase());
+  if (parsed === undefined) throw new RangeError('must be true or false');
+  return parsed;
+};
+
+export const object: Check<object> = (value) => {
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw new RangeError('must be an object');
   return value;
 };
+
+export const textOrBytes: Check<string | Uint8Array> = (value) => {
+  if (typeof value === 'string' || isUint8Array(value)) return value;
+  throw new RangeError('must be a string or a Uint8Array');
+};
+
+/** Accepts one string or an array of strings. */
+export const texts: Check<readonly string[]> = (value) => {
+  const all: unknown[] = [value].flat();
+  if (all.every((each) => typeof each === 'string')) return all;
+  throw new RangeError('must be a string or an array of strings');
+};
+
+/** Accepts an object that has `method`. @param expected describes such an object. */
+export function withMethod(method: string, expected: string): Check<unknown> {
+  return (value) => {
+    if (typeof Reflect.get(Object(value), method) !== 'function') throw new RangeError(`must be ${expected}`);
+    return value;
+  };
+}
 
 export const peerId: Check<string> = (value) => toPeerIdOrRule(text(value));
 
@@ -66,37 +99,89 @@ export const clusterId: Check<string> = (value) => {
   }
 };
 
-/** One of some words. */
-export function oneOf<T extends string>(words: readonly T[]): Check<T> {
+/** Accepts one of `words`, in any case. */
+export function oneOf<const T extends string>(words: readonly T[]): Check<T> {
   return (value) => {
-    const found = words.find((word) => word === value);
+    const found = words.find((word) => typeof value === 'string' && word === value.toLowerCase());
     if (found === undefined) throw new RangeError(`must be one of ${words.join(', ')}`);
     return found;
   };
 }
 
-export const logLevel: Check<LogLevel> = oneOf(LOG_LEVELS);
+/** The names that other programs use for our log levels. */
+const LEVEL_ALIASES = new Map(
+  Object.entries({ trace: 'debug', warning: 'warn', fatal: 'error', off: 'silent', none: 'silent' }),
+);
+
+export const logLevel: Check<LogLevel> = (value) =>
+  oneOf(LOG_LEVELS)(LEVEL_ALIASES.get(String(value).toLowerCase()) ?? value);
 
 /** What a node is meant for. */
 export const preference: Check<Preference> = oneOf(['normal', 'reluctant', 'observer']);
 
-/** A place to listen at; port 0 takes any that is free. */
-export const address: Check<string> = (value) => {
-  // What is no text, as a port alone, gets the rule for addresses, too.
-  const place = typeof value === 'string' ? text(value) : String(value);
-  splitAddress(place);
-  return place;
-};
+/** The URL schemes that each kind of port accepts, with their default ports. */
+type Schemes = Readonly<Record<string, number | null>>;
+const REDIS_SCHEMES: Schemes = { redis: 6379, rediss: 6379, tcp: null };
+const HTTP_SCHEMES: Schemes = { http: 80, https: 443, tcp: null };
+const PEER_SCHEMES: Schemes = { ws: null, wss: null, http: null, https: null, tcp: null };
 
-/** A place that others can dial. */
-export const dialAddress: Check<string> = (value) => {
-  const place = address(value);
-  const { port } = splitAddress(place);
-  if (port === 0) throw new RangeError('must name a port from 1 to 65535: others dial it');
-  return place;
-};
+/** Returns true if the value is, or lists, a URL whose scheme means TLS. */
+export function isTlsUrl(value: unknown): boolean {
+  return typeof value === 'string' && /(^|,)\s*(https|rediss|wss):\/\//i.test(value);
+}
 
-/** The place of one node, whoever dials it. */
+/** Accepts `host:port`, a URL, or a bare port on 127.0.0.1, and returns `host:port`. Port 0 asks for any free port. */
+function addressOf(schemes: Schemes): Check<string> {
+  return (value) => {
+    const given = typeof value === 'string' ? text(value) : String(value);
+    const place = /^\d+$/.test(given) ? `127.0.0.1:${given}` : withoutScheme(given, schemes);
+    splitAddress(place);
+    return place;
+  };
+}
+
+function withoutScheme(given: string, schemes: Schemes): string {
+  const match = /^([a-z]+):\/\/(.*)$/i.exec(given);
+  if (match === null) return given.replace(/\/$/, '');
+  const [scheme = '', rest = ''] = [match[1]?.toLowerCase(), match[2]];
+  if (!Object.hasOwn(schemes, scheme)) {
+    throw new RangeError(`must be HOST:PORT, or a URL that starts with ${Object.keys(schemes)[0]}://`);
+  }
+  if (rest.includes('@')) throw new RangeError('must not contain a password; set the password separately');
+  // The URL of the dashboard may have a fragment, and that of Redis the only database.
+  const host = rest.replace(/\/0?(#.*)?$/, '');
+  if (host.includes('/')) throw new RangeError('must not have a path');
+  return /:\d+$/.test(host) ? host : `${host}:${schemes[scheme]}`;
+}
+
+/** Rejects port 0, which nobody can connect to. */
+function dialable(check: Check<string>): Check<string> {
+  return (value) => {
+    const place = check(value);
+    if (splitAddress(place).port === 0)
+      throw new RangeError('must name a port from 1 to 65535: others dial it');
+    return place;
+  };
+}
+
+/** Accepts an array of addresses, or a comma-separated list. */
+function listOf(check: Check<string>): Check<readonly string[]> {
+  return (value) => {
+    const places = Array.isArray(value) ? value : typeof value === 'string' ? value.split(',') : [value];
+    if (places.length === 0) throw new RangeError('must name at least one HOST:PORT');
+    return [...new Set(places.map((place) => check(typeof place === 'string' ? place.trim() : place)))];
+  };
+}
+
+export const redisAddress = addressOf(REDIS_SCHEMES);
+export const httpAddress = addressOf(HTTP_SCHEMES);
+/** Accepts the address of a node's port for peers. */
+export const dialAddress = dialable(addressOf(PEER_SCHEMES));
+export const addresses = listOf(dialAddress);
+export const redisAddresses = listOf(dialable(redisAddress));
+export const httpAddresses = listOf(dialable(httpAddress));
+
+/** Accepts an address that means the same node wherever it is dialled. */
 export const ownAddress: Check<string> = (value) => {
   const place = dialAddress(value);
   if (isWildcard(place))
@@ -104,13 +189,16 @@ export const ownAddress: Check<string> = (value) => {
   return place;
 };
 
-/** `host:port,host:port`, or an array of the same: places that can be dialled. */
-export const addresses: Check<readonly string[]> = (value) => {
-  const places = Array.isArray(value) ? value : typeof value === 'string' ? value.split(',') : [value];
-  if (places.length === 0) throw new RangeError('must name at least one HOST:PORT');
-  const checked = places.map((place) => dialAddress(typeof place === 'string' ? place.trim() : place));
-  return [...new Set(checked)];
-};
+/** Combines the values of a repeated list flag. */
+export function joinLists(earlier: string, later: string): string {
+  return `${earlier},${later}`;
+}
+
+/** Combines the values of a repeated `--peers`. A later list that names a node again is a replacement. */
+export function joinPeers(earlier: string, later: string): string {
+  const idsOf = (list: string) => list.split(',').map((peer) => peer.split('=')[0]?.trim());
+  return idsOf(later).some((id) => idsOf(earlier).includes(id)) ? later : joinLists(earlier, later);
+}
 
 /** `n1=host:port,n2=host:port`, or an object of the same. */
 export const peers: Check<Readonly<Record<string, string>>> = (value) => {
@@ -137,6 +225,56 @@ export function wholeNumber(min: number, max: number): Check<number> {
     }
     return number;
   };
+}
+
+const BYTE_UNITS = { TiB: 2 ** 40, GiB: 2 ** 30, MiB: 2 ** 20, KiB: 2 ** 10, B: 1 };
+const TIME_UNITS = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000, ms: 1 };
+const TIME_WORDS = new Map(Object.entries({ ...TIME_UNITS, min: TIME_UNITS.m, sec: TIME_UNITS.s }));
+
+/** Accepts a size such as `2G`, `512Mi` or `1.5 GB`, and returns bytes. All units are powers of 1024. */
+export function size(min: number, max: number, bareUnit: 'B' | 'MiB' = 'B'): Check<number> {
+  const bare = bareUnit === 'B' ? 'bytes' : bareUnit;
+  const rule = `must be a size from ${inUnits(min, BYTE_UNITS)} to ${inUnits(max, BYTE_UNITS)}; the units are K, M, G and T, and a bare number is ${bare}`;
+  return quantity(min, max, BYTE_UNITS[bareUnit], rule, (given) => {
+    const match = /^(\d+(?:\.\d+)?) ?(?:([kmgt])i?b?|b)$/.exec(given);
+    return match === null ? Number.NaN : Number(match[1]) * 1024 ** ' kmgt'.indexOf(match[2] ?? ' ');
+  });
+}
+
+/** Accepts a duration such as `500ms`, `10s` or `1h30m`, and returns milliseconds. */
+export function duration(minMs: number, maxMs: number, bareUnit: 'ms' | 's' = 'ms'): Check<number> {
+  const bare = bareUnit === 'ms' ? 'milliseconds' : 'seconds';
+  const rule = `must be a duration from ${inUnits(minMs, TIME_UNITS)} to ${inUnits(maxMs, TIME_UNITS)}; the units are ms, s, m, h and d, and a bare number is ${bare}`;
+  return quantity(minMs, maxMs, TIME_UNITS[bareUnit], rule, (given) => {
+    const parts = [...given.matchAll(/(\d+(?:\.\d+)?) ?([a-z]+)/gy)];
+    if (parts.map(([part]) => part).join('') !== given) return Number.NaN;
+    return parts.reduce(
+      (sum, [, count, unit = '']) => sum + Number(count) * (TIME_WORDS.get(unit) ?? Number.NaN),
+      0,
+    );
+  });
+}
+
+/** Accepts a whole number of `bareUnit`, or a text that `parse` converts. `parse` returns NaN for an invalid text. */
+function quantity(
+  min: number,
+  max: number,
+  bareUnit: number,
+  rule: string,
+  parse: (given: string) => number,
+): Check<number> {
+  return (value) => {
+    const given = typeof value === 'string' || typeof value === 'number' ? String(value).toLowerCase() : '?';
+    const amount = /^\d+$/.test(given) ? Number(given) * bareUnit : Math.round(parse(given));
+    if (!(amount >= min && amount <= max)) throw new RangeError(rule);
+    return amount;
+  };
+}
+
+/** Formats an amount in the largest unit that divides it. */
+function inUnits(amount: number, units: Readonly<Record<string, number>>): string {
+  const [unit, factor] = Object.entries(units).find(([, each]) => amount % each === 0) ?? ['', 1];
+  return amount === 0 ? '0' : `${amount / factor}${unit}`;
 }
 
 /** Why a command is skipped. */

@@ -3,7 +3,9 @@ export type { LogLevel } from './checks.ts';
 export { type GroupKeys, readKeyFile } from './key-file.ts';
 export { nodeSettings } from './node-settings.ts';
 export { passwordsOf } from './passwords.ts';
+export { type SettingsOrigin, settingName } from './schema.ts';
 export type {
+  AllSettings,
   MemberSettings,
   NodeSettings,
   ServerLimits,
@@ -11,6 +13,6 @@ export type {
   SyncChoice,
   TlsFiles,
 } from './settings.ts';
-export type { Flags } from './settings-source.ts';
+export type { Flags } from './take.ts';
 export { oddWordIn } from './typing-hints.ts';
 export { UsageError } from './usage-error.ts';

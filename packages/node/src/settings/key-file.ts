@@ -1,5 +1,6 @@
 import { readFileSync, type Stats, statSync } from 'node:fs';
 import { encodingOf, type TextEncoding } from '../service/index.ts';
+import { secretLines, withUnescaped } from './secret-lines.ts';
 import { UsageError } from './usage-error.ts';
 
 export const MIN_KEY_BYTES = 16;
@@ -10,6 +11,11 @@ const MAX_FILE_BYTES = 64 * 1024;
 /** The keys of a group, and whether others on this machine can read them. */
 export interface GroupKeys {
   readonly keys: readonly Uint8Array[];
+  /**
+   * Comment lines never authenticate a peer. But releases up to 0.2.0 took them for keys, and a log is stored under an id derived from
+   * the first key, so they are still needed to find such a log.
+   */
+  readonly comments?: readonly Uint8Array[];
   readonly exposed: boolean;
   /** Why a file that looks the same may hold another key; null if it cannot. */
   readonly doubt: string | null;
@@ -17,7 +23,7 @@ export interface GroupKeys {
 
 /**
  * Reads the group's keys: one a line, 16 to 1,024 bytes each, the preferred one first. Blanks around a key do not
- * belong to it; empty lines are skipped.
+ * belong to it; empty lines and comments are skipped.
  *
  * @throws UsageError. It never shows what is in the file.
  */
@@ -40,7 +46,7 @@ export function readKeyFile(file: string): GroupKeys {
   const bytes = Buffer.from(content, 'latin1');
   const encoding = encodingOf(bytes);
   const lines = linesOf(content);
-  const texts = lines.filter((line) => line !== '');
+  const { secrets: texts, comments } = secretLines(lines);
   if (texts.length === 0)
     throw new UsageError('--key-file', file, 'holds no key: a line of 16 bytes or more');
   if (texts.length > MAX_KEYS) throw new UsageError('--key-file', file, `holds more than ${MAX_KEYS} keys`);
@@ -53,11 +59,50 @@ export function readKeyFile(file: string): GroupKeys {
   }
   if (new Set(texts).size < texts.length) throw new UsageError('--key-file', file, 'holds a key twice');
   const doubt = doubtOf(texts, encoding);
-  return { keys: texts.map((text) => Buffer.from(text, 'latin1')), exposed, doubt };
+  const keys = withUnescaped(texts).slice(0, MAX_KEYS).map(bytesOf);
+  return { keys, comments: comments.map(bytesOf), exposed, doubt };
+}
+
+/**
+ * Returns the keys of the `key` option. The content of a key file, as text or as bytes, gives the same keys as `readKeyFile`.
+ *
+ * @throws UsageError.
+ */
+export function keysIn(key: string | Uint8Array): GroupKeys {
+  const whole = typeof key === 'string' ? new TextEncoder().encode(key.trim()) : key;
+  if (whole.length < MIN_KEY_BYTES) {
+    throw new UsageError(
+      'key',
+      undefined,
+      `has ${whole.length} bytes, and must have ${MIN_KEY_BYTES} or more`,
+    );
+  }
+  const text = Buffer.from(whole).toString('latin1');
+  const { secrets, comments } = secretLines(linesOf(text));
+  // A key in PEM has lines that everyone knows.
+  const isKeyFile =
+    !text.includes('-----BEGIN') &&
+    /^[\t\r\n -~]*$/.test(comments.length === 0 ? text : secrets.join('')) &&
+    secrets.length <= MAX_KEYS &&
+    secrets.every((line) => line.length >= MIN_KEY_BYTES);
+  const lines = isKeyFile ? withUnescaped(secrets).map(bytesOf) : [];
+  // The whole value stays accepted, because groups were bootstrapped with it.
+  const keys = lines.some((line) => Buffer.compare(line, whole) === 0) ? lines : [...lines, whole];
+  const doubt = isKeyFile ? commentAsKey(secrets) : null;
+  return { keys: keys.slice(0, MAX_KEYS), comments: comments.map(bytesOf), exposed: false, doubt };
+}
+
+function bytesOf(line: string): Uint8Array {
+  return Buffer.from(line, 'latin1');
+}
+
+function commentAsKey(keys: readonly string[]): string | null {
+  if (!keys.some((key) => /^#.*\s/.test(key))) return null;
+  return 'the group key looks like a comment, and is used because there is no other line; rotate it as docs/security.md describes';
 }
 
 /** The lines of a text with keys. Blanks around a key do not belong to it. */
-export function linesOf(text: string): readonly string[] {
+function linesOf(text: string): readonly string[] {
   return text.split(/\r?\n/).map((line) => line.trim());
 }
 
@@ -81,7 +126,7 @@ function doubtOf(texts: readonly string[], encoding: TextEncoding): string | nul
       'made with `openssl rand -hex 32`, and then no more this one'
     );
   const isPlain = texts.every((text) => /^[ -~]+$/.test(text));
-  if (isPlain) return null;
+  if (isPlain) return commentAsKey(texts);
   const other = texts.some((text) => text.includes('\r'))
     ? 'has line ends of CR alone, which part no keys'
     : 'has characters other than those of ASCII';

@@ -1,165 +1,157 @@
-import { type GroupId, MAX_PAYLOAD_BYTES } from '@smalti/core';
-import { adminToken } from './admin-token.ts';
+/** Turns the values of the schema into the settings of a node, and applies the rules that involve more than one setting. */
+import { checkToken, readTokenFile } from './admin-token.ts';
 import { tlsFiles } from './certificates.ts';
-import { checkpointSettings } from './checkpoint-settings.ts';
-import * as checks from './checks.ts';
-import { membershipSettings } from './membership-settings.ts';
-import { passwordsOfEnvironment } from './passwords.ts';
-import type { NodeSettings, SyncChoice } from './settings.ts';
-import { type Flags, SettingsSource } from './settings-source.ts';
+import { isTlsUrl } from './checks.ts';
+import type { Environment } from './environment.ts';
+import { passwordsIn } from './passwords.ts';
+import { SERVER_LIMITS, settingName } from './schema.ts';
+import type { MemberSettings, NodeSettings } from './settings.ts';
+import { SettingsSource } from './settings-source.ts';
+import type { Flags } from './take.ts';
 import { UsageError } from './usage-error.ts';
 
-const NAMES = [
-  'id',
-  'network',
-  'cluster',
-  'group',
-  'listen',
-  'advertise',
-  'peers',
-  'join',
-  'preference',
-  'policy',
-  'max-voters',
-  'promote-after',
-  'replace-after',
-  'forget-after',
-  'resp',
-  'http',
-  'data',
-  'key-file',
-  'admin-token-file',
-  'password-file',
-  'protected-mode',
-  'tls-cert-file',
-  'tls-key-file',
-  'tls-optional',
-  'bootstrap',
-  'log-level',
-  'checkpoint-bytes',
-  'max-memory',
-  'sync',
-];
-const SYNC = ['auto', 'replay', 'snapshot'] as const;
-const MIB = 1024 * 1024;
-const time = checks.wholeNumber(1, 3_600_000);
-const bytes = checks.wholeNumber(1_024, 2 ** 40);
-
-const TIMING = {
-  heartbeatMs: time,
-  electionMinMs: time,
-  electionMaxMs: time,
-  diskStallMs: time,
-};
-
-const LIMITS = {
-  maxCommandBytes: checks.wholeNumber(1_024, MAX_PAYLOAD_BYTES - 1_024),
-  maxPendingBytes: bytes,
-  maxPending: checks.wholeNumber(1, 100_000_000),
-  maxHandleBytes: bytes,
-  maxHandlePending: checks.wholeNumber(1, 100_000_000),
-  maxAppendBytes: checks.wholeNumber(1_024, 8 * MIB),
-  maxInflightBytes: bytes,
-  windowBytes: bytes,
-};
-
-const SERVERS = {
-  maxRespConnections: checks.wholeNumber(1, 1_000_000),
-  maxOutstanding: checks.wholeNumber(1, 1_000_000),
-  maxOutstandingBytes: bytes,
-  maxHttpConnections: checks.wholeNumber(1, 1_000_000),
-  maxClientBytes: bytes,
-};
+const AUTOPILOT = ['maxVoters', 'promoteAfterMs', 'replaceAfterMs', 'forgetAfterMs'] as const;
 
 /**
- * What the flags and the configuration file say together; flags win.
+ * Returns the settings of `smalti node`.
  *
- * @throws UsageError naming the flag or the name in the file, what was given, and what to do.
+ * @throws UsageError that names the flag, variable or key, its value, and what to do.
  */
-export function nodeSettings(flags: Flags): NodeSettings {
-  const source = new SettingsSource(flags, [...NAMES, 'timing', 'limits', 'checkpoints']);
-  const limits = source.section('limits', { ...LIMITS, ...SERVERS });
-  const passwordFile = source.optional<string | null>('password-file', checks.path, null);
+export function nodeSettings(flags: Flags, environment: Environment = process.env): NodeSettings {
+  const source = SettingsSource.ofCommand(flags, environment);
   const settings: NodeSettings = {
-    id: source.required('id', checks.peerId, 'give the node a name, such as --id n1'),
-    network: source.optional('network', checks.networkId, 'smalti'),
-    cluster: source.optional<string | null>('cluster', checks.clusterId, null),
-    group: source.optional<GroupId | null>('group', checks.groupId, null),
-    listen: source.required(
-      'listen',
-      checks.dialAddress,
-      'say where the group meets it, as in 127.0.0.1:9001',
-    ),
-    advertise: source.optional<string | null>('advertise', checks.dialAddress, null),
-    ...membershipSettings(source),
-    resp: source.required('resp', checks.address, 'say where Redis clients connect, as in 127.0.0.1:7001'),
-    http: source.required('http', checks.address, 'say where HTTP is served, as in 127.0.0.1:8001'),
-    data: source.required('data', checks.path, 'name the directory of this node'),
-    keyFile: source.required('key-file', checks.path, "name the file with the group's key"),
-    adminToken: adminToken(
-      '--admin-token-file',
-      source.optional<string | null>('admin-token-file', checks.path, null),
-    ),
-    passwords: passwordFile === null ? passwordsOfEnvironment() : [],
-    passwordFile,
-    protectedMode: source.optional('protected-mode', checks.flag, false),
-    tls: tlsFiles(source),
-    logLevel: source.optional('log-level', checks.logLevel, 'info'),
-    timing: source.section('timing', TIMING),
-    limits: pick(limits, LIMITS),
-    servers: pick(limits, SERVERS),
-    maxMemoryBytes: memoryBytes(source),
-    checkpoints: checkpointSettings(source),
-    sync: source.optional<SyncChoice>('sync', checks.oneOf(SYNC), 'auto'),
+    ...commonSettings(source),
+    id: source.require('id', 'give the node a name, such as --id n1'),
+    listen: source.require('listen', 'set the address for its peers, such as 127.0.0.1:9001'),
+    resp: source.require('resp', 'set the address for Redis clients, such as 127.0.0.1:7001'),
+    http: source.require('http', 'set the address for HTTP, such as 127.0.0.1:8001'),
+    data: source.require('data', 'name the directory of this node'),
+    keyFile: source.require('keyFile', "name the file with the group's key"),
   };
-  checkTogether(settings, source);
+  checkMembership(settings, source);
+  checkPorts(settings, source);
   return settings;
 }
 
-function memoryBytes(source: SettingsSource): number | null {
-  const mebibytes = source.optional<number | null>('max-memory', checks.wholeNumber(32, 2 ** 24), null);
-  return mebibytes === null ? null : mebibytes * MIB;
-}
-
-/** Rules about more than one setting. */
-function checkTogether(settings: NodeSettings, source: SettingsSource): void {
-  const { id, peers, join, listen, resp, http } = settings;
-  if (peers[id] === undefined && join.length === 0 && Object.keys(peers).length > 0) {
-    const rule = `does not name this node, ${id}; add ${id}=${listen}, the address others reach it at`;
-    throw new UsageError(source.where('peers'), Object.keys(peers).join(','), rule);
-  }
-  const taken = new Map([[listen, 'listen']]);
-  for (const [name, place] of [
-    ['resp', resp],
-    ['http', http],
-  ] as const) {
-    const other = taken.get(place);
-    if (other !== undefined && !place.endsWith(':0')) {
-      throw new UsageError(
-        source.where(name),
-        place,
-        `is the address of --${other} too; choose another port`,
-      );
-    }
-    taken.set(place, name);
+/** Returns the settings that the command and the library treat alike. A setting that needs no conversion passes through by its key. */
+export function commonSettings(source: SettingsSource) {
+  const {
+    // These are combined or read below.
+    maxVoters,
+    promoteAfterMs,
+    replaceAfterMs,
+    forgetAfterMs,
+    limits,
+    checkpoints,
+    checkpointBytes,
+    password,
+    adminToken,
+    adminTokenFile,
+    tlsCertFile,
+    tlsKeyFile,
+    tlsOptional,
+    // These are not part of the settings.
+    peerAddresses,
+    key,
+    logger,
+    meter,
+    tracer,
+    signal,
+    config,
+    ...plain
+  } = source.values();
+  const settings = {
+    ...plain,
+    autopilot: pick({ maxVoters, promoteAfterMs, replaceAfterMs, forgetAfterMs }, () => true),
+    limits: pick(limits, (name) => !(name in SERVER_LIMITS)),
+    servers: pick(limits, (name) => name in SERVER_LIMITS),
+    checkpoints:
+      checkpointBytes === undefined ? checkpoints : { ...checkpoints, everyBytes: checkpointBytes },
+    passwords:
+      plain.passwordFile === null && password !== undefined
+        ? passwordsIn(source.where('password'), undefined, password)
+        : [],
+    adminToken: tokenOf(source),
+    tls: tlsFiles(source),
+  };
+  for (const name of ['listen', 'resp', 'http'] as const) {
+    if (settings.tls !== null || !isTlsUrl(source.raw(name))) continue;
+    throw source.error(
+      name,
+      source.raw(name),
+      `asks for TLS, which needs ${settingName(source, 'tlsCertFile')}`,
+    );
   }
   checkTiming(settings.timing, source);
+  return settings;
 }
 
-function checkTiming(timing: NodeSettings['timing'], source: SettingsSource): void {
-  const { heartbeatMs = 100, electionMinMs = 1_000 } = timing;
-  const { electionMaxMs = 2 * electionMinMs } = timing;
+function tokenOf(source: SettingsSource): string | null {
+  const [file, token] = [source.get('adminTokenFile'), source.get('adminToken')];
+  if (file !== null) return readTokenFile(source.where('adminTokenFile'), file);
+  return token === undefined ? null : checkToken(source.where('adminToken'), undefined, token);
+}
+
+function checkMembership(settings: NodeSettings, source: SettingsSource): void {
+  const { id, listen, peers, bootstrap, join, cluster, preference, policy, autopilot } = settings;
+  const hasPeers = Object.keys(peers).length > 0;
+  // A node with a cluster id can wait for the members to dial it.
+  if (!hasPeers && join.length === 0 && !bootstrap && cluster === null) {
+    const rule =
+      'is missing: name the members of a new group, as in n1=127.0.0.1:9001,n2=127.0.0.1:9002, or a member of the ' +
+      'group to join with --join, or found a group of one with --bootstrap';
+    throw source.error('peers', undefined, rule);
+  }
+  if (bootstrap && join.length > 0) {
+    const rule = 'cannot be given with --bootstrap: a node either founds a group or joins one';
+    throw source.error('join', join.join(','), rule);
+  }
+  if (bootstrap && preference === 'observer') {
+    throw source.error(
+      'preference',
+      preference,
+      'cannot be given with --bootstrap: the first node of a group must vote',
+    );
+  }
+  const tuned = AUTOPILOT.find((key) => autopilot[key] !== undefined);
+  if (policy === 'none' && tuned !== undefined) {
+    throw source.error('policy', policy, `leaves nothing to ${source.where(tuned)}; give only one of them`);
+  }
+  if (hasPeers && peers[id] === undefined && join.length === 0) {
+    const rule = `does not name this node, ${id}; add ${id}=${listen}, the address others reach it at`;
+    throw source.error('peers', Object.keys(peers).join(','), rule);
+  }
+}
+
+function checkPorts(settings: NodeSettings, source: SettingsSource): void {
+  const taken = new Map<string, string>();
+  for (const key of ['listen', 'resp', 'http'] as const) {
+    const address = settings[key];
+    const other = taken.get(address);
+    if (other !== undefined && !address.endsWith(':0')) {
+      throw source.error(key, address, `is the address of ${other} too; choose another port`);
+    }
+    taken.set(address, settingName(source, key));
+  }
+}
+
+function checkTiming(timing: MemberSettings['timing'], source: SettingsSource): void {
+  const { heartbeatMs = 100, electionMinMs = 1_000, electionMaxMs = 2 * electionMinMs } = timing;
   if (electionMinMs < 3 * heartbeatMs) {
     const rule = `must be at least three times heartbeatMs, which is ${heartbeatMs}`;
-    throw new UsageError(source.inFile('timing.electionMinMs'), electionMinMs, rule);
+    throw new UsageError(source.where('timing', 'electionMinMs'), electionMinMs, rule);
   }
   if (electionMaxMs <= electionMinMs) {
     const rule = `must be more than electionMinMs, which is ${electionMinMs}`;
-    throw new UsageError(source.inFile('timing.electionMaxMs'), electionMaxMs, rule);
+    throw new UsageError(source.where('timing', 'electionMaxMs'), electionMaxMs, rule);
   }
 }
 
-function pick<T extends object, K extends keyof T>(values: T, names: Record<K, unknown>): Pick<T, K> {
-  const entries = Object.entries(values).filter(([name]) => Object.hasOwn(names, name));
-  return Object.fromEntries(entries) as Pick<T, K>;
+/** Returns the fields that are defined and that `keeps` selects. */
+function pick<T extends object>(
+  values: T,
+  keeps: (name: string) => boolean,
+): { [Field in keyof T]?: number } {
+  const entries = Object.entries(values).filter(([name, value]) => value !== undefined && keeps(name));
+  return Object.fromEntries(entries) as { [Field in keyof T]?: number };
 }

@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { decodeText } from '../service/index.ts';
+import { SETTINGS } from './schema.ts';
+import { secretLines, withUnescaped } from './secret-lines.ts';
 import { UsageError } from './usage-error.ts';
 
 /** The variable that holds the passwords where no file is named. */
-const PASSWORD_VARIABLE = 'SMALTI_PASSWORD';
+const PASSWORD_VARIABLE = SETTINGS.password.variable;
 
 const MAX_PASSWORDS = 8;
 /** Of UTF-8: a header of HTTP carries that, and so does a Redis client that has yet to log in. */
@@ -11,15 +13,16 @@ const MAX_BYTES = 4_096;
 const ADVICE = 'write a password into it, as a line of its own';
 
 /**
- * The passwords in a text: one a line, without the blanks around it.
+ * Returns the passwords in texts that have one on each line. Each text has its own comments, so an element of an array may start with `#`.
  *
- * @param where the flag, or the variable. @throws UsageError. It never shows a password.
+ * @param where the flag, option or variable. @throws UsageError. It never shows a password.
  */
-export function passwordsIn(where: string, file: string | undefined, text: string): readonly string[] {
-  const passwords = text
-    .split(/[\r\n]/)
-    .map((line) => line.trim())
-    .filter((line) => line !== '');
+export function passwordsIn(
+  where: string,
+  file: string | undefined,
+  texts: string | readonly string[],
+): readonly string[] {
+  const passwords = [texts].flat().flatMap((text) => secretLines(text.split(/[\r\n]/)).secrets);
   if (passwords.length === 0) throw new UsageError(where, file, `holds no password: ${ADVICE}`);
   if (passwords.length > MAX_PASSWORDS) {
     throw new UsageError(where, file, `holds more than ${MAX_PASSWORDS} passwords: one a line is accepted`);
@@ -28,7 +31,7 @@ export function passwordsIn(where: string, file: string | undefined, text: strin
     const problem = problemOf(password);
     if (problem !== null) throw new UsageError(where, file, `password ${i + 1} ${problem}`);
   }
-  return passwords;
+  return withUnescaped(passwords);
 }
 
 /** What no client could send, or nobody means. */
@@ -41,8 +44,8 @@ function problemOf(password: string): string | null {
 }
 
 /** The same, of the bytes of a file as people save them. @throws UsageError. */
-export function passwordsOf(file: string, bytes: Uint8Array): readonly string[] {
-  return passwordsIn('--password-file', file, decodeText(bytes));
+export function passwordsOf(file: string, bytes: Uint8Array, where = '--password-file'): readonly string[] {
+  return passwordsIn(where, file, decodeText(bytes));
 }
 
 /** What is accepted where no file is named: what the environment says, or nothing. @throws UsageError. */

@@ -1,91 +1,168 @@
-import type { Check } from './checks.ts';
-import * as checks from './checks.ts';
+import { checkOptions } from '@smalti/core';
 import { readConfig } from './config-file.ts';
+import type { Environment } from './environment.ts';
+import {
+  fileKeyOf,
+  SETTING_ROWS,
+  SETTINGS,
+  type Setting,
+  type SettingKey,
+  type SettingsOrigin,
+  type SettingValues,
+  settingName,
+  type ValueType,
+  variableOf,
+} from './schema.ts';
+import { checked, type Flags } from './take.ts';
 import { UsageError } from './usage-error.ts';
 
-/** What was given on the command line, by the names of the flags. */
-export type Flags = Readonly<Record<string, unknown>>;
+/** A value as it was given. */
+interface Given {
+  readonly value: unknown;
+  /** Names the place where the value, or one of its fields, was given. */
+  where(field?: string): string;
+}
 
-/** Looks names up: first among the flags, then in the configuration file. */
-export class SettingsSource {
-  readonly #flags: Flags;
-  readonly #config: Readonly<Record<string, unknown>>;
-  readonly #file: string | null;
+/** Reads and checks the settings of the schema, either from a command or from the options of a program. */
+export class SettingsSource implements SettingsOrigin {
+  readonly origin: 'flags' | 'options';
+  readonly #find: (setting: Setting) => Given | undefined;
 
-  /** @param known the names that the file may have. @throws UsageError. */
-  constructor(flags: Flags, known: readonly string[]) {
-    this.#flags = flags;
-    const file = flags.config;
-    this.#file = file === undefined ? null : checked('--config', file, checks.path);
-    this.#config = this.#file === null ? {} : readConfig(this.#file);
-    for (const name of Object.keys(this.#config)) {
-      if (!known.includes(name)) {
-        throw new UsageError(this.inFile(name), undefined, unknown(name, known));
-      }
+  private constructor(origin: 'flags' | 'options', find: (setting: Setting) => Given | undefined) {
+    this.origin = origin;
+    this.#find = find;
+  }
+
+  /** Flags override environment variables, which override the config file. @throws UsageError if that file is invalid. */
+  static ofCommand(flags: Flags, environment: Environment): SettingsSource {
+    const find = (setting: Setting) => inFlags(flags, setting) ?? inEnvironment(environment, setting);
+    const named = find(SETTINGS.config);
+    if (named === undefined) return new SettingsSource('flags', find);
+    const inFile = configFile(checked(named.where(), named.value, SETTINGS.config.type.check));
+    return new SettingsSource('flags', (setting) => find(setting) ?? inFile(setting));
+  }
+
+  /**
+   * @param accepts selects the settings that the caller takes as options.
+   * @throws SmaltiError `BAD_OPTION` for any other option.
+   */
+  static ofOptions(options: object, accepts: (setting: Setting) => boolean = () => true): SettingsSource {
+    const paths = SETTING_ROWS.flatMap(([, row]) =>
+      row.option && accepts(row) ? [row.option.split('.')] : [],
+    );
+    checkOptions('', options, nameSet(paths.map(([name]) => name)));
+    for (const [parent = '', field] of paths) {
+      const nested: unknown = Reflect.get(options, parent);
+      if (field === undefined || isUnset(nested)) continue;
+      const fields = paths.filter(([name]) => name === parent).map(([, each]) => each);
+      checkOptions(parent, nested as object, nameSet(fields));
     }
+    return new SettingsSource('options', (setting) => inOptions(options, setting));
   }
 
-  /** How a name was given. */
-  where(name: string): string {
-    return this.#flags[name] === undefined && Object.hasOwn(this.#config, name)
-      ? this.inFile(name)
-      : `--${name}`;
+  /** Names the place where a setting, or one of its fields, was given. */
+  where(key: SettingKey, field?: string): string {
+    return this.#find(SETTINGS[key])?.where(field) ?? settingName(this, key);
   }
 
-  optional<T>(name: string, check: Check<T>, otherwise: T): T {
-    const value = this.#value(name);
-    return value === undefined ? otherwise : checked(this.where(name), value, check);
+  /** Returns the value as it was given, unchecked. */
+  raw(key: SettingKey): unknown {
+    return this.#find(SETTINGS[key])?.value;
   }
 
-  required<T>(name: string, check: Check<T>, todo: string): T {
-    const value = this.#value(name);
-    if (value === undefined) throw new UsageError(`--${name}`, undefined, `is missing: ${todo}`);
-    return checked(this.where(name), value, check);
+  /** @throws UsageError. */
+  get<Key extends SettingKey>(key: Key): SettingValues[Key] {
+    const setting: Setting = SETTINGS[key];
+    const given = this.#find(setting);
+    const type = (this.origin === 'options' ? setting.optionType : undefined) ?? setting.type;
+    return (given === undefined ? setting.default : this.#parse(given, type, setting)) as SettingValues[Key];
   }
 
-  /** An object of the configuration file, whose names and values are checked. */
-  section<T extends Readonly<Record<string, Check<number>>>>(
-    name: string,
-    known: T,
-  ): { [K in keyof T]?: number } {
-    const value = Object.hasOwn(this.#config, name) ? this.#config[name] : {};
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-      throw new UsageError(this.inFile(name), value, 'must be an object');
-    }
-    const result: { [K in keyof T]?: number } = {};
-    for (const [key, each] of Object.entries(value)) {
-      const check = Object.hasOwn(known, key) ? known[key] : undefined;
-      const where = this.inFile(`${name}.${key}`);
-      if (check === undefined) {
-        throw new UsageError(where, undefined, unknown(key, Object.keys(known)));
-      }
-      result[key as keyof T] = checked(where, each, check);
-    }
-    return result;
+  /** @throws UsageError with `advice` if the setting was not given. */
+  require<Key extends SettingKey>(key: Key, advice: string): NonNullable<SettingValues[Key]> {
+    const value = this.get(key);
+    if (value === undefined || value === null) throw this.error(key, undefined, `is missing: ${advice}`);
+    return value;
   }
 
-  #value(name: string): unknown {
-    return this.#flags[name] ?? (Object.hasOwn(this.#config, name) ? this.#config[name] : undefined);
+  /** Returns every setting that was given or has a default. @throws UsageError. */
+  values(): SettingValues {
+    const entries = SETTING_ROWS.map(([key]) => [key, this.get(key)]);
+    return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
   }
 
-  /** A name in the configuration file, for messages. */
-  inFile(name: string): string {
-    return `"${name}" in ${this.#file ?? 'the configuration'}`;
+  error(key: SettingKey, value: unknown, rule: string): UsageError {
+    return new UsageError(this.where(key), value, rule);
+  }
+
+  #parse({ value, where }: Given, { check, fields }: ValueType, { secret }: Setting): unknown {
+    const parsed = checked(where(), value, check, secret);
+    if (fields === undefined) return parsed;
+    if (this.origin === 'options') checkOptions(where(), parsed as object, nameSet(Object.keys(fields)));
+    const entries = Object.entries(parsed as object).flatMap(([field, each]: [string, unknown]) => {
+      const checkField = Object.hasOwn(fields, field) ? fields[field] : undefined;
+      if (checkField === undefined) throw unknownKey(where(field), field, Object.keys(fields));
+      return this.origin === 'options' && isUnset(each)
+        ? []
+        : [[field, checked(where(field), each, checkField)]];
+    });
+    return Object.fromEntries(entries);
   }
 }
 
-/** `keyFile` and `key_file` are meant as `key-file`. */
-function unknown(name: string, known: readonly string[]): string {
+function inFlags(flags: Flags, { flag }: Setting): Given | undefined {
+  const value = flag === undefined ? undefined : flags[flag];
+  return value === undefined ? undefined : { value, where: () => `--${flag}` };
+}
+
+/** An empty variable counts as unset. `checkEnvironment` reports it. */
+function inEnvironment(environment: Environment, setting: Setting): Given | undefined {
+  const variable = variableOf(setting);
+  if (variable === undefined || !environment[variable]) return undefined;
+  return { value: environment[variable], where: () => variable };
+}
+
+function configFile(file: string): (setting: Setting) => Given | undefined {
+  const config = readConfig(file);
+  const known = SETTING_ROWS.flatMap(([, setting]) => fileKeyOf(setting) ?? []);
+  for (const key of Object.keys(config)) {
+    if (!known.includes(key)) throw unknownKey(`"${key}" in ${file}`, key, known);
+  }
+  return (setting) => {
+    const key = fileKeyOf(setting);
+    if (key === undefined || !Object.hasOwn(config, key)) return undefined;
+    return { value: config[key], where: (field) => `"${pathOf(key, field)}" in ${file}` };
+  };
+}
+
+function inOptions(options: object, { option, type, default: byDefault }: Setting): Given | undefined {
+  if (option === undefined) return undefined;
+  const value = option
+    .split('.')
+    .reduce<unknown>((parent, name) => Reflect.get(Object(parent), name), options);
+  const isEmptyList =
+    Array.isArray(byDefault) && (value === '' || (Array.isArray(value) && value.length === 0));
+  if (isEmptyList || (isUnset(value) && !(value === false && type.ts === 'boolean'))) return undefined;
+  return { value, where: (field) => pathOf(option, field) };
+}
+
+/** Programs leave an option out by writing `undefined`, `null` or `condition && value`. */
+function isUnset(value: unknown): boolean {
+  return value === undefined || value === null || value === false;
+}
+
+function pathOf(name: string, field: string | undefined): string {
+  return field === undefined ? name : `${name}.${field}`;
+}
+
+function nameSet(names: readonly (string | undefined)[]): Record<string, true> {
+  return Object.fromEntries(names.map((name) => [name, true]));
+}
+
+/** Suggests `key-file` for `keyFile` and `key_file`. */
+function unknownKey(where: string, key: string, known: readonly string[]): UsageError {
   const letters = (word: string): string => word.replaceAll(/[^A-Za-z0-9]/g, '').toLowerCase();
-  const meant = known.find((word) => letters(word) === letters(name));
-  return `is not known; ${meant === undefined ? '' : `write it as "${meant}"; `}known are ${known.join(', ')}`;
-}
-
-function checked<T>(where: string, value: unknown, check: Check<T>): T {
-  try {
-    return check(value);
-  } catch (error) {
-    if (error instanceof RangeError) throw new UsageError(where, value, error.message);
-    throw error;
-  }
+  const meant = known.find((word) => letters(word) === letters(key));
+  const advice = meant === undefined ? '' : `write it as "${meant}"; `;
+  return new UsageError(where, undefined, `is not known; ${advice}known are ${known.join(', ')}`);
 }

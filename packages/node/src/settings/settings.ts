@@ -1,8 +1,10 @@
-import type { GroupId } from '@smalti/core';
-import type { Limits, Timing } from '@smalti/raft';
-import type { CheckpointSettings } from './checkpoint-settings.ts';
+import type { GroupId, Preference } from '@smalti/core';
+import type { AutopilotOptions, CheckpointOptions, Limits, Timing } from '@smalti/raft';
 import type { LogLevel } from './checks.ts';
-import type { MembershipSettings } from './membership-settings.ts';
+import type { SettingsOrigin, SettingValues } from './schema.ts';
+
+/** When checkpoints are taken, and how fast they are written. */
+export type CheckpointSettings = Omit<CheckpointOptions, 'store' | 'format'>;
 
 /** Files that are read again when they have changed. */
 export interface TlsFiles {
@@ -16,8 +18,19 @@ export interface TlsFiles {
 /** How a node's own sessions catch up: by what costs less, or by that way as far as it can be. */
 export type SyncChoice = 'auto' | 'replay' | 'snapshot';
 
-/** How a member of a group is run, in a process of its own or in that of a program, checked. */
-export interface MemberSettings extends MembershipSettings {
+/** The settings of a member, and every further row of the schema by its key. The consumer of a new row takes this type. */
+export type AllSettings = MemberSettings & Partial<Omit<SettingValues, keyof MemberSettings>>;
+
+/** The checked settings of a member, in its own process or in that of a program. */
+export interface MemberSettings extends SettingsOrigin {
+  /** The members of a new group; later, addresses to dial. Empty for a node that joins, or bootstraps a group of one. */
+  readonly peers: Readonly<Record<string, string>>;
+  readonly bootstrap: boolean;
+  /** Addresses of members of the group to join. */
+  readonly join: readonly string[];
+  readonly preference: Preference;
+  readonly policy: 'autopilot' | 'none';
+  readonly autopilot: AutopilotOptions;
   readonly id: string;
   readonly network: string;
   /** The cluster that the node is to belong to; null for any. */
@@ -34,6 +47,8 @@ export interface MemberSettings extends MembershipSettings {
   readonly data: string;
   /** Where the group's keys are from, for messages. */
   readonly keyFile: string;
+  /** The comment lines beside the keys: see `GroupKeys.comments`. */
+  readonly keyComments?: readonly Uint8Array[];
   /** What lets one change the members over HTTP; null for nobody. */
   readonly adminToken: string | null;
   /** Passwords that clients may give; with none, and no file, they need none. */

@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import { SmaltiError } from '@smalti/core';
 import { unseenIn } from './typing-hints.ts';
 
@@ -15,6 +16,14 @@ export class UsageError extends SmaltiError {
 }
 
 function show(value: unknown): string {
-  const text = JSON.stringify(value) ?? String(value);
+  const text = serialize(value).replaceAll(/:\/\/[^,\s]*@/g, '://***@');
   return text.length > 80 ? `${text.slice(0, 80)}…` : text;
+}
+
+/** JSON cannot show NaN, functions, bigints or circular objects. */
+function serialize(value: unknown): string {
+  try {
+    if (typeof value === 'string' || typeof value === 'object') return JSON.stringify(value);
+  } catch {}
+  return inspect(value, { depth: 0, breakLength: Number.POSITIVE_INFINITY });
 }

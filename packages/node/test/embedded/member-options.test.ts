@@ -48,27 +48,81 @@ it('has no servers, and serves whoever reaches those that it is to have', () => 
 it.each([
   [{ key: undefined }, 'key: is missing: make one with `openssl rand -hex 32`'],
   [{ key: 'short\n' }, 'key: has 5 bytes, and must have 16 or more'],
-  [{ listen: '9001' }, 'listen "9001": must be HOST:PORT'],
-  [{ listen: 9001 as never }, 'listen 9001: must be HOST:PORT, such as 127.0.0.1:9001'],
-  [{ listen: undefined as never }, 'listen: must be HOST:PORT'],
+  [{ listen: 'host' }, 'listen "host": must be HOST:PORT'],
+  [{ listen: 0 as never }, 'listen 0: must name a port from 1 to 65535'],
+  [{ listen: undefined as never }, 'listen: is missing'],
   [{ peers: { b: '10.0.0.2:9001' } as never }, 'must be HOST:PORT'],
   // It would found a group of its own.
   [{ peer: ['10.0.0.2:9001'] }, 'peer is no option; did you mean peers?'],
   [{ tls: { certfile: 'a', keyFile: 'b' } as never }, 'tls: certfile is no option; did you mean certFile?'],
-  [{ listen: '0.0.0.0:9001' }, 'with advertise'],
-  [{ peers: ['http://b:1'] }, 'peers ["http://b:1"]: must be HOST:PORT'],
+  [{ listen: '0.0.0.0:9001' }, 'set advertise'],
+  [{ peers: ['redis://b:1'] }, 'peers ["redis://b:1"]: must be HOST:PORT'],
   [{ id: 'a', peers: ['b:1'] }, 'leave it out, or join a group'],
-  [{ redis: '6379' }, 'redis "6379": must be HOST:PORT'],
+  [{ redis: true as never }, 'redis true: must be HOST:PORT'],
+  [{ redis: 'redis://default:hunter2@a:1' }, 'redis "redis://***@a:1": must not contain a password'],
+  [{ http: 'https://a:1' }, 'asks for TLS, which needs tls.certFile'],
   [{ http: '127.0.0.1:80800' }, 'http "127.0.0.1:80800": must be HOST:PORT'],
   // As of an environment variable that is not set.
-  [{ password: undefined }, 'password: is not there: leave the option out'],
-  [{ password: '' }, 'password: is not there'],
+  [{ password: undefined }, 'password: is empty or undefined: omit the option'],
+  [{ password: '' }, 'password: is empty'],
+  [{ password: null as never }, 'password: is empty'],
+  [{ password: 123456 as never }, 'password: must be a string or an array of strings'],
+  [{ passwordFile: 0 as never }, 'passwordFile 0: must be a text'],
+  [{ adminToken: 1234 as never }, 'adminToken: must be a text'],
+  [{ key: 1234 as never }, 'key: must be a string or a Uint8Array'],
+  [{ key: null as never }, 'key: is missing'],
+  [{ data: null as never }, 'data: is missing'],
+  [{ tls: true as never }, 'tls: options are an object with certFile'],
+  [{ tls: {} as never }, 'tls.certFile: is missing'],
+  [{ tls: { certFile: 'a' } as never }, 'tls.keyFile: is missing'],
+  [{ signal: 5000 as never }, 'signal 5000: must be an AbortSignal'],
+  [{ signal: new AbortController() as never }, 'must be an AbortSignal'],
+  [{ meter: {} as never }, 'meter {}: must be a Meter'],
+  [{ tracer: 1 as never }, 'tracer 1: must be a Tracer'],
+  [{ maxMemoryBytes: 0 }, 'maxMemoryBytes 0: must be a size'],
+  [{ maxMemoryBytes: Number.NaN }, 'maxMemoryBytes NaN: must be a size'],
+  [{ timing: 100 as never }, 'timing 100: must be an object'],
+  [{ timing: { heartbeat: 50 } as never }, 'timing: heartbeat is no option; did you mean heartbeatMs?'],
+  [{ timing: { heartbeatMs: '1s' } }, 'timing.electionMinMs 1000: must be at least three times'],
+  [{ limits: { maxPending: 0 } }, 'limits.maxPending 0: must be a whole number'],
+  [{ cluster: 'prod' }, 'cluster "prod": must be 32 hex digits'],
   [{ password: 'p', passwordFile: 'f' }, 'give only one of them'],
   [{ adminToken: 'short' }, 'adminToken: must hold a token of 16 to 1024'],
-  [{ maxMemoryBytes: 512 }, 'maxMemoryBytes 512: must be a whole number from 33554432'],
+  [{ maxMemoryBytes: 512 }, 'maxMemoryBytes 512: must be a size from 32MiB'],
 ])('says what is wrong with %j', (wrong, message) => {
   const options = { ...common, ...wrong };
   expect(() => [memberSettings(options), keysOf(options)]).toThrow(message);
+});
+
+it.each([
+  [{ listen: 9001 }, { listen: '127.0.0.1:9001' }],
+  [
+    { redis: 0, http: '8080' },
+    { resp: '127.0.0.1:0', http: '127.0.0.1:8080' },
+  ],
+  [{ join: 'a:1, b:2' }, { join: ['a:1', 'b:2'] }],
+  [{ peers: 'a:1,b:2' }, { peers: { 'a-1': 'a:1', 'b-2': 'b:2' }, bootstrap: false }],
+  [{ peers: '', join: [] }, { bootstrap: true }],
+  [
+    { peers: null, join: null, advertise: null, id: null, preference: null, signal: null },
+    { bootstrap: true },
+  ],
+  [
+    { redis: false, http: null, tls: false, adminToken: null },
+    { resp: null, http: null, tls: null },
+  ],
+  [{ tls: { certFile: 'a', keyFile: 'b', optional: 'false' } }, { tls: { optional: false } }],
+  [{ maxMemoryBytes: '67108864' }, { maxMemoryBytes: 2 ** 26 }],
+  [{ maxMemoryBytes: '2G' }, { maxMemoryBytes: 2 ** 31 }],
+  [{ timing: { electionMinMs: '2s', heartbeatMs: undefined } }, { timing: { electionMinMs: 2000 } }],
+  [
+    { limits: { maxCommandBytes: '1M', maxOutstanding: 5 } },
+    { limits: { maxCommandBytes: 2 ** 20 }, servers: { maxOutstanding: 5 } },
+  ],
+  [{ checkpoints: { everyMs: '5m' } }, { checkpoints: { everyMs: 300_000 } }],
+  [{ cluster: 'a'.repeat(32) }, { cluster: 'a'.repeat(32), bootstrap: false }],
+])('understands %j', (given, expected) => {
+  expect(memberSettings({ ...common, ...(given as object) })).toMatchObject(expected);
 });
 
 it('says what it needs to who gives it nothing', () => {
@@ -79,14 +133,14 @@ describe('a key that was read from a file', () => {
   const [one, two] = ['1', '2'].map((each) => Buffer.from(each.repeat(32))) as [Buffer, Buffer];
 
   it('is the same as text and as bytes', () => {
-    expect(keysOf({ ...common, key: `${one}\r\n` })).toEqual([one]);
+    expect(keysOf({ ...common, key: `${one}\r\n` }).keys).toEqual([one]);
     const bytes = Buffer.from(`${one}\n`);
     // A group that was founded with all of its bytes is known by them.
-    expect(keysOf({ ...common, key: bytes })).toEqual([one, bytes]);
+    expect(keysOf({ ...common, key: bytes }).keys).toEqual([one, bytes]);
   });
 
   it('may be one of several, each in its line', () => {
-    const keys = keysOf({ ...common, key: `${one}\n${two}\n` }).map((key) => Buffer.from(key));
+    const keys = keysOf({ ...common, key: `${one}\n${two}\n` }).keys.map((key) => Buffer.from(key));
     expect(keys).toEqual([one, two, Buffer.from(`${one}\n${two}`)]);
   });
 
@@ -95,6 +149,6 @@ describe('a key that was read from a file', () => {
     ['PEM, of which everybody knows the first line', Buffer.from(`-----BEGIN PRIVATE KEY-----\n${one}\n`)],
     ['a text with lines that are no keys', Buffer.from(`${one}\nabc`)],
   ])('stays as it is if it is %s', (_, key) => {
-    expect(keysOf({ ...common, key })).toEqual([key]);
+    expect(keysOf({ ...common, key }).keys).toEqual([key]);
   });
 });

@@ -31,7 +31,7 @@ describe('the certificate of a node', () => {
   });
 
   it('needs both files', () => {
-    const of = (flags: Record<string, unknown>) => tlsFiles(new SettingsSource(flags, []));
+    const of = (flags: Record<string, unknown>) => tlsFiles(SettingsSource.ofCommand(flags, {}));
     expect(of({})).toBeNull();
     expect(of({ 'tls-cert-file': 'c', 'tls-key-file': 'k' })).toEqual(files);
     expect(() => of({ 'tls-cert-file': 'c' })).toThrow(/^--tls-key-file: is missing/);

@@ -143,8 +143,8 @@ export class HttpServer {
   }
 
   /** @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, naming the flag. Gives the port. */
-  listen(address: string): Promise<number> {
-    return listenOn(this.#server, '--http', address);
+  listen(address: string, setting = '--http'): Promise<number> {
+    return listenOn(this.#server, setting, address);
   }
 
   /**

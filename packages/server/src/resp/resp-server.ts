@@ -127,8 +127,8 @@ export class RespServer implements ServerFacts {
   }
 
   /** @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, naming the flag. Gives the port. */
-  listen(address: string): Promise<number> {
-    return listenOn(this.#server, '--resp', address);
+  listen(address: string, setting = '--resp'): Promise<number> {
+    return listenOn(this.#server, setting, address);
   }
 
   /**

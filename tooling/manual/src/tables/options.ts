@@ -1,3 +1,4 @@
+import { settingNames } from '@smalti/server/reference';
 import { Declarations } from '../declarations.ts';
 import { code, table } from '../markdown.ts';
 import { readSource } from '../read-source.ts';
@@ -13,7 +14,15 @@ export function optionsOf(path: string, name: string, without: readonly string[]
   );
 }
 
-/** The same without types: what a status has, or limits, which are all numbers. */
+/** Lists the names under which each setting of a node can be given. */
+export function settingNamesTable(): string {
+  const rows = settingNames().map(({ flag, variable, fileKey, option }) =>
+    [flag, variable, fileKey, option].map((name) => (name === undefined ? '' : code(name))),
+  );
+  return table(['flag', 'variable', 'key in the file', 'option'], rows);
+}
+
+/** Lists the fields of an interface without their types, for the status and for limits. */
 export function fieldsOf(path: string, name: string, head: readonly [string, string]): string {
   const properties = new Declarations(path, readSource(path)).properties(name);
   return table(

@@ -1,0 +1,45 @@
+import { isatty } from 'node:tty';
+
+/** A terminal that closes may send SIGHUP shortly before it goes away. */
+const TERMINAL_CHECK_MS = 1_000;
+
+/** Handles the signals of a node process, from before the node starts. */
+export class NodeSignals {
+  /** Resolves with the reason when the node should stop. */
+  readonly stop: Promise<string>;
+  /** Aborts at the same time. */
+  readonly stopping: AbortSignal;
+  #reload: (() => void) | null = null;
+  #isReloadPending = false;
+
+  constructor() {
+    const controller = new AbortController();
+    const stop = (reason: string): void => controller.abort(reason);
+    this.stopping = controller.signal;
+    this.stop = new Promise((resolve) =>
+      this.stopping.addEventListener('abort', () => resolve(this.stopping.reason)),
+    );
+    // The terminal and the parent process may both send a signal, so a second one changes nothing.
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stop(signal));
+
+    const stopOrphan = (): void => stop('the process that started this one is gone');
+    process.on('disconnect', stopOrphan);
+    if (process.connected === false) stopOrphan();
+
+    // SIGHUP asks for a reload, unless the terminal was closed. On Windows it means only the latter.
+    const hadTerminal = isatty(0);
+    process.on('SIGHUP', () => {
+      if (process.platform === 'win32') return stop('the terminal was closed');
+      if (hadTerminal)
+        setTimeout(() => isatty(0) || stop('the terminal was closed'), TERMINAL_CHECK_MS).unref();
+      if (this.#reload === null) this.#isReloadPending = true;
+      else this.#reload();
+    });
+  }
+
+  /** Calls `reload` on every SIGHUP, and at once if one has arrived during startup. */
+  onReload(reload: () => void): void {
+    this.#reload = reload;
+    if (this.#isReloadPending) reload();
+  }
+}

@@ -1,0 +1,73 @@
+// Generated from settings/schema.ts by `pnpm generate`. Do not edit.
+import type { Preference } from '@smalti/core';
+import type { LoggerLike } from '@smalti/platform-node';
+import type { Section } from '../../settings/schema.ts';
+import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../../telemetry/index.ts';
+
+/** The options that make a process a member of a group. */
+export interface MemberOptions extends ServerOptions {
+  /** The permanent name of this process in the group: 1 to 64 characters of `A-Z a-z 0-9 . _ -`. It is derived from the address by default; set it, together with `join`, if the address may change. */
+  readonly id?: string;
+  /** The data directory. It is created if it is missing, and no other process may use it. */
+  readonly data: string;
+  /** The address on which this node accepts connections from its peers. */
+  readonly listen: string;
+  /** The address that peers dial, if it differs from the listen address, as with the published port of a container. */
+  readonly advertise?: string;
+  /** The addresses of the other processes of a new group, each as that process has it in `listen` or `advertise`. Processes that name each other bootstrap the group together. Omit it for a group of one, and with `join`. */
+  readonly peers?: readonly string[];
+  /** Join the group that has a member at one of these addresses. */
+  readonly join?: readonly string[];
+  /** The group key, 16 bytes or more and the same for all members; `openssl rand -hex 32` generates one. The content of a key file works too, with several keys and comments. */
+  readonly key: string | Uint8Array | undefined;
+  /** Belong only to the cluster with this id, and never bootstrap a new one. The id is `cluster` in the status. */
+  readonly cluster?: string;
+  /** The group id, needed once the key that the group was bootstrapped with has been removed. The id is `group` in the status. */
+  readonly group?: string;
+  /** One of normal, reluctant (leads only if no other node can) and observer (reads and writes, but never votes). Default: normal. */
+  readonly preference?: Preference;
+  /** Refuse writes that need memory once this process uses this many bytes. Default: derived from the heap and the container, which also cap it. */
+  readonly maxMemoryBytes?: number;
+  /** The heartbeat interval and the election timeouts. */
+  readonly timing?: Section<'timing'>;
+  /** Limits on commands, buffers and connections. */
+  readonly limits?: Section<'limits'>;
+  /** When checkpoints are taken, and how fast they are written. */
+  readonly checkpoints?: Section<'checkpoints'>;
+  /** Receives the log: `console`, pino, winston, or any object with some of their methods. Default: warnings and errors on stderr. */
+  readonly logger?: LoggerLike;
+  /** A `Meter` of `@opentelemetry/api`. It receives the metrics that a node exports to Prometheus. */
+  readonly meter?: OpenTelemetryMeter;
+  /** A `Tracer` of `@opentelemetry/api`. It records spans for this program's commands and queries, and for HTTP requests with a `traceparent`. */
+  readonly tracer?: OpenTelemetryTracer;
+  /** Aborts the wait for the group, and closes everything that was opened. */
+  readonly signal?: AbortSignal;
+}
+
+/** The Redis and HTTP servers that a program opens in its own process. Both are off by default. */
+export interface ServerOptions {
+  /** Serve Redis clients at this address. */
+  readonly redis?: string;
+  /** Serve the HTTP API and the dashboard at this address. */
+  readonly http?: string;
+  /** The password for Redis and HTTP clients, or several that are all accepted. Without one, anyone who reaches the ports is served. */
+  readonly password?: string | readonly string[] | undefined;
+  /** A file with the passwords for Redis and HTTP clients, one on each line. It is reloaded when it changes. */
+  readonly passwordFile?: string;
+  /** Without a password, serve only clients on this machine. */
+  readonly protectedMode?: boolean;
+  /** The token for membership changes and backups over HTTP: 16 or more characters without spaces. Without one, both are refused. */
+  readonly adminToken?: string | undefined;
+  /** Enables TLS on all ports, including the one for peers. */
+  readonly tls?: TlsOptions;
+}
+
+/** The certificate of a process. */
+export interface TlsOptions {
+  /** The certificate and its chain, in PEM. With it, all ports use TLS. It is reloaded when it changes. */
+  readonly certFile: string;
+  /** The private key of the certificate, without a passphrase. */
+  readonly keyFile: string;
+  /** Also accept clients without TLS. */
+  readonly optional?: boolean;
+}

@@ -1,0 +1,59 @@
+import { SETTING_ROWS, SETTINGS, variableOf } from './schema.ts';
+import { UsageError } from './usage-error.ts';
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+const VARIABLES = SETTING_ROWS.flatMap(([, setting]) => variableOf(setting) ?? []);
+const PASSWORD_VARIABLES = [SETTINGS.password, SETTINGS.passwordFile].flatMap((row) => variableOf(row) ?? []);
+/** Kubernetes and Docker set these for every service whose name starts with `smalti`. */
+const INJECTED = /_SERVICE_(HOST|PORT)|_PORT(_\d+_(TCP|UDP|SCTP).*)?$/;
+/** The names that other servers give their password. */
+const PASSWORD_WORDS = /^SMALTI.*(PASS|PWD|_PW$|_AUTH$)/;
+/** A name that is this many typing errors away from a known one is reported as a misspelling. */
+const MAX_TYPOS = 2;
+
+/**
+ * Finds empty and misspelled `SMALTI_*` variables, and returns a warning for each. Variables that resemble no setting belong to other
+ * programs and are ignored.
+ *
+ * @throws UsageError if such a variable was meant to set the password, and the node has none.
+ */
+export function checkEnvironment(environment: Environment, hasPassword: boolean): string[] {
+  const warnings: string[] = [];
+  for (const [name, value] of Object.entries(environment)) {
+    // Windows ignores the case of names, so `environment` may find this one under its upper-case name.
+    const isKnown = VARIABLES.includes(name.toUpperCase()) && environment[name.toUpperCase()] === value;
+    if (value === undefined || (isKnown && value !== '')) continue;
+    const meant = isKnown ? name.toUpperCase() : intendedVariable(name.toUpperCase());
+    // An empty token closes the admin API, and requests to it explain that.
+    if (meant === undefined || (isKnown && meant === SETTINGS.adminToken.variable)) continue;
+    const problem = isKnown ? 'is empty' : `is not a known variable (did you mean ${meant}?)`;
+    if (!hasPassword && PASSWORD_VARIABLES.includes(meant)) {
+      const rule = `${problem}, so the node would have no password; correct it, or unset it to run without one`;
+      throw new UsageError(name, undefined, rule);
+    }
+    warnings.push(`${name} ${problem} and is ignored`);
+  }
+  return warnings;
+}
+
+function intendedVariable(name: string): string | undefined {
+  if (INJECTED.test(name)) return undefined;
+  // A short name is close to many others: SMALTI_CI is not a misspelling of SMALTI_ID.
+  const near = VARIABLES.find((known) => isWithin(name, known, known.length > 13 ? MAX_TYPOS : 1));
+  if (near !== undefined) return near;
+  if (PASSWORD_WORDS.test(name)) return PASSWORD_VARIABLES[name.endsWith('FILE') ? 1 : 0];
+  return name === 'SMALTI_ADMIN_TOKEN'
+    ? SETTINGS.adminToken.variable
+    : VARIABLES.find((known) => known === `${name}_FILE` && known.includes('TLS'));
+}
+
+/** Returns true if at most `typos` insertions, deletions, replacements or swaps turn `a` into `b`. */
+function isWithin(a: string, b: string, typos: number): boolean {
+  if (a === b) return true;
+  if (typos === 0) return false;
+  let at = 0;
+  while (a[at] === b[at]) at++;
+  const skips = [[1, 0], [0, 1], [1, 1], ...(a[at] === b[at + 1] && a[at + 1] === b[at] ? [[2, 2]] : [])];
+  return skips.some(([inA = 0, inB = 0]) => isWithin(a.slice(at + inA), b.slice(at + inB), typos - 1));
+}

@@ -1,0 +1,455 @@
+/**
+ * Every setting of a node is one row of `SETTINGS`. The flags of `smalti node`, the keys of its config file, its environment variables, the
+ * options of `openSmalti` and the reference pages are derived from these rows. After a change, run `pnpm generate`.
+ */
+import { MAX_PAYLOAD_BYTES } from '@smalti/core';
+import * as checks from './checks.ts';
+
+/** The kind of value that a setting takes. */
+export interface ValueType<T = unknown> {
+  readonly check: checks.Check<T>;
+  /** The TypeScript type of the option. `check` may accept more, but a released type is never widened: programs read options too. */
+  readonly ts: string;
+  /** The name of the value in the help, as in `--data <dir>`. A switch has none. */
+  readonly placeholder?: string;
+  /** Combines the values of a repeated flag. Without it, the last value counts. */
+  readonly combine?: (earlier: string, later: string) => string;
+  /** The fields of a section, which is an object in the config file and in the options. */
+  readonly fields?: Readonly<Record<string, checks.Check<number>>>;
+}
+
+export interface Setting {
+  readonly type: ValueType;
+  /** The flag without its dashes. It is also the key in the config file, and names the variable: `key-file` is `SMALTI_KEY_FILE`. */
+  readonly flag?: string;
+  /** The key in the config file, for a setting without a flag. */
+  readonly fileKey?: string;
+  /** The environment variable, for a setting without a flag. */
+  readonly variable?: string;
+  /** The library option. A dot separates the name of an object from its field. */
+  readonly option?: string;
+  readonly default?: unknown;
+  /** Describes a default that is computed, or applied by another package. */
+  readonly defaultText?: string;
+  readonly help: string;
+  /** Replaces `type` and `help` for the library option. */
+  readonly optionType?: ValueType;
+  readonly optionHelp?: string;
+  /** The option is required. */
+  readonly required?: true;
+  /** `openServers` takes the option too. */
+  readonly server?: true;
+  /** Messages never show the value. */
+  readonly secret?: true;
+}
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+const DAY_MS = 86_400_000;
+
+const valueType = <T>(check: checks.Check<T>, placeholder: string, ts = 'string') => ({
+  check,
+  placeholder,
+  ts,
+});
+const address = (check: checks.Check<string>) => valueType(check, 'host:port');
+const duration = (maxMs: number) => valueType(checks.duration(1, maxMs), 'ms', 'number | string');
+const bytes = (min: number) => checks.size(min, 2 ** 40);
+const count = (max: number) => checks.wholeNumber(1, max);
+const toggle = { check: checks.flag, ts: 'boolean' };
+const file = valueType(checks.path, 'file');
+const addressList = {
+  ...valueType(checks.addresses, 'list', 'readonly string[]'),
+  combine: checks.joinLists,
+};
+
+function section<Fields extends Record<string, checks.Check<number>>>(name: string, fields: Fields) {
+  const check = checks.object as checks.Check<{ [Field in keyof Fields]?: number }>;
+  return { check, fields, ts: `Section<'${name}'>` };
+}
+
+/** The fields of `limits` that bound the Redis and HTTP servers. The others bound the group. */
+export const SERVER_LIMITS = {
+  maxRespConnections: count(1_000_000),
+  maxOutstanding: count(1_000_000),
+  maxOutstandingBytes: bytes(KIB),
+  maxHttpConnections: count(1_000_000),
+  maxClientBytes: bytes(KIB),
+};
+
+export const SETTINGS = {
+  id: {
+    flag: 'id',
+    option: 'id',
+    type: valueType(checks.peerId, 'name'),
+    help: 'The name of this node, such as n1.',
+    optionHelp:
+      'The permanent name of this process in the group: 1 to 64 characters of `A-Z a-z 0-9 . _ -`. It is derived from the address by ' +
+      'default; set it, together with `join`, if the address may change.',
+  },
+  data: {
+    flag: 'data',
+    option: 'data',
+    required: true,
+    type: valueType(checks.path, 'dir'),
+    help: 'The data directory. It is created if it is missing, and no other process may use it.',
+  },
+  listen: {
+    flag: 'listen',
+    option: 'listen',
+    required: true,
+    type: address(checks.dialAddress),
+    help: 'The address on which this node accepts connections from its peers.',
+  },
+  advertise: {
+    flag: 'advertise',
+    option: 'advertise',
+    type: address(checks.dialAddress),
+    optionType: address(checks.ownAddress),
+    default: null,
+    help: 'The address that peers dial, if it differs from the listen address, as with the published port of a container.',
+  },
+  peers: {
+    flag: 'peers',
+    type: { ...valueType(checks.peers, 'list'), combine: checks.joinPeers },
+    default: {},
+    help: 'All members of a new group, such as n1=127.0.0.1:9001,n2=127.0.0.1:9002.',
+  },
+  peerAddresses: {
+    option: 'peers',
+    type: addressList,
+    default: [],
+    help:
+      'The addresses of the other processes of a new group, each as that process has it in `listen` or `advertise`. Processes that ' +
+      'name each other bootstrap the group together. Omit it for a group of one, and with `join`.',
+  },
+  join: {
+    flag: 'join',
+    option: 'join',
+    type: addressList,
+    default: [],
+    help: 'Join the group that has a member at one of these addresses.',
+  },
+  bootstrap: {
+    flag: 'bootstrap',
+    type: toggle,
+    default: false,
+    help: 'Create a new cluster; ignored if one exists. Nodes with identical --peers do this automatically.',
+  },
+  keyFile: {
+    flag: 'key-file',
+    type: file,
+    help: 'The file with the group key: a line of 16 bytes or more, the same for all members.',
+  },
+  key: {
+    option: 'key',
+    required: true,
+    secret: true,
+    type: { check: checks.textOrBytes, ts: 'string | Uint8Array | undefined' },
+    help:
+      'The group key, 16 bytes or more and the same for all members; `openssl rand -hex 32` generates one. The content of a key file ' +
+      'works too, with several keys and comments.',
+  },
+  cluster: {
+    flag: 'cluster',
+    option: 'cluster',
+    type: valueType(checks.clusterId, 'id'),
+    default: null,
+    help: 'Belong only to the cluster with this id, and never bootstrap a new one. The id is `cluster` in the status.',
+  },
+  group: {
+    flag: 'group',
+    option: 'group',
+    type: valueType(checks.groupId, 'id'),
+    default: null,
+    help: 'The group id, needed once the key that the group was bootstrapped with has been removed. The id is `group` in the status.',
+  },
+  network: {
+    flag: 'network',
+    type: valueType(checks.networkId, 'name'),
+    default: 'smalti',
+    help: 'Nodes connect only to nodes with the same network name.',
+  },
+  preference: {
+    flag: 'preference',
+    option: 'preference',
+    type: valueType(checks.preference, 'what', 'Preference'),
+    default: 'normal',
+    help: 'One of normal, reluctant (leads only if no other node can) and observer (reads and writes, but never votes).',
+  },
+  policy: {
+    flag: 'policy',
+    type: valueType(checks.oneOf(['autopilot', 'none']), 'name'),
+    default: 'autopilot',
+    help: 'Whether the leader promotes and replaces members automatically: autopilot or none.',
+  },
+  maxVoters: {
+    flag: 'max-voters',
+    type: valueType(checks.voters, 'count'),
+    defaultText: '5',
+    help: 'The autopilot promotes learners up to this odd number of voters.',
+  },
+  promoteAfterMs: {
+    flag: 'promote-after',
+    type: duration(DAY_MS),
+    defaultText: '2000',
+    help: 'How long a learner must keep up before it becomes a voter, such as 2s.',
+  },
+  replaceAfterMs: {
+    flag: 'replace-after',
+    type: duration(DAY_MS),
+    defaultText: '60000',
+    help: 'How long a voter must be unreachable before a learner replaces it, such as 1m.',
+  },
+  forgetAfterMs: {
+    flag: 'forget-after',
+    type: duration(365 * DAY_MS),
+    defaultText: '3600000',
+    help: 'How long an observer must be unreachable before it is removed, such as 1h.',
+  },
+  resp: {
+    flag: 'resp',
+    option: 'redis',
+    server: true,
+    type: address(checks.redisAddress),
+    default: null,
+    help: 'Serve Redis clients at this address.',
+  },
+  http: {
+    flag: 'http',
+    option: 'http',
+    server: true,
+    type: address(checks.httpAddress),
+    default: null,
+    help: 'Serve the HTTP API and the dashboard at this address.',
+  },
+  password: {
+    variable: 'SMALTI_PASSWORD',
+    option: 'password',
+    server: true,
+    secret: true,
+    type: { check: checks.texts, ts: 'string | readonly string[] | undefined' },
+    help: 'The password for Redis and HTTP clients, or several that are all accepted. Without one, anyone who reaches the ports is served.',
+  },
+  passwordFile: {
+    flag: 'password-file',
+    option: 'passwordFile',
+    server: true,
+    type: file,
+    default: null,
+    help: 'A file with the passwords for Redis and HTTP clients, one on each line. It is reloaded when it changes.',
+  },
+  protectedMode: {
+    flag: 'protected-mode',
+    option: 'protectedMode',
+    server: true,
+    type: toggle,
+    default: false,
+    help: 'Without a password, serve only clients on this machine.',
+  },
+  adminToken: {
+    variable: 'SMALTI_TOKEN',
+    option: 'adminToken',
+    server: true,
+    secret: true,
+    type: { check: checks.text, ts: 'string | undefined' },
+    help: 'The token for membership changes and backups over HTTP: 16 or more characters without spaces. Without one, both are refused.',
+  },
+  adminTokenFile: {
+    flag: 'admin-token-file',
+    type: file,
+    default: null,
+    help: 'A file with the token for membership changes and backups over HTTP. It takes precedence over SMALTI_TOKEN.',
+  },
+  tlsCertFile: {
+    flag: 'tls-cert-file',
+    option: 'tls.certFile',
+    required: true,
+    server: true,
+    type: file,
+    default: null,
+    help: 'The certificate and its chain, in PEM. With it, all ports use TLS. It is reloaded when it changes.',
+  },
+  tlsKeyFile: {
+    flag: 'tls-key-file',
+    option: 'tls.keyFile',
+    required: true,
+    server: true,
+    type: file,
+    default: null,
+    help: 'The private key of the certificate, without a passphrase.',
+  },
+  tlsOptional: {
+    flag: 'tls-optional',
+    option: 'tls.optional',
+    server: true,
+    type: toggle,
+    default: false,
+    help: 'Also accept clients without TLS.',
+  },
+  maxMemoryBytes: {
+    flag: 'max-memory',
+    option: 'maxMemoryBytes',
+    type: valueType(checks.size(32 * MIB, 2 ** 44, 'MiB'), 'MiB'),
+    optionType: valueType(checks.size(32 * MIB, 2 ** 53), 'bytes', 'number'),
+    default: null,
+    defaultText: 'derived from the heap and the container, which also cap it',
+    help: 'Refuse writes that need memory once the node uses this much, such as 2G. A bare number is MiB.',
+    optionHelp: 'Refuse writes that need memory once this process uses this many bytes.',
+  },
+  sync: {
+    flag: 'sync',
+    type: valueType(checks.oneOf(['auto', 'replay', 'snapshot']), 'way'),
+    default: 'auto',
+    help: 'How this node catches up: replay (the log), snapshot (a checkpoint) or auto (the cheaper one).',
+  },
+  checkpointBytes: {
+    flag: 'checkpoint-bytes',
+    type: valueType(bytes(4 * KIB), 'bytes'),
+    defaultText: '67108864',
+    help: 'Take a checkpoint after this many bytes of log, such as 64M.',
+  },
+  timing: {
+    fileKey: 'timing',
+    option: 'timing',
+    type: section('timing', {
+      heartbeatMs: checks.duration(1, 3_600_000),
+      electionMinMs: checks.duration(1, 3_600_000),
+      electionMaxMs: checks.duration(1, 3_600_000),
+      diskStallMs: checks.duration(1, 3_600_000),
+    }),
+    default: {},
+    help: 'The heartbeat interval and the election timeouts.',
+  },
+  limits: {
+    fileKey: 'limits',
+    option: 'limits',
+    type: section('limits', {
+      maxCommandBytes: checks.size(KIB, MAX_PAYLOAD_BYTES - KIB),
+      maxPendingBytes: bytes(KIB),
+      maxPending: count(100_000_000),
+      maxHandleBytes: bytes(KIB),
+      maxHandlePending: count(100_000_000),
+      maxAppendBytes: checks.size(KIB, 8 * MIB),
+      maxInflightBytes: bytes(KIB),
+      windowBytes: bytes(KIB),
+      ...SERVER_LIMITS,
+    }),
+    default: {},
+    help: 'Limits on commands, buffers and connections.',
+  },
+  checkpoints: {
+    fileKey: 'checkpoints',
+    option: 'checkpoints',
+    type: section('checkpoints', {
+      everyBytes: bytes(4 * KIB),
+      everyEntries: count(1_000_000_000),
+      everyMs: checks.duration(1, 30 * DAY_MS),
+      keepBytes: bytes(0),
+      cutBytesPerSecond: bytes(64 * KIB),
+      abandonMs: checks.duration(1, 30 * DAY_MS),
+    }),
+    default: {},
+    help: 'When checkpoints are taken, and how fast they are written.',
+  },
+  logLevel: {
+    flag: 'log-level',
+    type: valueType(checks.logLevel, 'level'),
+    default: 'info',
+    help: 'One of debug, info, warn, error and silent.',
+  },
+  logger: {
+    option: 'logger',
+    // `toLogger` validates it.
+    type: { check: (value) => value, ts: 'LoggerLike' },
+    defaultText: 'warnings and errors on stderr',
+    help: 'Receives the log: `console`, pino, winston, or any object with some of their methods.',
+  },
+  meter: {
+    option: 'meter',
+    type: {
+      check: checks.withMethod('createObservableGauge', "a Meter, such as metrics.getMeter('app')"),
+      ts: 'OpenTelemetryMeter',
+    },
+    help: 'A `Meter` of `@opentelemetry/api`. It receives the metrics that a node exports to Prometheus.',
+  },
+  tracer: {
+    option: 'tracer',
+    type: {
+      check: checks.withMethod('startSpan', "a Tracer, such as trace.getTracer('app')"),
+      ts: 'OpenTelemetryTracer',
+    },
+    help: "A `Tracer` of `@opentelemetry/api`. It records spans for this program's commands and queries, and for HTTP requests with a `traceparent`.",
+  },
+  signal: {
+    option: 'signal',
+    type: {
+      check: checks.withMethod('addEventListener', 'an AbortSignal, such as AbortSignal.timeout(30_000)'),
+      ts: 'AbortSignal',
+    },
+    help: 'Aborts the wait for the group, and closes everything that was opened.',
+  },
+  config: {
+    flag: 'config',
+    type: file,
+    help: 'A JSON file with the names of these flags as keys, and with timing, limits and checkpoints. Flags and variables override it.',
+  },
+} as const satisfies Record<string, Setting>;
+
+export type SettingKey = keyof typeof SETTINGS;
+
+type Row<Key extends SettingKey> = (typeof SETTINGS)[Key];
+type Parsed<Key extends SettingKey> = ReturnType<Row<Key>['type']['check']>;
+
+/** The checked value of each setting: its default, or undefined, if it was not given. */
+export type SettingValues = {
+  readonly [Key in SettingKey]:
+    | Parsed<Key>
+    | (Row<Key> extends { default: infer Default } ? Extract<Default, null> : undefined);
+};
+
+/** A section as a program passes it. Sizes and durations may be strings with a unit. */
+export type Section<Key extends SettingKey> = {
+  readonly [Field in keyof Parsed<Key>]?: number | string | undefined;
+};
+
+export const SETTING_ROWS = Object.entries(SETTINGS) as readonly (readonly [SettingKey, Setting])[];
+
+/** Records how settings were given, so that messages can name them in the same way. */
+export interface SettingsOrigin {
+  /** `options` if a program passed them. Default `flags`. */
+  readonly origin?: 'flags' | 'options';
+}
+
+/** Returns the name of a setting for a message: `--resp` on the command line, and `redis` in a program. */
+export function settingName({ origin }: SettingsOrigin, key: SettingKey): string {
+  const { flag, option, variable }: Setting = SETTINGS[key];
+  if (origin === 'options' && option !== undefined) return option;
+  return flag === undefined ? (variable ?? key) : `--${flag}`;
+}
+
+export function variableOf({ flag, variable }: Setting): string | undefined {
+  return flag === undefined ? variable : `SMALTI_${flag.toUpperCase().replaceAll('-', '_')}`;
+}
+
+export function fileKeyOf(setting: Setting): string | undefined {
+  return setting === SETTINGS.config ? undefined : (setting.flag ?? setting.fileKey);
+}
+
+/** Returns the default as the help shows it, or undefined if it is empty or off. */
+export function defaultTextOf(setting: Setting): string | undefined {
+  return setting.defaultText ?? (typeof setting.default === 'string' ? setting.default : undefined);
+}
+
+/** The names of one setting, for the reference pages. */
+export type SettingNames = Readonly<Record<'flag' | 'variable' | 'fileKey' | 'option', string | undefined>>;
+
+/** Returns the names of every setting that `smalti node` has. */
+export function settingNames(): readonly SettingNames[] {
+  return SETTING_ROWS.map(([, setting]) => ({
+    flag: setting.flag && `--${setting.flag}`,
+    variable: variableOf(setting),
+    fileKey: fileKeyOf(setting),
+    option: setting.option,
+  })).filter(({ variable, fileKey }) => (variable ?? fileKey) !== undefined);
+}

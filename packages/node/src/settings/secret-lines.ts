@@ -1,0 +1,25 @@
+/*
+ * Keys, passwords and tokens share one format: a secret on each line. A line that starts with `#` is a comment if there is another
+ * secret; otherwise it is the secret, as generated passwords may start with any character.
+ */
+
+/** Key files are read as bytes, so a byte order mark and the zero bytes of UTF-16 may precede the `#`. */
+const COMMENT = /^(?:ï»¿|ÿþ|þÿ)?[\s\0]*#/;
+
+export interface SecretLines {
+  readonly secrets: readonly string[];
+  readonly comments: readonly string[];
+}
+
+/** Separates secrets from comments. Lines are trimmed, and empty ones are dropped. */
+export function secretLines(lines: readonly string[]): SecretLines {
+  const all = lines.map((line) => line.trim()).filter((line) => line !== '');
+  const secrets = all.filter((line) => !COMMENT.test(line));
+  if (secrets.length === 0) return { secrets: all, comments: [] };
+  return { secrets, comments: all.filter((line) => COMMENT.test(line)) };
+}
+
+/** A line `\#abc` makes `#abc` a secret beside others. The line itself is accepted too, because a group may already use it. */
+export function withUnescaped(secrets: readonly string[]): readonly string[] {
+  return secrets.flatMap((secret) => (secret.startsWith('\\#') ? [secret, secret.slice(1)] : [secret]));
+}
