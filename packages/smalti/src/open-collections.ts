@@ -1,4 +1,4 @@
-import { Collections, type KeyspaceClient, type KvMachine } from '@smalti/collections';
+import { Collections, type KeyspaceClient, type KvMachine, type KvResult } from '@smalti/collections';
 import type { Clock, Random } from '@smalti/core';
 import {
   adaptTracer,
@@ -64,13 +64,9 @@ export function clientOf(
     async *pages(query, consistency, options) {
       const read = () => calls.read(() => machine.read(query), consistency, options);
       const { result } = await (tracer === null ? read() : tracer.ofProgram(query.op, read));
-      if (result.kind !== 'stream') return yield result;
-      try {
-        yield* inTimeSlices(result.pages(), clock);
-      } finally {
-        result.release();
-      }
+      yield* pagesOf(result, clock);
     },
+    peekPages: (query) => pagesOf(machine.read(query), clock),
     conditionOn: (key, member) => machine.conditionOn(key, member),
     holds: (condition) => machine.holds(condition),
     get changes() {
@@ -89,13 +85,18 @@ export function clientOf(
   };
 }
 
-/** Yields the pages, and lets the event loop run after each time slice: awaiting a promise alone does not. */
-async function* inTimeSlices<Page>(pages: Iterable<Page>, clock: Clock): AsyncIterable<Page> {
-  let end = clock.now() + SLICE_MS;
-  for (const page of pages) {
-    yield page;
-    if (clock.now() < end) continue;
-    await new Promise<void>((resolve) => clock.setTimer(0, resolve));
-    end = clock.now() + SLICE_MS;
+/** Yields the pages of a result, and lets the event loop run after each time slice: awaiting a promise alone does not. */
+async function* pagesOf(result: ReturnType<KvMachine['read']>, clock: Clock): AsyncIterable<KvResult> {
+  if (result.kind !== 'stream') return yield result;
+  try {
+    let end = clock.now() + SLICE_MS;
+    for (const page of result.pages()) {
+      yield page;
+      if (clock.now() < end) continue;
+      await new Promise<void>((resolve) => clock.setTimer(0, resolve));
+      end = clock.now() + SLICE_MS;
+    }
+  } finally {
+    result.release();
   }
 }

@@ -60,6 +60,23 @@ it('iterates over a set, a vec and a priority queue as they were at the call', a
   expect(entries.map(({ key }) => key)).toEqual(names);
 });
 
+it('gives watchers a large content as it was at one moment, read once, and then the later changes', async () => {
+  const map = smalti.map<number>('watched');
+  await map.extend(names.map((name) => [name, 1]));
+  const watchers = [map.watch({ from: 0 }), map.watch({ from: 0 })];
+  const [first, second, { at }] = await Promise.all([
+    watchers[0]?.next(),
+    watchers[1]?.next(),
+    map.set('late', 2),
+  ]);
+  expect(first?.value).toMatchObject({ type: 'lagged', state: new Map(names.map((name) => [name, 1])) });
+  expect(second?.value).toBe(first?.value);
+  for (const each of watchers) {
+    expect((await each.next()).value).toMatchObject({ type: 'set', key: 'late', at });
+    await each.return?.();
+  }
+});
+
 it('finds a value, and a difference between sets, beyond the first page', async () => {
   const [all, most, vec] = [smalti.set('all'), smalti.set('most'), smalti.vec<string>('search')];
   await Promise.all([all.add(names), most.add(names.slice(0, -1)), vec.extend(names)]);

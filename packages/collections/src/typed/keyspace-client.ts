@@ -50,6 +50,8 @@ export interface KeyspaceClient {
    * and a part can be empty; any other result is a single part. Without this member, iterators use `query` and read at most 64 MiB.
    */
   pages?(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): AsyncIterable<KvResult>;
+  /** Optional. Like `peek`, but yields the result as `pages` does, from a snapshot that it takes at once. The caller must start iterating. */
+  peekPages?(query: KvQuery): AsyncIterable<KvResult>;
   /** That a key, or that member of it, goes on holding what this process has of it. */
   conditionOn(key: string, member?: string): KvCondition;
   /** True if that is so in what this process has. */

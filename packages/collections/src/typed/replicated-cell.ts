@@ -23,7 +23,14 @@ import {
 import { StoredKey } from './stored-key.ts';
 import type { Name } from './texts.ts';
 import { Values } from './values.ts';
-import { type Cleared, type Lagged, type Positioned, type WatchOptions, watch } from './watch.ts';
+import {
+  type Cleared,
+  type Decode,
+  type Lagged,
+  type Positioned,
+  type WatchOptions,
+  watch,
+} from './watch.ts';
 
 /** How a cell is written. */
 export interface CellOptions extends CallOptions {
@@ -134,11 +141,7 @@ export class ReplicatedCell<V> {
     const event = ({ item }: Change, place: Positioned): CellWritten<V> => {
       return { type: 'set', ...place, value: this.#values.fromStored(item === null ? '' : textOf(item)) };
     };
-    return watch(
-      this.#at,
-      { type: 'string', codec, event, state: (decode) => decode(() => this.#ifThere())[0] },
-      options,
-    );
+    return watch(this.#at, { type: 'string', codec, event, state: (decode) => this.#whole(decode) }, options);
   }
 
   async get(options: ReadOptions = {}): Promise<V | undefined> {
@@ -161,9 +164,10 @@ export class ReplicatedCell<V> {
     });
   }
 
-  #ifThere(): V | undefined {
-    const found = this.#at.peekIfThere({ op: 'get', key: this.#at.key });
-    return found === undefined ? undefined : this.#read(textIn(found));
+  async #whole(decode: Decode): Promise<V | undefined> {
+    for await (const page of this.#at.peekPages({ op: 'get', key: this.#at.key }))
+      return decode(() => this.#read(textIn(page)))[0];
+    return undefined;
   }
 
   #read(stored: string | null): V | undefined {

@@ -1,5 +1,5 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
-import { type Change, textOf } from '@smalti/keyspace';
+import { type Change, type KvQuery, type KvResult, textOf } from '@smalti/keyspace';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -192,13 +192,8 @@ export class ReplicatedMap<V> {
 
   /** Yields all entries from one snapshot, in the byte order of their keys. A large map is read as the loop advances. */
   async *entries(options: ReadOptions = {}): AsyncIterableIterator<[string, V]> {
-    // A page can end between a key and its value.
-    let unpaired: readonly (string | null)[] = [];
-    for await (const page of this.#at.pages({ op: 'hall', key: this.#at.key, what: 'both' }, options)) {
-      const flat = unpaired.concat(valuesOf(page));
-      yield* this.#pairs(flat, (read) => [read()]);
-      unpaired = flat.length % 2 === 0 ? [] : flat.slice(-1);
-    }
+    for await (const page of wholePairs(this.#at.pages(this.#all, options)))
+      yield* this.#pairs(page, (read) => [read()]);
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<[string, V]> {
@@ -241,10 +236,16 @@ export class ReplicatedMap<V> {
     return { type: 'set', ...place, key, value: this.#values.fromStored(textOf(item), key) };
   }
 
-  #whole(decode: Decode): ReadonlyMap<string, V> | undefined {
-    const found = this.#at.peekIfThere({ op: 'hall', key: this.#at.key, what: 'both' });
-    const state = new Map(found === undefined ? [] : this.#pairs(valuesOf(found), decode));
+  async #whole(decode: Decode): Promise<ReadonlyMap<string, V> | undefined> {
+    const state = new Map<string, V>();
+    for await (const page of wholePairs(this.#at.peekPages(this.#all))) {
+      for (const [key, value] of this.#pairs(page, decode)) state.set(key, value);
+    }
     return state.size === 0 ? undefined : state;
+  }
+
+  get #all(): KvQuery {
+    return { op: 'hall', key: this.#at.key, what: 'both' };
   }
 
   *#pairs(flat: readonly (string | null)[], decode: Decode): IterableIterator<[string, V]> {
@@ -264,5 +265,15 @@ export class ReplicatedMap<V> {
 
   #read(stored: string | null, member: string): V | undefined {
     return stored === null ? undefined : this.#values.fromStored(stored, () => toText(member));
+  }
+}
+
+/** Regroups pages of alternating keys and values, because a page can end between a key and its value. */
+async function* wholePairs(pages: AsyncIterable<KvResult>): AsyncIterable<readonly (string | null)[]> {
+  let unpaired: readonly (string | null)[] = [];
+  for await (const page of pages) {
+    const flat = unpaired.concat(valuesOf(page));
+    unpaired = flat.length % 2 === 0 ? [] : flat.slice(-1);
+    yield flat;
   }
 }

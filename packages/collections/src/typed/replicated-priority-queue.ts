@@ -264,9 +264,11 @@ export class ReplicatedPriorityQueue<V> {
     return { type: 'set', ...place, entry: this.#entry(scored(key, item)) };
   }
 
-  #whole(decode: Decode): readonly QueueEntry<V>[] | undefined {
-    const found = this.#at.peekIfThere(this.#range('up', null));
-    const state = found === undefined ? [] : [...this.#all(found, decode)];
+  async #whole(decode: Decode): Promise<readonly QueueEntry<V>[] | undefined> {
+    const state: QueueEntry<V>[] = [];
+    for await (const page of this.#at.peekPages(this.#range('up', null))) {
+      for (const entry of this.#all(page, decode)) state.push(entry);
+    }
     return state.length === 0 ? undefined : state;
   }
 

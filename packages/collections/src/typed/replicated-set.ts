@@ -123,9 +123,11 @@ export class ReplicatedSet<T = string> {
     return { type: item === null ? 'delete' : 'add', ...place, value: this.#read(member ?? '') };
   }
 
-  #whole(decode: Decode): ReadonlySet<T> | undefined {
-    const found = this.#at.peekIfThere(this.#union);
-    const state = new Set(found === undefined ? [] : this.#all(valuesOf(found), decode));
+  async #whole(decode: Decode): Promise<ReadonlySet<T> | undefined> {
+    const state = new Set<T>();
+    for await (const page of this.#at.peekPages(this.#union)) {
+      for (const value of this.#all(valuesOf(page), decode)) state.add(value);
+    }
     return state.size === 0 ? undefined : state;
   }
 

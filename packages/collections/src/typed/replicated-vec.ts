@@ -1,3 +1,4 @@
+import type { KvResult } from '@smalti/keyspace';
 import type {
   CallOptions,
   Changed,
@@ -153,8 +154,8 @@ export class ReplicatedVec<V> {
 
   /** Yields all values from one snapshot, in order. A large vec is read as the loop advances. */
   async *values(options: ReadOptions = {}): AsyncIterableIterator<V> {
-    for await (const page of this.#at.pages(this.#range, options))
-      yield* this.#all(valuesOf(page), (read) => [read()]);
+    for await (const page of this.#decoded(this.#at.pages(this.#range, options), (read) => [read()]))
+      yield* page;
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<V> {
@@ -179,9 +180,11 @@ export class ReplicatedVec<V> {
     );
   }
 
-  #whole(decode: Decode): readonly V[] | undefined {
-    const found = this.#at.peekIfThere(this.#range);
-    const state = found === undefined ? [] : [...this.#all(valuesOf(found), decode)];
+  async #whole(decode: Decode): Promise<readonly V[] | undefined> {
+    const state: V[] = [];
+    for await (const page of this.#decoded(this.#at.peekPages(this.#range), decode)) {
+      for (const value of page) state.push(value);
+    }
     return state.length === 0 ? undefined : state;
   }
 
@@ -194,9 +197,14 @@ export class ReplicatedVec<V> {
     return { op: 'lrange', key: this.#at.key, from: 0, to: -1 } as const;
   }
 
-  *#all(stored: readonly (string | null)[], decode: Decode): IterableIterator<V> {
-    for (const [index, value] of stored.entries())
-      yield* decode(() => this.#values.fromStored(value ?? '', index));
+  /** Decodes each page lazily. It counts across pages, so that an error names the index in the whole vec. */
+  async *#decoded(pages: AsyncIterable<KvResult>, decode: Decode): AsyncIterable<Iterable<V>> {
+    const values = this.#values;
+    let index = 0;
+    function* valuesIn(page: KvResult): Iterable<V> {
+      for (const value of valuesOf(page)) yield* decode(() => values.fromStored(value ?? '', index++));
+    }
+    for await (const page of pages) yield valuesIn(page);
   }
 
   async #pop(side: 'left' | 'right', options: CallOptions): Promise<Taken<V>> {

@@ -124,10 +124,11 @@ export class StoredKey {
     return checked(this.client.peek(query), this.where);
   }
 
-  /** The same; undefined if there is something else at the key. */
-  peekIfThere(query: KvQuery): KvResult | undefined {
-    const result = this.client.peek(query);
-    return isOfAnother(result) ? undefined : checked(result, this.where);
+  /** Yields the result of a query on the local copy in parts. It yields nothing if the key holds another type. */
+  async *peekPages(query: KvQuery): AsyncIterable<KvResult> {
+    for await (const page of this.client.peekPages?.(query) ?? [this.client.peek(query)]) {
+      if (!isOfAnother(page)) yield checked(page, this.where);
+    }
   }
 
   /** That all of it stays as this process has it by now: no older than what was acknowledged before the call. */

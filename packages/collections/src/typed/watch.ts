@@ -47,8 +47,8 @@ export interface Watched<State, Event> {
   readonly type: Exclude<Change['type'], null>;
   readonly codec: object;
   readonly event: (change: Change, place: Positioned) => Event;
-  /** Returns the local content; undefined if the collection is empty. */
-  readonly state: (decode: Decode) => State | undefined;
+  /** Returns the local content as it is at the call; undefined if the collection is empty. */
+  readonly state: (decode: Decode) => Promise<State | undefined>;
   /** True if one event stands for all changes up to it. */
   readonly merges?: boolean;
 }
@@ -115,19 +115,14 @@ async function* eventsOf<State, Event extends object>(
         await firstOf(client.clock, Number.POSITIVE_INFINITY, changed, aborting(...ends));
       } else if (change !== 'lost' && change.type === watched.type) {
         place = change.place;
-        const where = { at: change.index, position: `${change.index}:${change.ordinal}` };
-        for (const event of shared(change, watched, where, onError, (decode) =>
-          decode(() => watched.event(change, where)),
-        ))
-          yield event;
+        const event = eventOf(change, watched, onError);
+        if (event !== undefined) yield event;
       } else if (change === 'lost' || change.member === null) {
-        place = changes.place;
-        const at = client.applied();
-        const where = { at, position: `${at}:end` };
-        for (const event of shared(changes.stateOf(key), watched, where, onError, (decode) =>
-          wholeOf(watched, where, decode),
-        ))
-          yield event;
+        const now = changes.place;
+        const event = await wholeOf(changes.stateOf(key), watched, client.applied(), onError);
+        if (event === undefined || ends.some((each) => each?.aborted)) continue;
+        place = now;
+        yield event;
       } else {
         // A collection of another type has replaced this one.
         place = change.place;
@@ -159,36 +154,81 @@ async function placeOf(
     : client.changes.placeAfter(index, ordinal);
 }
 
-function wholeOf<State, Event>(
-  watched: Watched<State, Event>,
-  where: Positioned,
-  decode: Decode,
-): readonly (Cleared | Lagged<State>)[] {
-  const state = watched.state(decode);
-  return [state === undefined ? { type: 'clear', ...where } : { type: 'lagged', ...where, state }];
-}
-
+/** An event that watchers with the same type and codec share if they reach it at about the same time, so that it is decoded once. */
 interface SharedEvent {
   readonly type: string;
   readonly codec: object;
-  readonly event: WeakRef<object>;
+  /** A promise while a whole content is being read. It resolves with undefined if the event cannot be shared. */
+  readonly event: WeakRef<object> | Promise<object | undefined>;
 }
 
 const sharedEvents = new WeakMap<object, SharedEvent>();
 
-/** Makes the event for `source`, if there is one. Watchers that reach it at about the same time share it, so it is decoded once. */
-function shared<T extends object>(
-  source: object,
-  { type, codec }: Pick<Watched<never, never>, 'type' | 'codec'>,
-  { position }: Positioned,
-  onError: WatchOptions['onError'],
-  make: (decode: Decode) => readonly T[],
-): readonly T[] {
+function sharedOf(source: object, { type, codec }: Pick<SharedEvent, 'type' | 'codec'>): object | undefined {
   const known = sharedEvents.get(source);
-  const found = known?.type === type && known.codec === codec ? known.event.deref() : undefined;
-  if (found !== undefined) return [found as T];
+  if (known?.type !== type || known.codec !== codec) return undefined;
+  return known.event instanceof WeakRef ? known.event.deref() : known.event;
+}
+
+function share(
+  source: object,
+  { type, codec }: Pick<SharedEvent, 'type' | 'codec'>,
+  event: SharedEvent['event'],
+): void {
+  sharedEvents.set(source, { type, codec, event });
+}
+
+/** Returns the event of a single change; undefined if its value is skipped. */
+function eventOf<State, Event extends object>(
+  change: Change,
+  watched: Watched<State, Event>,
+  onError: WatchOptions['onError'],
+): Event | undefined {
+  const known = sharedOf(change, watched);
+  if (known !== undefined) return known as Event;
+  const where = { at: change.index, position: `${change.index}:${change.ordinal}` };
+  const [event] = decoder(where, onError)(() => watched.event(change, where));
+  if (event !== undefined) share(change, watched, new WeakRef(event));
+  return event;
+}
+
+/** Returns the event with the whole content. Returns undefined if it has waited in vain for another watcher's, and must be called again. */
+async function wholeOf<State, Event>(
+  source: object,
+  watched: Watched<State, Event>,
+  at: number,
+  onError: WatchOptions['onError'],
+): Promise<Cleared | Lagged<State> | undefined> {
+  const known = sharedOf(source, watched);
+  if (known !== undefined) return (await known) as Cleared | Lagged<State> | undefined;
+  const where = { at, position: `${at}:end` };
+  // Every watcher must learn of a value that is skipped, so such a content is not shared.
   let isComplete = true;
-  const events = make((read) => {
+  const skip = (error: SmaltiError): void => {
+    isComplete = false;
+    onError?.(error);
+  };
+  const read = watched.state(decoder(where, onError && skip)).then((state): Cleared | Lagged<State> => {
+    return state === undefined ? { type: 'clear', ...where } : { type: 'lagged', ...where, state };
+  });
+  const settled = (event: object | undefined): object | undefined => {
+    if (event === undefined) sharedEvents.delete(source);
+    else share(source, watched, new WeakRef(event));
+    return event;
+  };
+  share(
+    source,
+    watched,
+    read.then(
+      (event) => settled(isComplete ? event : undefined),
+      () => settled(undefined),
+    ),
+  );
+  return await read;
+}
+
+function decoder({ position }: Positioned, onError: WatchOptions['onError']): Decode {
+  return (read) => {
     try {
       return [read()];
     } catch (cause) {
@@ -198,13 +238,8 @@ function shared<T extends object>(
         details: { ...cause.details, position },
       });
       if (onError === undefined) throw error;
-      isComplete = false;
       onError(error);
       return [];
     }
-  });
-  // Every watcher must learn of a value that was skipped.
-  if (isComplete && events[0] !== undefined)
-    sharedEvents.set(source, { type, codec, event: new WeakRef(events[0]) });
-  return events;
+  };
 }

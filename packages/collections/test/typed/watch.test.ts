@@ -66,7 +66,6 @@ describe('who watches is told every change from then on, in order', () => {
     await cell.clear();
     await collections.set('c').add('a');
     await collections.set('c').clear();
-    await cell.set(3);
     expect((await told).filter(({ type }) => type === 'set')).toEqual([
       { type: 'set', position, at: 1, value: 1 },
       { type: 'set', position, at: 2, value: 2 },
