@@ -18,6 +18,8 @@ export interface Refusal {
   readonly time: number | null;
 }
 
+const ASK_AGAIN: Refusal = { retryMs: 0, time: null };
+
 /** The caller's place among the waiters of all processes: see the `lock` operation. */
 export interface Rank {
   readonly process: string | null;
@@ -29,6 +31,8 @@ export const NOT_WAITING: Rank = { process: null, since: null, next: null };
 
 /** The share of a lease that its holder relies on. Group time follows the wall clocks of a majority, which may run faster than the local clock. */
 export const SAFE_SHARE = 0.9;
+/** The share of a lease that is left of its safe part when it is renewed: a third of the lease has passed then. */
+export const RENEW_SHARE = SAFE_SHARE - 1 / 3;
 const ID_BYTES = 16;
 
 /** Returns a random id for a holder or a process. */
@@ -65,9 +69,13 @@ export class Claim {
       const leaseLeftMs = result.at === null ? ttl : Number(result.at) - result.time;
       return { retryMs: Math.min(leaseLeftMs, waiterRefreshMs(ttl)), time: result.time };
     }
+    if (result.kind !== 'integer') return ASK_AGAIN;
+    const { clock } = this.client;
+    // A request that waited, for a leader or behind a burst, has used up much of its lease. The work must not begin with what is left.
+    const safeUntil = until - clock.now() < RENEW_SHARE * ttl ? await this.renew(call) : until;
     // The answer can arrive after the lease has ended, if this process was paused.
-    if (result.kind !== 'integer' || this.client.clock.now() >= until) return { retryMs: 0, time: null };
-    return { token: Number(result.value), until };
+    if (safeUntil === null || clock.now() >= safeUntil) return ASK_AGAIN;
+    return { token: Number(result.value), until: safeUntil };
   }
 
   /** Returns the new end of the lease, or null if the lock is not held any more. */

@@ -7,10 +7,8 @@ import { toText } from '../typed/texts.ts';
 import { onAbort } from '../waiting/abort.ts';
 import { aborting, firstOf } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
-import { type Claim, type Permit, SAFE_SHARE } from './claim.ts';
+import { type Claim, type Permit, RENEW_SHARE } from './claim.ts';
 
-/** The share of the TTL that is left of the safe lease when it is renewed: a third of the TTL has passed then. */
-const RENEW_SHARE = SAFE_SHARE - 1 / 3;
 /** The share of the TTL after which a failed renewal is retried. */
 const RETRY_SHARE = 0.1;
 /** The longest wait for the release of a lock that is already lost. */

@@ -9,6 +9,8 @@ import { type Claim, NOT_WAITING, type Permit, randomId } from './claim.ts';
 const NUDGE_MS = 250;
 
 interface Waiter {
+  /** The time of its arrival on the local clock. */
+  readonly arrivedAt: number;
   /** The group time of its arrival; null until that is known. */
   since: number | null;
 }
@@ -45,8 +47,8 @@ export class Waiters {
   /** Resolves when the claim has a permit. If it rejects, a permit that may have been granted is released. */
   async acquire(claim: Claim, deadline: Deadline): Promise<Permit> {
     const { name, permits } = claim.terms;
-    const time = this.#client.time();
-    const waiter = { since: time === null ? null : Math.floor(time) };
+    const waiter: Waiter = { arrivedAt: this.#client.clock.now(), since: null };
+    this.#sinceOf(waiter);
     const place = this.#lines.join(name, waiter);
     let isGranted = false;
     try {
@@ -74,9 +76,10 @@ export class Waiters {
     let askAt = registration.known?.since === waiter.since ? registration.known.refreshAt : 0;
     for (;;) {
       if (askAt > clock.now()) await this.#untilTurn(claim, waiter, askAt, deadline);
-      const next = place.next()?.since ?? null;
+      const behind = place.next();
+      const [since, next] = [this.#sinceOf(waiter), behind === undefined ? null : this.#sinceOf(behind)];
       registration.mayExist = true;
-      const answer = await claim.ask({ process: this.#process, since: waiter.since, next }, deadline.call);
+      const answer = await claim.ask({ process: this.#process, since, next }, deadline.call);
       const refreshAt = clock.now() + waiterRefreshMs(claim.terms.ttlMs);
       if ('token' in answer) {
         registration.mayExist = next !== null;
@@ -88,6 +91,14 @@ export class Waiters {
       registration.known = waiter.since === null ? null : { since: waiter.since, refreshAt };
       askAt = clock.now() + answer.retryMs;
     }
+  }
+
+  /** Returns the group time of a waiter's arrival. A process that has just started does not know group time yet, and works it out later. */
+  #sinceOf(waiter: Waiter): number | null {
+    const time = waiter.since === null ? this.#client.time() : null;
+    if (time !== null)
+      waiter.since = Math.max(0, Math.floor(time - (this.#client.clock.now() - waiter.arrivedAt)));
+    return waiter.since;
   }
 
   /** Waits until the local copy of the state says that the waiter would get a permit, or until it is time to ask anyway. */

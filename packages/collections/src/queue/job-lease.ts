@@ -1,6 +1,6 @@
 import { SmaltiError, type Timer } from '@smalti/core';
 import { type JobTerms, type KvPlainCommand, shownId, type TakenJob } from '@smalti/keyspace';
-import { SAFE_SHARE } from '../locks/claim.ts';
+import { RENEW_SHARE, SAFE_SHARE } from '../locks/claim.ts';
 import type { CallOptions } from '../typed/keyspace-client.ts';
 import { integerOf } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
@@ -70,7 +70,7 @@ export class JobLease {
   /** Keeps the lease extended while `work` runs. `work` must end the job. */
   async during(work: () => Promise<void>): Promise<void> {
     this.#isRunning = true;
-    this.#renewLater();
+    this.#renewIn(this.#until - RENEW_SHARE * this.terms.leaseMs - this.at.client.clock.now());
     try {
       await work();
     } finally {
@@ -166,11 +166,11 @@ export class JobLease {
     this.#dispose();
   }
 
-  #renewLater(): void {
+  #renewIn(ms: number): void {
     if (this.#shutdown.timedOut.aborted) return;
-    this.#renewal = this.at.client.clock.setTimer(this.terms.leaseMs / 3, () => {
+    this.#renewal = this.at.client.clock.setTimer(Math.max(0, ms), () => {
       if (this.at.client.ended.aborted) return;
-      this.#renewLater();
+      this.#renewIn(this.terms.leaseMs / 3);
       this.extend({}).catch(() => {});
     });
   }

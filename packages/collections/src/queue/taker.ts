@@ -6,10 +6,11 @@ import {
   jobsKey,
   shownId,
   suspectsKey,
+  type TakenJob,
   takenIn,
 } from '@smalti/keyspace';
 import type { CallOptions } from '../typed/keyspace-client.ts';
-import { isFinal } from '../typed/results.ts';
+import { integerOf, isFinal } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toText } from '../typed/texts.ts';
 import { onAbort } from '../waiting/abort.ts';
@@ -164,7 +165,32 @@ export class Taker {
     const { result } = await at.execute({ op: 'takejobs', name: at.key, terms, count, suspect }, {});
     const { jobs, expired } = takenIn(result);
     for (const each of expired) this.#logExpired(each);
-    return jobs.map((job) => new JobLease(at, this.#shutdown, job, effectiveTerms(job.terms, terms), sentAt));
+    const starts = await Promise.all(jobs.map((job) => this.#leaseStart(job, sentAt)));
+    return jobs.map(
+      (job, i) =>
+        new JobLease(at, this.#shutdown, job, effectiveTerms(job.terms, terms), starts[i] ?? sentAt),
+    );
+  }
+
+  /**
+   * Returns the local time from which a job's lease counts. A request that waited, for a leader or behind a burst, has used up much of the
+   * lease by that count, so the lease is extended before the job starts.
+   */
+  async #leaseStart({ id, token, terms }: TakenJob, sentAt: number): Promise<number> {
+    const { leaseMs } = effectiveTerms(terms, this.terms);
+    const now = this.at.client.clock.now();
+    if (now - sentAt <= leaseMs / 3) return sentAt;
+    const keep = {
+      op: 'settle',
+      name: this.at.key,
+      id,
+      token,
+      how: 'keep',
+      delay: leaseMs,
+      reason: '',
+    } as const;
+    const answer = await this.at.execute(keep, { timeoutMs: leaseMs }).catch(() => null);
+    return answer !== null && integerOf(answer.result) === 1 ? now : sentAt;
   }
 
   /** A worker that has crashed cannot log its lost leases, so the worker that finds them does. */

@@ -24,6 +24,33 @@ describe('a contended lock', () => {
     },
   );
 
+  it('keeps the rank of callers that arrive before their process knows group time', async () => {
+    const { sim, a, b, c } = three();
+    const held = await sim.complete(lockOf(a).acquire());
+    const order: string[] = [];
+    b.knowsTime = false;
+    const runs = ['first', 'second'].map((name) => lockOf(b).run(() => order.push(name)));
+    await sim.runFor(50);
+    b.knowsTime = true;
+    runs.push(lockOf(c).run(() => order.push('third')));
+    await sim.runFor(50);
+    await sim.complete(Promise.all([held.release(), ...runs]));
+    expect(order).toEqual(['first', 'second', 'third']);
+  });
+
+  it.each([895, 2_500])(
+    'is held safely by a process whose request has waited %i ms of its TTL',
+    async (ms) => {
+      const { sim, a } = three();
+      a.backlogMs = ms;
+      const run = a.collections.lock('x', { ttlMs: 1_000 }).run(async (held) => {
+        await pause(a, 2_000);
+        return held.lostSignal.aborted;
+      });
+      expect(await sim.complete(run)).toBe(false);
+    },
+  );
+
   it('is not monopolized by a fast process, whether that waits or polls', async () => {
     const { sim, a, b, c } = three();
     [a.wayMs, b.wayMs, c.wayMs] = [0.1, 0.1, 10];

@@ -1,4 +1,5 @@
 import { type ErrorCode, type LogFields, SmaltiError, silentLogger } from '@smalti/core';
+import { priorityOf } from '@smalti/keyspace';
 import { type SimNode, Simulation } from '@smalti/simulator';
 import {
   Collections,
@@ -26,6 +27,10 @@ export interface Process {
   readonly end: AbortController;
   /** The time of one trip to the group or back, in milliseconds. */
   wayMs: number;
+  /** Commands other than renewals are sent after this many milliseconds, as they are behind a burst. */
+  backlogMs: number;
+  /** False while it does not know group time, as right after its start. */
+  knowsTime: boolean;
   readonly warnings: { readonly message: string; readonly fields: LogFields | undefined }[];
 }
 
@@ -48,6 +53,8 @@ export class LockBench {
       fails: null,
       end: new AbortController(),
       wayMs: WAY_MS,
+      backlogMs: 0,
+      knowsTime: true,
       warnings: [],
     };
     const collections = new Collections(this.#clientOf(process));
@@ -108,7 +115,8 @@ export class LockBench {
           };
           // Changes of the shared machine also wake a process that is paused or dead. It must not act on them.
           const { wayMs } = process;
-          node.process.post(0, 'send', () => sim.schedule(wayMs, 'command', arrive));
+          const waitMs = priorityOf(command) === 'renewal' ? 0 : process.backlogMs;
+          node.process.post(waitMs, 'send', () => sim.schedule(wayMs, 'command', arrive));
         }),
       downgrades: true,
       query: async (query) => ({ result: machine.query(query), at: at() }),
@@ -120,7 +128,7 @@ export class LockBench {
       clock: node.clock,
       random: node.random,
       logger: { ...silentLogger, warn: (message, fields) => void process.warnings.push({ message, fields }) },
-      time: () => this.time,
+      time: () => (process.knowsTime ? this.time : null),
       ended: process.end.signal,
       applied: () => this.log.length,
       reaches: async () => {},

@@ -38,6 +38,21 @@ async function workWithCrashes(
   return { done: done.sort(), log: processes.map(warningsOf).join('\n') };
 }
 
+describe('a worker whose requests wait behind a burst', () => {
+  it.each([0.7, 2.5])('loses no lease when they take %f leases', async (leases) => {
+    const { sim, a, b } = three();
+    await sim.complete(queueOf(b).put('slow'));
+    a.backlogMs = leases * LEASE;
+    const runs: unknown[] = [];
+    void queueOf(a).work(async (job) => {
+      await pause(a, 2 * LEASE);
+      runs.push([job.attempt, job.signal.aborted]);
+    });
+    await sim.runFor(10 * LEASE);
+    expect([runs, await queueOf(b).size(), warningsOf(a)]).toEqual([[[1, false]], 0, '']);
+  });
+});
+
 describe('a job that crashes its worker', () => {
   it.each([1, 5])('dies alone, with a reason, when jobs have %i attempts', async (attempts) => {
     const { bench, sim, a } = three();
