@@ -1,13 +1,15 @@
 export type { Change, Changes } from './changes/changes.ts';
 export { Fifo } from './changes/fifo.ts';
 export type { KvExpireIf } from './keys/operations.ts';
+export { type KvLimits, OUT_OF_MEMORY, TOO_MUCH_WORK } from './machine/budget.ts';
 export { KvCapture } from './machine/capture.ts';
 export { kvCommands, kvQueries } from './machine/codecs.ts';
-export { growthOf, priorityOf, sizeOf } from './machine/costs.ts';
+export { type Demands, demandsOf, priorityOf, sizeOf } from './machine/demands.ts';
 export { type KvInteger, parseInteger } from './machine/integer.ts';
 export { expiryOf, type KvItem, textOf } from './machine/item.ts';
 export { Latin1Writer, latin1Of } from './machine/latin1-bytes.ts';
 export { type KvContext, KvMachine } from './machine/machine.ts';
+export { operations } from './machine/operations.ts';
 export { downgrade, needsMemory, needsVersion } from './machine/requirements.ts';
 export { type KvJob, type KvResult, type KvScored, OK } from './machine/result.ts';
 export { kvResults } from './machine/result-codec.ts';

@@ -1,18 +1,16 @@
-import type { Draft, Entry } from './entries/types.ts';
+import type { Draft } from './entries/types.ts';
 
-/** From so many on, and if they are a good part of all, building the rest anew is quicker than removing one by one. */
-const MANY = 1_000;
-const PART = 8;
+/** Watchers get no single changes for a removal of more members than this, if they are also a large share of the collection. */
+const MAX_REPORTED_MEMBERS = 1_000;
+const MAX_REPORTED_SHARE = 1 / 8;
 
-/** Removes members that are there. */
+/** Removes members that exist. */
 export function removeMembers(draft: Draft, members: readonly string[]): void {
-  if (members.length > MANY && members.length * PART > draft.size) {
-    draft.refill(without(draft, new Set(members)));
-    return;
-  }
+  if (members.length > Math.max(MAX_REPORTED_MEMBERS, draft.size * MAX_REPORTED_SHARE)) draft.changeWhole();
   for (const member of members) draft.delete(member);
 }
 
-function* without(draft: Draft, members: ReadonlySet<string>): Iterable<Entry> {
-  for (const entry of draft.walk()) if (!members.has(entry[0])) yield entry;
+/** Returns true if it is better to rebuild a collection from the members that stay than to remove `count` members. */
+export function shouldRebuild({ size }: Draft, count: number): boolean {
+  return count > Math.max(MAX_REPORTED_MEMBERS, size - count);
 }

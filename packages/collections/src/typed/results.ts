@@ -1,9 +1,17 @@
 import { type ErrorCode, SmaltiError } from '@smalti/core';
-import type { KvResult, KvScored } from '@smalti/keyspace';
+import { type KvResult, type KvScored, OUT_OF_MEMORY } from '@smalti/keyspace';
 
 /** @throws SmaltiError `REJECTED` if the result says why nothing was done. */
 export function checked(result: KvResult, where: string): KvResult {
   if (result.kind !== 'error') return result;
+  if (result.message === OUT_OF_MEMORY.message) {
+    const advice = 'delete keys, let workers drain the queues, or give the nodes more memory';
+    throw new SmaltiError(
+      'OUT_OF_MEMORY',
+      `${where}: a voter has too little memory left for this call: ${advice}`,
+      { outcome: 'not-applied' },
+    );
+  }
   const isOther = isOfAnother(result);
   const text = isOther ? `there is something else at that name` : result.message;
   const reason = isOther ? 'wrong-type' : 'refused';

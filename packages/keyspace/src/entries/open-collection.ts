@@ -62,6 +62,10 @@ export class OpenCollection implements Draft {
     return this.#entries.size - this.#due;
   }
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   get stored(): Entries {
     return this.#entries;
   }
@@ -126,6 +130,10 @@ export class OpenCollection implements Draft {
     this.#write();
     this.#remove(member);
     return true;
+  }
+
+  changeWhole(): void {
+    this.changed = null;
   }
 
   refill(all: Iterable<Entry>): void {

@@ -26,6 +26,8 @@ export interface Content extends Entries {
   readonly order: Entries;
   /** All entries, including the expired fields of a hash that are not removed yet. Its ranks never cost more than O(log n). */
   readonly stored: Entries;
+  /** The bytes of all stored members and their values, and 2 more for each. */
+  readonly bytes: number;
   /** Of a hash: when the first of its fields expires; null if none ever does. */
   readonly nextExpiry: KvInteger | null;
 }
@@ -36,6 +38,8 @@ export interface Draft extends Content {
   set(member: string, item: KvItem): boolean;
   /** False if the member was not there. */
   delete(member: string): boolean;
+  /** From now on, watchers learn only that the collection changed as a whole. */
+  changeWhole(): void;
   /** Holds these from now on, and nothing else. They come in the order of their members, each once. */
   refill(all: Iterable<Entry>): void;
 }

@@ -1,6 +1,7 @@
 import { answerWith } from '../answer.ts';
 import { byChance, sample } from '../by-chance.ts';
 import type { Content, Entry } from '../entries/types.ts';
+import { costAt, sampleCost } from '../machine/cost.ts';
 import { expiry, integer, list, natural, oneOf, optional, position, text, tuple } from '../machine/fields.ts';
 import { addIntegers, parseInteger } from '../machine/integer.ts';
 import { expiryOf, isLive, type KvItem, textOf } from '../machine/item.ts';
@@ -146,6 +147,8 @@ const hrandom = operation({
   number: 32,
   since: 3,
   fields: { key: text, seed: natural, count: integer },
+  cost: (database, { key, count }) =>
+    costAt(database, key, 'hash', (hash) => sampleCost(hash, Number(count))),
   run(database, { key, seed, count }) {
     return database.read(key, 'hash', (hash) => {
       const chosen = hash === null ? [] : byChance(database, hash, seed, Number(count));

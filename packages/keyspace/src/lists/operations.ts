@@ -1,14 +1,27 @@
 import { answerWith } from '../answer.ts';
-import type { Content, Draft } from '../entries/types.ts';
+import type { Content, Draft, Entry } from '../entries/types.ts';
+import {
+  answerCost,
+  type Cost,
+  costAt,
+  costAtFirst,
+  itemsCost,
+  plusWork,
+  rangeRemovalCost,
+  rebuildCost,
+  removalCost,
+  SCAN_WORK,
+  WRITE_WORK,
+} from '../machine/cost.ts';
 import { integer, list, natural, oneOf, optional, text } from '../machine/fields.ts';
 import type { KvInteger } from '../machine/integer.ts';
 import { textOf } from '../machine/item.ts';
 import { listQuery, operation } from '../machine/operation.ts';
 import { type KvResult, NO, NO_INDEX, NO_KEY, NONE, OK, TOO_MUCH } from '../machine/result.ts';
 import { itemsOf, limitSteps, mapSteps, type Steps, valueListing } from '../reads/listing.ts';
-import { removeMembers } from '../remove-members.ts';
+import { removeMembers, shouldRebuild } from '../remove-members.ts';
 import { rankOf, type Span, spanOf } from '../span.ts';
-import { insertAt, push as pushTo } from './places.ts';
+import { insertAt, MOVES, push as pushTo } from './places.ts';
 
 const side = oneOf(['left', 'right']);
 type Side = 'left' | 'right';
@@ -37,6 +50,10 @@ const pop = operation({
   number: 81,
   since: 3,
   fields: { keys: list(text), side, count: optional(natural) },
+  cost: (database, { keys, side, count }, maxWork) =>
+    costAtFirst(database, keys, 'list', (found) =>
+      answerCost(walk(found, ranksAt(found, side, count ?? 1), false), maxWork, WRITE_WORK.list),
+    ),
   run(database, { keys, side, count }) {
     for (const key of keys) {
       const result = database.change(key, 'list', (found) => {
@@ -78,6 +95,8 @@ const linsert = operation({
   since: 3,
   grows: true,
   fields: { key: text, where: oneOf(['before', 'after']), pivot: text, value: text },
+  cost: (database, { key, pivot }, maxWork) =>
+    costAt(database, key, 'list', (found) => search(found, pivot, 1, false, maxWork).cost),
   run(database, { key, where, pivot, value }) {
     return database.change(key, 'list', (found) => {
       if (found.size === 0) return NO;
@@ -96,6 +115,11 @@ const lrem = operation({
   number: 84,
   since: 3,
   fields: { key: text, count: integer, value: text },
+  cost: (database, { key, count, value }, maxWork) =>
+    costAt(database, key, 'list', (found) => {
+      const { matches, cost } = search(found, value, Math.abs(Number(count)), count < 0, maxWork);
+      return plusWork(removalCost('list', matches), cost.work);
+    }),
   run(database, { key, count, value }) {
     return database.change(key, 'list', (found) => {
       if (!database.mayLook(found.size)) return TOO_MUCH;
@@ -117,10 +141,19 @@ const ltrim = operation({
   number: 85,
   since: 3,
   fields: { key: text, from: integer, to: integer },
+  cost: (database, { key, from, to }) =>
+    costAt(database, key, 'list', ({ size }) => {
+      const kept = spanOf(from, to, size);
+      return rangeRemovalCost('list', size - (kept.end - kept.from), size);
+    }),
   run(database, { key, from, to }) {
     return database.change(key, 'list', (found) => {
       const kept = spanOf(from, to, found.size);
       const { size } = found;
+      if (shouldRebuild(found, size - (kept.end - kept.from))) {
+        found.refill(entries(found, kept));
+        return OK;
+      }
       removeRanks(found, { from: kept.end, end: size });
       removeRanks(found, { from: 0, end: kept.from });
       return OK;
@@ -169,8 +202,18 @@ const splice = operation({
   op: 'splice',
   number: 87,
   since: 3,
-  grows: true,
+  grows: ({ values }) => values.length > 0,
   fields: { key: text, index: integer, remove: natural, values: list(text) },
+  cost: (database, { key, index, remove, values }, maxWork) =>
+    costAt(database, key, 'list', (found) => {
+      const from = Math.max(0, rankOf(index, found.size));
+      const end = Math.min(found.size, from + remove);
+      // Elements that are inserted in the middle move their neighbours apart.
+      const moved = from > 0 && end < found.size ? Math.min(found.size, values.length * MOVES) : 0;
+      const moving = rebuildCost('list', moved);
+      const removing = answerCost(walk(found, { from, end }, false), maxWork, WRITE_WORK.list);
+      return { ...moving, ...plusWork(removing, moving.work) };
+    }),
   run(database, { key, index, remove, values }) {
     return database.change(key, 'list', (found) => {
       const from = rankOf(index, found.size);
@@ -226,6 +269,12 @@ const lfind = listQuery({
   number: 35,
   since: 3,
   fields: { key: text, value: text, rank: integer, count: natural, most: natural },
+  cost: (database, { key, value, rank, count, most }, maxWork) =>
+    costAt(database, key, 'list', (found) => {
+      const wanted = count === 0 ? 0 : Math.abs(Number(rank)) - 1 + count;
+      const { matches, cost } = search(found, value, wanted, rank < 0, maxWork, most);
+      return plusWork(itemsCost(count === 0 ? matches : Math.min(matches, count)), cost.work);
+    }),
   list(database, { key, value, rank, count, most }) {
     return database.read(key, 'list', (found) => {
       if (found === null) return valueListing(0, () => []);
@@ -255,15 +304,38 @@ function* walk(found: Content, { from, end }: Span, backwards: boolean): Iterabl
   }
 }
 
-function removeRanks(found: Draft, { from, end }: Span): void {
-  const members: string[] = [];
-  if (from < end) {
-    for (const [member] of found.walk(from)) {
-      members.push(member);
-      if (members.length === end - from) break;
-    }
+function* entries(found: Content, { from, end }: Span): Iterable<Entry> {
+  let left = end - from;
+  if (left <= 0) return;
+  for (const entry of found.walk(from)) {
+    yield entry;
+    if (--left === 0) return;
   }
-  removeMembers(found, members);
+}
+
+function removeRanks(found: Draft, ranks: Span): void {
+  removeMembers(
+    found,
+    Array.from(entries(found, ranks), ([member]) => member),
+  );
+}
+
+/** Returns the cost of searching for `wanted` elements that equal `value`, among the first `most`. 0 means all, for both. */
+function search(
+  found: Content,
+  value: string,
+  wanted: number,
+  backwards: boolean,
+  maxWork: number,
+  most = 0,
+): { readonly matches: number; readonly cost: Cost } {
+  let [examined, matches] = [0, 0];
+  for (const [, item] of found.walk(backwards ? found.size - 1 : 0, backwards)) {
+    examined += 1;
+    if (item === value && ++matches === wanted) break;
+    if (examined === most || examined * SCAN_WORK > maxWork) break;
+  }
+  return { matches, cost: { work: examined * SCAN_WORK } };
 }
 
 /** Yields the ranks of the elements that equal `value`, from the `rank`th match on, among the first `most` elements (0 for all). */

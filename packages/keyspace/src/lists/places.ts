@@ -10,7 +10,7 @@ const MAX = 2 ** 53 - 1;
 /** Between elements that are put at an end. */
 const APART = 1024;
 /** Elements that move apart are this many for each one that is put between others, about. */
-const MOVES = 20;
+export const MOVES = 20;
 
 /**
  * How many elements a block of 2^i places may hold, by i. Each block is relatively emptier than the smaller ones within it: so it

@@ -1,29 +1,56 @@
 import { type Codec, DecodeError } from '@smalti/core';
-import { Latin1Reader } from './latin1-bytes.ts';
+import { natural, position, tuple } from './fields.ts';
+import { Latin1Reader, Latin1Writer } from './latin1-bytes.ts';
 import { decodeOperation, encodeOperation, isQueryNumber, operationOf } from './operations.ts';
 import { decodeTransaction, encodeTransaction } from './transaction-codec.ts';
 import type { KvCommand, KvQuery, KvStep } from './types.ts';
 
 const TRANSACTION = 11;
 const WHOLE_TRANSACTION = 12;
+/** This opcode is followed by the limits, and then by a command without limits. */
+const LIMITED = 150;
+const limitFields = tuple(natural, position, position, position);
 
 /** Encodes commands as they are stored in the log. */
 export const kvCommands: Codec<KvCommand> = {
   encode(command) {
-    if (command.op !== 'transaction') return encodeOperation(command);
-    return encodeTransaction(command.whole ? WHOLE_TRANSACTION : TRANSACTION, command, encodeStep);
+    const bytes = encodeCommand(command);
+    if (command.limits === undefined) return bytes;
+    const { work, allowance, spent, spare } = command.limits;
+    const limits = [work, allowance, spent, spare] as const;
+    const writer = new Latin1Writer(1 + limitFields.bytes(limits)).u8(LIMITED);
+    limitFields.write(writer, limits);
+    const head = writer.finish();
+    const whole = new Uint8Array(head.length + bytes.length);
+    whole.set(head);
+    whole.set(bytes, head.length);
+    return whole;
   },
 
   decode(bytes) {
+    if (bytes[0] !== LIMITED) return decodeCommand(bytes);
     const reader = new Latin1Reader(bytes);
-    const number = bytes[0] ?? 0;
-    if (isQueryNumber(number)) throw new DecodeError(`no command has the number ${number}`, 0);
-    if (number !== TRANSACTION && number !== WHOLE_TRANSACTION) return decodeOperation(reader) as KvCommand;
     reader.u8();
-    const transaction = decodeTransaction(reader, readStep);
-    return number === TRANSACTION ? transaction : { ...transaction, whole: true };
+    const [work, allowance, spent, spare] = limitFields.read(reader);
+    const command = decodeCommand(bytes.subarray(bytes.length - reader.remaining));
+    return { ...command, limits: { work, allowance, spent, spare } };
   },
 };
+
+function encodeCommand(command: KvCommand): Uint8Array {
+  if (command.op !== 'transaction') return encodeOperation(command);
+  return encodeTransaction(command.whole ? WHOLE_TRANSACTION : TRANSACTION, command, encodeStep);
+}
+
+function decodeCommand(bytes: Uint8Array): KvCommand {
+  const reader = new Latin1Reader(bytes);
+  const number = bytes[0] ?? 0;
+  if (isQueryNumber(number)) throw new DecodeError(`no command has the number ${number}`, 0);
+  if (number !== TRANSACTION && number !== WHOLE_TRANSACTION) return decodeOperation(reader) as KvCommand;
+  reader.u8();
+  const transaction = decodeTransaction(reader, readStep);
+  return number === TRANSACTION ? transaction : { ...transaction, whole: true };
+}
 
 /** Encodes queries. They are stored in the log as steps of transactions. */
 export const kvQueries: Codec<KvQuery> = {

@@ -9,13 +9,14 @@ import type { Changes } from '../changes/changes.ts';
 import { type KeyFilter, listKeys } from '../keys/list-keys.ts';
 import { KvStream, smallResult } from '../reads/stream.ts';
 import { KeyWatch } from '../watch/key-watch.ts';
+import { Budget, type KvLimits, spend, spentBytes } from './budget.ts';
 import { KvCapture } from './capture.ts';
 import { kvCommands, kvQueries } from './codecs.ts';
 import { conditionOn, holds } from './condition.ts';
 import { LiveDatabase } from './live-database.ts';
 import { isQueryNumber, operationOf } from './operations.ts';
 import { needsVersion } from './requirements.ts';
-import { type KvResult, NONE } from './result.ts';
+import { type KvError, type KvResult, NONE } from './result.ts';
 import { kvResults } from './result-codec.ts';
 import type { ScanPage } from './scan-order.ts';
 import { type KvContent, KvSnapshot } from './snapshot.ts';
@@ -65,6 +66,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   /** For locks and queues of work: no command names it. */
   readonly #system = new KvState();
   readonly #database = new LiveDatabase(this.#state, this.#turn, this.#system);
+  /** Costs are computed on the same state with a turn of their own, so that they use up none of the entry's answer. */
+  readonly #costTurn = new Turn();
+  readonly #costDatabase = new LiveDatabase(this.#state, this.#costTurn, this.#system);
 
   /** Group time of the last entry that was applied here, in milliseconds. */
   get time(): number {
@@ -79,6 +83,11 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   /** Memory that the state takes, in bytes, about: the same on all replicas. */
   get memory(): number {
     return this.#state.memory + this.#system.memory;
+  }
+
+  /** The bytes that commands have drawn from their allowances so far: see {@link KvLimits}. */
+  get spentBytes(): number {
+    return spentBytes(this.#database);
   }
 
   /** How many of them expire. */
@@ -109,11 +118,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
       throw new RejectCommand('version', `${command.op} ${needed}`);
     }
     this.#beginEntry(context.at);
-    if (command.op !== 'transaction') return this.#run(command, time);
+    const budget = command.limits === undefined ? null : new Budget(this.#database, command.limits);
+    if (command.op !== 'transaction') return this.#run(command, time, budget);
     this.#moveTo(time, REMOVED_BY_COMMAND);
     const { conditions, steps, whole } = command;
     if (!conditions.every((each) => this.holds(each))) return NONE;
-    const run = (step: KvStep): KvResult => this.#run(step, time);
+    const run = (step: KvStep): KvResult => this.#run(step, time, budget);
     // One step by itself changes nothing if it fails.
     const undoable = whole && steps.length > 1 ? [this.#state, this.#system] : [];
     for (const each of undoable) each.begin();
@@ -131,10 +141,36 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     this.#turn.begin(index);
   }
 
-  #run(step: KvStep, time: number): KvResult {
+  #run(step: KvStep, time: number, budget: Budget | null): KvResult {
     const operation = operationOf(step.op);
     if (!isQueryNumber(operation.number)) this.#moveTo(time, REMOVED_BY_COMMAND);
-    return operation.run(this.#database, step);
+    if (budget === null) return operation.run(this.#database, step);
+    const growth = this.#charge(budget, step);
+    if (typeof growth !== 'number') return growth;
+    if (operation.shortens) this.#turn.shortenAnswer(budget.maxAnswerBytes);
+    const result = operation.run(this.#database, step);
+    if (growth > 0 && result.kind !== 'error') spend(this.#database, growth);
+    return result;
+  }
+
+  #charge(budget: Budget, step: KvStep): number | KvError {
+    this.#costTurn.begin(this.#turn.index);
+    return budget.charge(this.#costDatabase, operationOf(step.op), step);
+  }
+
+  /**
+   * Charges all steps of a command against the current state, and changes nothing. Returns the bytes by which they would grow it, or the first
+   * refusal. This is only an estimate: it sees neither the commands in flight nor the writes of earlier steps.
+   */
+  estimate(command: KvCommand, limits: KvLimits): number | KvError {
+    const budget = new Budget(this.#database, limits);
+    let bytes = 0;
+    for (const step of command.op === 'transaction' ? command.steps : [command]) {
+      const growth = this.#charge(budget, step);
+      if (typeof growth !== 'number') return growth;
+      bytes += growth;
+    }
+    return bytes;
   }
 
   /** At most so many of what has expired are removed, of each database. */

@@ -1,5 +1,6 @@
 import { answerListing } from '../answer.ts';
 import type { Listing } from '../reads/listing.ts';
+import type { Cost } from './cost.ts';
 import type { Database } from './database.ts';
 import type { Field, ValueOf } from './fields.ts';
 import type { Latin1Reader } from './latin1-bytes.ts';
@@ -19,12 +20,12 @@ export type Priority = 'renewal' | 'completion' | 'normal';
 /** An operation is one row of the machine's table: a command or a query. A released row keeps its bytes and its behaviour. */
 export interface Operation<Op extends string, F extends Fields> {
   readonly op: Op;
-  /** The opcode, which is the first byte of the encoding: 16 to 63 for queries; 11 and 12 are transactions; all others are commands. */
+  /** The opcode, which is the first byte of the encoding: 16 to 63 for queries; 11 and 12 are transactions; 150 precedes limits; all others are commands. */
   readonly number: number;
   /** The machine version that introduced the operation. */
   readonly since: 1 | 2 | 3 | 4;
   /** Set if the operation can make the state larger, so that it is refused while a voter is out of memory. */
-  readonly grows?: true;
+  readonly grows?: true | ((operation: ValuesOf<F>) => boolean);
   /** Default: `normal`. */
   priority?(operation: ValuesOf<F>): Priority;
   /** False if the operation cannot be a step of a transaction. */
@@ -37,6 +38,13 @@ export interface Operation<Op extends string, F extends Fields> {
   };
   /** Returns the older operation that is sent instead while `since` is not in force. */
   fallback?(operation: ValuesOf<F>): { readonly op: string };
+  /**
+   * Set if the work or the memory of `run` depends on the state. It must not write, and may stop counting once the work exceeds `maxWork`.
+   * A command with limits is refused if its cost exceeds them, so a released cost must never change.
+   */
+  cost?(database: Database, operation: ValuesOf<F>, maxWork: number): Cost;
+  /** Set if `run` returns fewer items when `mayAnswer` is false. Its answer is then shortened to fit the limits, rather than refused. */
+  readonly shortens?: true;
   /** Must be deterministic: it uses only the database and the operation. An error result means that nothing was changed. */
   run(database: Database, operation: ValuesOf<F>): KvResult;
   /**

@@ -1,10 +1,16 @@
+import type { AnyOperation } from './operation.ts';
 import { operationOf } from './operations.ts';
 import type { KvCommand, KvCondition, KvStep } from './types.ts';
 
 /** Returns true if the command can make the state larger. As in Redis, that includes storing a shorter value, but not setting an expiry. */
 export function needsMemory(command: KvCommand): boolean {
   const steps = command.op === 'transaction' ? command.steps : [command];
-  return steps.some(({ op }) => operationOf(op).grows === true);
+  return steps.some((step) => canGrow(operationOf(step.op), step));
+}
+
+/** Returns true if this use of the operation can make the state larger. */
+export function canGrow({ grows }: AnyOperation, step: KvStep): boolean {
+  return grows === true || (grows?.(step) ?? false);
 }
 
 /**
@@ -12,8 +18,9 @@ export function needsMemory(command: KvCommand): boolean {
  * applying the log, so the command must not be sent before the version is in force.
  */
 export function needsVersion(command: KvCommand): number {
-  if (command.op !== 'transaction') return operationOf(command.op).since;
-  let version = command.whole ? 3 : 2;
+  let version = command.limits === undefined ? 1 : 4;
+  if (command.op !== 'transaction') return Math.max(version, operationOf(command.op).since);
+  version = Math.max(version, command.whole ? 3 : 2);
   for (const condition of command.conditions) version = Math.max(version, versionOf(condition));
   for (const { op } of command.steps) version = Math.max(version, operationOf(op).since);
   return version;

@@ -12,6 +12,8 @@ const MAX_LOOKS = 1_000_000;
 export class Turn {
   #index = 0;
   #bytes = 0;
+  /** A lower bound on `#bytes` that only the first item of the answer may pass. */
+  #floor = 0;
   #looks = 0;
   #looked = false;
 
@@ -23,14 +25,20 @@ export class Turn {
   begin(index: number): void {
     this.#index = index;
     this.#bytes = MAX_ANSWER_BYTES;
+    this.#floor = 0;
     this.#looks = MAX_LOOKS;
     this.#looked = false;
+  }
+
+  /** Limits the answer to `bytes`, except that its first item may be longer. */
+  shortenAnswer(bytes: number): void {
+    this.#floor = Math.max(0, MAX_ANSWER_BYTES - bytes);
   }
 
   /** False if the answer may not have so many bytes more. */
   mayAnswer(bytes: number, values = 0): boolean {
     const all = bytes + VALUE_BYTES * values;
-    if (all > this.#bytes) return false;
+    if (all > this.#bytes - (this.#bytes === MAX_ANSWER_BYTES ? 0 : this.#floor)) return false;
     this.#bytes -= all;
     return true;
   }

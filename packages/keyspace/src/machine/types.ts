@@ -1,3 +1,4 @@
+import type { KvLimits } from './budget.ts';
 import type { KvItem } from './item.ts';
 import type { KvPlainCommand, KvQuery } from './operations.ts';
 
@@ -7,7 +8,7 @@ export type { KvPlainCommand, KvQuery };
  * What changes the state. Keys and values are latin1 strings: one character a byte. Times are milliseconds from the
  * group time at which the command is applied, if nothing else is said. Each is atomic.
  */
-export type KvCommand = KvPlainCommand | KvTransaction;
+export type KvCommand = (KvPlainCommand | KvTransaction) & { readonly limits?: KvLimits };
 
 /**
  * Steps that are carried out together, in order, at one group time: queries see what commands before them have done. The

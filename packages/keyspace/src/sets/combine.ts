@@ -1,4 +1,5 @@
 import type { Content, Entry } from '../entries/types.ts';
+import { type Cost, plusWork, VISIT_WORK } from '../machine/cost.ts';
 import type { Database } from '../machine/database.ts';
 import type { KvItem } from '../machine/item.ts';
 import { type KvError, OK, TOO_MUCH } from '../machine/result.ts';
@@ -35,6 +36,22 @@ export function openSets(database: Database, how: Combination, keys: readonly st
 /** Returns the sum of the sizes. */
 export function totalSize(inputs: Inputs): number {
   return inputs.reduce((sum, each) => sum + (each?.size ?? 0), 0);
+}
+
+/** Returns the cost of visiting the inputs of a combination plus, if that is within `maxWork`, the cost of its result. */
+export function combinationCost(
+  how: Combination,
+  inputs: Inputs,
+  maxWork: number,
+  resultCost: (maxWork: number) => Cost,
+): Cost {
+  const sizes = inputs.map((each) => each?.size ?? 0);
+  const candidates = how === 'diff' ? (sizes[0] ?? 0) : sizes.reduce((a, b) => Math.min(a, b), sizes[0] ?? 0);
+  // A union merges its inputs through a heap, whose depth grows with their number.
+  const visits =
+    how === 'union' ? totalSize(inputs) * (32 - Math.clz32(inputs.length)) : candidates * inputs.length;
+  const work = visits * VISIT_WORK;
+  return work > maxWork ? { work } : plusWork(resultCost(maxWork - work), work);
 }
 
 /** Yields the members of the combination in byte order. Its memory depends only on the number of inputs. */

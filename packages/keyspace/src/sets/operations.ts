@@ -1,12 +1,13 @@
 import { answerWith } from '../answer.ts';
 import { byChance, sample } from '../by-chance.ts';
+import { answerCost, costAt, FREE, plusWork, removalCost, sampleCost, storeCost } from '../machine/cost.ts';
 import { integer, list, natural, oneOf, optional, text } from '../machine/fields.ts';
 import { listQuery, operation } from '../machine/operation.ts';
 import { NO, TOO_MUCH, YES } from '../machine/result.ts';
 import { putCollection } from '../put-collection.ts';
 import { itemsOf, limitSteps, mapSteps, type Steps, valueListing } from '../reads/listing.ts';
 import { removeMembers } from '../remove-members.ts';
-import { combine, openSets } from './combine.ts';
+import { type Combination, combinationCost, combine, type Inputs, openSets } from './combine.ts';
 
 const how = oneOf(['inter', 'union', 'diff']);
 
@@ -44,6 +45,10 @@ const spop = operation({
   number: 92,
   since: 3,
   fields: { key: text, seed: natural, count: optional(natural) },
+  cost: (database, { key, count }) =>
+    costAt(database, key, 'set', (set) =>
+      plusWork(sampleCost(set, count ?? 1), removalCost('set', Math.min(count ?? 1, set.size)).work),
+    ),
   run(database, { key, seed, count }) {
     return database.change(key, 'set', (set) => {
       const chosen = byChance(database, set, seed, count ?? 1);
@@ -88,6 +93,13 @@ const sstore = operation({
   since: 3,
   grows: true,
   fields: { to: text, how, keys: list(text) },
+  cost(database, { to, how, keys }, maxWork) {
+    const sets = openSets(database, how, keys);
+    if ('kind' in sets) return FREE;
+    return combinationCost(how, sets, maxWork, (left) =>
+      storeCost(database, to, 'set', membersOf(how, sets), left),
+    );
+  },
   run(database, { to, how, keys }) {
     const sets = openSets(database, how, keys);
     if ('kind' in sets) return sets;
@@ -102,6 +114,13 @@ const scombine = listQuery({
   number: 40,
   since: 3,
   fields: { how, keys: list(text), limit: natural },
+  cost(database, { how, keys, limit }, maxWork) {
+    const sets = openSets(database, how, keys);
+    if ('kind' in sets) return FREE;
+    return combinationCost(how, sets, maxWork, (left) =>
+      answerCost(limitSteps(membersOf(how, sets), limit), left),
+    );
+  },
   list(database, { how, keys, limit }) {
     const sets = openSets(database, how, keys);
     if ('kind' in sets) return sets;
@@ -109,8 +128,7 @@ const scombine = listQuery({
       const [set] = sets;
       return valueListing(set?.size ?? 0, () => mapSteps(set?.walk() ?? [], ([member]) => member));
     }
-    const members = (): Steps<string> => mapSteps(combine(how, sets), ({ member }) => member);
-    return valueListing(null, () => limitSteps(members(), limit));
+    return valueListing(null, () => limitSteps(membersOf(how, sets), limit));
   },
 });
 
@@ -135,6 +153,8 @@ const srandom = operation({
   number: 42,
   since: 3,
   fields: { key: text, seed: natural, count: optional(integer) },
+  cost: (database, { key, count }) =>
+    costAt(database, key, 'set', (set) => sampleCost(set, Number(count ?? 1))),
   run(database, { key, seed, count }) {
     return database.read(key, 'set', (set) => {
       if (set === null) return answerWith(database, count === null ? [null] : []);
@@ -149,6 +169,10 @@ const srandom = operation({
     return valueListing(chosen.length, () => mapSteps(chosen.steps(), ([member]) => member));
   },
 });
+
+function membersOf(how: Combination, sets: Inputs): Steps<string> {
+  return mapSteps(combine(how, sets), ({ member }) => member);
+}
 
 /** Commands and queries of sets. */
 export const setCommands = [sadd, srem, spop, smove, sstore] as const;

@@ -2,13 +2,26 @@ import { answerScored } from '../answer.ts';
 import { byChance, sample } from '../by-chance.ts';
 import { memberAt, orderOf } from '../entries/collection.ts';
 import type { Content } from '../entries/types.ts';
+import {
+  answerCost,
+  costAt,
+  costAtFirst,
+  FREE,
+  plusWork,
+  rangeRemovalCost,
+  sampleCost,
+  sortingWork,
+  storeCost,
+  WRITE_WORK,
+} from '../machine/cost.ts';
 import type { Database } from '../machine/database.ts';
 import { flags, float, integer, list, natural, oneOf, optional, text, tuple } from '../machine/fields.ts';
 import { listQuery, operation } from '../machine/operation.ts';
 import { error, type KvResult, type KvScored, NONE, TOO_MUCH } from '../machine/result.ts';
 import { putCollection } from '../put-collection.ts';
 import { itemsOf, mapSteps, type Steps, scoredListing } from '../reads/listing.ts';
-import { removeMembers } from '../remove-members.ts';
+import { removeMembers, shouldRebuild } from '../remove-members.ts';
+import { combinationCost } from '../sets/combine.ts';
 import { byMember, compareScored, entriesOf, listByScore, openCombination } from './combine.ts';
 import { kept, scored } from './member.ts';
 import { type Found, findRange, type Range, range } from './range.ts';
@@ -97,11 +110,23 @@ const zremrange = operation({
   number: 103,
   since: 3,
   fields: { key: text, range },
+  cost: (database, { key, range }) =>
+    costAt(database, key, 'zset', (set) => {
+      const { from, end } = findRange(set, range);
+      return rangeRemovalCost('zset', end - from, set.size);
+    }),
   run(database, { key, range }) {
     return database.change(key, 'zset', (set) => {
-      const members = [...membersOf(set, findRange(set, range), false)];
-      removeMembers(set, members);
-      return { kind: 'integer', value: members.length };
+      const found = findRange(set, range);
+      const count = found.end - found.from;
+      if (shouldRebuild(set, count)) {
+        const before = membersOf(set, { ...found, from: 0, end: found.from }, false);
+        const after = membersOf(set, { ...found, from: found.end, end: set.size }, false);
+        set.refill([...before, ...after].sort().map((member) => [member, set.get(member) ?? '']));
+      } else {
+        removeMembers(set, [...membersOf(set, found, false)]);
+      }
+      return { kind: 'integer', value: count };
     });
   },
 });
@@ -112,14 +137,15 @@ const zpop = operation({
   number: 104,
   since: 3,
   fields: { keys: list(text), side: oneOf(['min', 'max']), count: natural },
+  cost: (database, { keys, side, count }, maxWork) =>
+    costAtFirst(database, keys, 'zset', (set) =>
+      answerCost(lookUpAll(set, membersAtEnd(set, side, count)), maxWork, WRITE_WORK.zset),
+    ),
   run(database, { keys, side, count }) {
     for (const key of keys) {
       const result = database.change(key, 'zset', (set) => {
         if (set.size === 0) return NONE;
-        const down = side === 'max';
-        const from = down ? Math.max(0, set.size - count) : 0;
-        const found = { order: set.order, from, end: Math.min(set.size, from + count) };
-        const members = [...membersOf(set, found, down)];
+        const members = [...membersAtEnd(set, side, count)];
         const answer = answerWith(database, key, set, members);
         if (answer.kind !== 'error') removeMembers(set, members);
         return answer;
@@ -145,6 +171,13 @@ const zstore = operation({
   since: 3,
   grows: true,
   fields: { to: text, ...combined },
+  cost(database, { to, ...asked }, maxWork) {
+    const open = openCombination(database, asked);
+    if (open.kind === 'error') return FREE;
+    return combinationCost(open.how, open.inputs, maxWork, (left) =>
+      storeCost(database, to, 'zset', byMember(open), left),
+    );
+  },
   run(database, { to, ...asked }) {
     const open = openCombination(database, asked);
     return open.kind === 'error'
@@ -160,6 +193,14 @@ const zstorerange = operation({
   since: 3,
   grows: true,
   fields: { to: text, key: text, range, direction, offset: natural, count: optional(natural) },
+  cost: (database, { to, key, ...asked }, maxWork) =>
+    costAt(database, key, 'zset', (set) => {
+      const page = pageOf(set, asked);
+      const work = sortingWork(page.end - page.from);
+      if (work > maxWork) return { work };
+      const members = mapSteps(membersOf(set, page, false), (member) => lookUp(set, member) as KvScored);
+      return plusWork(storeCost(database, to, 'zset', members, maxWork - work), work);
+    }),
   run(database, { to, key, ...asked }) {
     const found: KvScored[] = [];
     const result = database.read(key, 'zset', (set): KvResult => {
@@ -212,6 +253,12 @@ const zcombine = operation({
   number: 54,
   since: 3,
   fields: { ...combined, limit: natural },
+  cost(database, asked, maxWork) {
+    const open = openCombination(database, asked);
+    if (open.kind === 'error') return FREE;
+    // All members are sorted, whatever the limit is.
+    return combinationCost(open.how, open.inputs, maxWork, (left) => answerCost(byMember(open), left));
+  },
   run(database, { limit, ...asked }) {
     const open = openCombination(database, asked);
     if (open.kind === 'error') return open;
@@ -230,6 +277,7 @@ const zrandom = operation({
   number: 55,
   since: 3,
   fields: { key: text, seed: natural, count: integer },
+  cost: (database, { key, count }) => costAt(database, key, 'zset', (set) => sampleCost(set, Number(count))),
   run(database, { key, seed, count }) {
     return database.read(key, 'zset', (set) => {
       const chosen = set === null ? [] : byChance(database, set, seed, Number(count));
@@ -301,6 +349,11 @@ function pageOf(set: Content, { range, direction, offset, count }: Page): Found 
   const most = Math.min(count ?? end - from, Math.max(0, end - from - offset));
   const first = down ? end - offset - most : from + offset;
   return { order, from: first, end: first + most };
+}
+
+function membersAtEnd(set: Content, side: 'min' | 'max', count: number): Iterable<string> {
+  const from = side === 'max' ? Math.max(0, set.size - count) : 0;
+  return membersOf(set, { order: set.order, from, end: Math.min(set.size, from + count) }, side === 'max');
 }
 
 function* membersOf(set: Content, { order, from, end }: Found, down: boolean): Iterable<string> {

@@ -1,6 +1,7 @@
 import { answerWith } from '../answer.ts';
 import { type Content, TYPES } from '../entries/types.ts';
 import { MAX_VALUE_BYTES } from '../limits.ts';
+import { BYTES_PER_WORK, bytesAt, FREE } from '../machine/cost.ts';
 import type { Database } from '../machine/database.ts';
 import { expiry, integer, list, natural, oneOf, optional, rest, text, tuple } from '../machine/fields.ts';
 import { addIntegers, parseInteger } from '../machine/integer.ts';
@@ -25,6 +26,7 @@ import { mapSteps, type Steps, valueListing } from '../reads/listing.ts';
 import { MAX_DIRECT_STEPS } from '../reads/stream.ts';
 import { addDecimals, parseDecimal } from './decimal.ts';
 import { set, stringAt } from './set.ts';
+import { appendText, overwriteText } from './splice-text.ts';
 
 /** Of a value that is copied, so many bytes count as an entry that is looked at. */
 const COPIED_BYTES = 1024;
@@ -68,11 +70,12 @@ const append = operation({
   since: 1,
   grows: true,
   fields: { key: text, value: rest },
+  cost: (database, { key }) => ({ work: 0, temporaryBytes: textOrNull(database.item(key))?.length ?? 0 }),
   run(database, { key, value }) {
     return database.text(key, (item) => {
       const before = textOrNull(item) ?? '';
       if (before.length + value.length > MAX_VALUE_BYTES) return TOO_LONG;
-      database.put(key, before + value, item === undefined ? null : expiryOf(item));
+      database.put(key, appendText(before, value), item === undefined ? null : expiryOf(item));
       return { kind: 'integer', value: before.length + value.length };
     });
   },
@@ -156,6 +159,16 @@ const setrange = operation({
   since: 3,
   grows: true,
   fields: { key: text, offset: natural, value: text },
+  cost(database, { key, offset, value }) {
+    const before = textOrNull(database.item(key))?.length ?? 0;
+    const length = Math.max(before, offset + value.length);
+    if (value === '' || length > MAX_VALUE_BYTES) return FREE;
+    return {
+      work: length / BYTES_PER_WORK,
+      temporaryBytes: before,
+      retainedBytes: Math.max(0, offset - before),
+    };
+  },
   run(database, { key, offset, value }) {
     return database.text(key, (item) => {
       const before = item === undefined ? '' : textOf(item);
@@ -165,9 +178,7 @@ const setrange = operation({
       const zeros = Math.max(0, offset - before.length);
       if (!database.mayLook(Math.floor(length / COPIED_BYTES)) || !database.mayAnswer(0, zeros))
         return TOO_MUCH;
-      const after =
-        before.slice(0, offset) + '\0'.repeat(zeros) + value + before.slice(offset + value.length);
-      database.put(key, after, item === undefined ? null : expiryOf(item));
+      database.put(key, overwriteText(before, offset, value), item === undefined ? null : expiryOf(item));
       return { kind: 'integer', value: length };
     });
   },
@@ -251,6 +262,11 @@ const copy = operation({
   since: 3,
   grows: true,
   fields: { key: text, to: text, when: oneOf(['always', 'nx']) },
+  // The copy shares its memory with the original, but not after a restart.
+  cost(database, { key, to, when }) {
+    if (when === 'nx' && database.typeOf(to) !== null) return FREE;
+    return { work: 0, retainedBytes: Math.max(0, bytesAt(database, key) - bytesAt(database, to)) };
+  },
   run(database, { key, to, when }) {
     if (database.typeOf(key) === null || (when === 'nx' && database.typeOf(to) !== null)) return NO;
     return key === to ? YES : (database.copy(key, to) ?? YES);

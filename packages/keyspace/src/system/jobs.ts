@@ -1,6 +1,7 @@
 import { memberAt } from '../entries/collection.ts';
 import type { Content, Draft } from '../entries/types.ts';
 import { MAX_COLLECTION_KEY_BYTES } from '../limits.ts';
+import { BYTES_PER_WORK, costAt, WRITE_WORK } from '../machine/cost.ts';
 import { contentAt, type Database } from '../machine/database.ts';
 import {
   atLeast,
@@ -13,6 +14,7 @@ import {
   text,
   tuple,
 } from '../machine/fields.ts';
+import { textOf } from '../machine/item.ts';
 import { operation, type Sent } from '../machine/operation.ts';
 import { error, type KvResult, type KvScored, NO, YES } from '../machine/result.ts';
 import { kept, scored } from '../sorted-sets/member.ts';
@@ -95,6 +97,7 @@ export const take = operation({
   op: 'take',
   number: 113,
   since: 3,
+  shortens: true,
   step: false,
   fields: { name: text, lease: atLeast(1, milliseconds), attempts: atLeast(1, natural), count: natural },
   run({ system, time }, { name, lease, attempts, count }) {
@@ -176,6 +179,13 @@ const deadjobs = operation({
   number: 115,
   since: 3,
   fields: { name: text, ids: list(text), how: oneOf(['remove', 'revive']) },
+  // Requeuing copies each job.
+  cost: ({ system }, { name, ids, how }) =>
+    costAt(system, deadKey(name), 'zset', (dead) => {
+      const bytes =
+        how === 'remove' ? 0 : ids.reduce((sum, id) => sum + textOf(dead.get(id) ?? '').length, 0);
+      return { work: ids.length * WRITE_WORK.zset + bytes / BYTES_PER_WORK, temporaryBytes: bytes };
+    }),
   run({ system, time }, { name, ids, how }) {
     return system.change(deadKey(name), 'zset', (dead) => {
       const found = new Map<string, KeptDeadJob>();

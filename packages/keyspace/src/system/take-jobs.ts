@@ -39,6 +39,7 @@ export const takejobs = operation({
   number: 119,
   since: 4,
   step: false,
+  shortens: true,
   fields: { name: text, terms: jobTerms, count: natural, suspect: boolean },
   fallback({ name, terms, count }): Sent<typeof take> {
     const { leaseMs: lease, attempts } = effectiveTerms(NO_TERMS, terms);

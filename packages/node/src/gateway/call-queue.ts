@@ -185,7 +185,7 @@ export class CallQueue {
 
   /** A new group reaches the newest version within moments. Writes in flight may need less memory than is reserved for them. */
   #mayPassLater(call: Call, { refused }: Refusal, now: number): boolean {
-    if (refused === 'memory') return this.#inFlightBytes > 0;
+    if (refused !== 'version') return refused === 'memory' && this.#inFlightBytes > 0;
     return now < call.calledAt + Math.min(DEFAULT_TIMEOUT_MS, call.options.timeoutMs ?? DEFAULT_TIMEOUT_MS);
   }
 

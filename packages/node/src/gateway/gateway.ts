@@ -1,13 +1,35 @@
 import { RejectCommand, type SmaltiError } from '@smalti/core';
-import { growthOf, type KvCommand, needsVersion } from '@smalti/keyspace';
+import {
+  type Demands,
+  demandsOf,
+  type KvCommand,
+  type KvLimits,
+  needsVersion,
+  TOO_MUCH_WORK,
+} from '@smalti/keyspace';
 import { GroupError } from '@smalti/raft';
 import { type KvService, MEMORY_ADVICE, memoryTrouble } from '../service/index.ts';
 
 /** A write may exceed the free memory by this much. Small writes then fill a voter completely, so its status reports that it is full. */
 const MAX_OVERSHOOT_BYTES = 1024 * 1024;
+/** One command may do this much work, about half a second, for each second of the election timeout. */
+const MAX_WORK = 400_000;
+const DEFAULT_ELECTION_MS = 1_000;
+/** The work of decoding and applying one key or member that a command names. */
+const ELEMENT_WORK = 4;
+/** The memory of one key or member of a decoded command. */
+const DECODED_ELEMENT_BYTES = 64;
+/** A command may exceed the limit by this share of it while it runs. So deletes work when a voter is full. */
+const SPARE_SHARE = 1 / 16;
+/** Commands whose growth depends on the state may take this share of the free memory. While one is in flight, others get the rest. */
+const ALLOWANCE_SHARE = 3 / 4;
+/** The allowance while no voter has reported its memory. */
+const UNLIMITED_BYTES = 2 ** 48;
+/** The machine version that introduced limits in log entries. */
+const LIMITS_SINCE = 4;
 
 /** The parts of a node that the gateway reads. */
-export type GatewayDeps = Pick<KvService, 'group' | 'machine' | 'memory' | 'metrics'>;
+export type GatewayDeps = Pick<KvService, 'group' | 'machine' | 'memory' | 'metrics' | 'electionMinMs'>;
 
 /** A command that may be sent. Its sender must pass this to {@link Gateway.release} when the command has settled. */
 export interface Admitted {
@@ -16,18 +38,23 @@ export interface Admitted {
   readonly command: KvCommand;
   /** The memory that is reserved for the command. */
   readonly bytes: number;
+  /** True if the command may draw on an allowance. */
+  readonly hasAllowance: boolean;
 }
 
 /** The reason why a command must not be sent. */
 export type Refusal =
   | { readonly refused: 'version'; readonly op: string; readonly version: number }
-  | { readonly refused: 'memory'; readonly bytes: number };
+  | { readonly refused: 'memory' | 'work' };
 
-/** Checks the machine version and the memory budget for every command, whether it comes from the typed API, RESP or HTTP. */
+const CODES = { version: 'REJECTED', memory: 'OUT_OF_MEMORY', work: 'COMMAND_TOO_LARGE' } as const;
+
+/** Checks the machine version, the memory budget and the work limit for every command, whether it comes from the typed API, RESP or HTTP. */
 export class Gateway {
   readonly #deps: GatewayDeps;
   #version = 1;
   #reservedBytes = 0;
+  #allowancesInFlight = 0;
 
   constructor(deps: GatewayDeps) {
     this.#deps = deps;
@@ -43,40 +70,74 @@ export class Gateway {
   /** Decides whether a command may be sent now, and reserves the memory that it may need. */
   admit(command: KvCommand): Admitted | Refusal {
     let version: number;
-    let bytes: number;
+    let demands: Demands;
     try {
       version = needsVersion(command);
-      bytes = growthOf(command);
+      demands = demandsOf(command);
     } catch {
       // The codec cannot encode this command either, so the group rejects it with `ENCODING`.
-      return { refused: null, command, bytes: 0 };
+      return { refused: null, command, bytes: 0, hasAllowance: false };
     }
     if (version > this.#version && version > this.version)
       return { refused: 'version', op: command.op, version };
+    const { bytes, elements, dependsOnState } = demands;
+    const work = this.#maxWork - elements * ELEMENT_WORK;
+    if (work < 0) return { refused: 'work' };
+    const free = this.#freeBytes();
     if (bytes > 0) {
-      const free = this.#freeBytes() - this.#reservedBytes;
-      if (free <= 0 || bytes > free + MAX_OVERSHOOT_BYTES) return { refused: 'memory', bytes };
-      this.#reservedBytes += bytes;
+      const share = this.#allowancesInFlight > 0 && !dependsOnState ? 1 - ALLOWANCE_SHARE : 1;
+      const left = free * share - this.#reservedBytes;
+      if (left <= 0 || bytes > left + MAX_OVERSHOOT_BYTES) return { refused: 'memory' };
+    } else if (elements > 0 && elements * DECODED_ELEMENT_BYTES > free + this.#spareBytes) {
+      return { refused: 'memory' };
     }
-    return { refused: null, command, bytes };
+    if (!dependsOnState) return this.#reserve(command, bytes, false);
+    const limits = this.#limits(work, free - this.#reservedBytes - bytes);
+    if (this.version >= LIMITS_SINCE) return this.#reserve({ ...command, limits }, bytes, bytes > 0);
+    // Older members cannot enforce limits, so the best that can be done is to check them on this node's state.
+    const growth = this.#deps.machine.estimate(command, limits);
+    if (typeof growth === 'number') return this.#reserve(command, bytes + growth, false);
+    return { refused: growth === TOO_MUCH_WORK ? 'work' : 'memory' };
   }
 
   /** Ends the reservation of a command that has settled, or that was not sent after all. */
-  release({ bytes }: Admitted): void {
+  release({ bytes, hasAllowance }: Admitted): void {
     this.#reservedBytes -= bytes;
+    if (hasAllowance) this.#allowancesInFlight -= 1;
+  }
+
+  #reserve(command: KvCommand, bytes: number, hasAllowance: boolean): Admitted {
+    this.#reservedBytes += bytes;
+    if (hasAllowance) this.#allowancesInFlight += 1;
+    return { refused: null, command, bytes, hasAllowance };
+  }
+
+  #limits(work: number, freeBytes: number): KvLimits {
+    const allowance = Math.floor(Math.min(Math.max(0, freeBytes) * ALLOWANCE_SHARE, UNLIMITED_BYTES));
+    return { work, allowance, spent: this.#deps.machine.spentBytes, spare: this.#spareBytes };
+  }
+
+  get #maxWork(): number {
+    const scale = Math.max(1, (this.#deps.electionMinMs ?? 0) / DEFAULT_ELECTION_MS);
+    return Math.min(Math.floor(MAX_WORK * scale), 2 ** 32 - 1);
+  }
+
+  get #spareBytes(): number {
+    return Math.floor(Math.max((this.#memory?.tightest?.limit ?? 0) * SPARE_SHARE, MAX_OVERSHOOT_BYTES));
   }
 
   /** Records in the metrics that a caller received this refusal. */
   count({ refused }: Refusal): void {
-    const code = refused === 'memory' ? 'OUT_OF_MEMORY' : 'REJECTED';
-    this.#deps.metrics?.meter.count('group.errors', 1, { code });
+    this.#deps.metrics?.meter.count('group.errors', 1, { code: CODES[refused] });
   }
 
   /** Counts a refusal, and returns the error for its caller. */
   errorOf(refusal: Refusal): SmaltiError {
     this.count(refusal);
-    if (refusal.refused === 'memory') {
-      return new GroupError('OUT_OF_MEMORY', this.#shortage(refusal.bytes), { outcome: 'not-applied' });
+    if (refusal.refused !== 'version') {
+      const text =
+        refusal.refused === 'memory' ? this.#shortage() : TOO_MUCH_WORK.message.replace('ERR ', '');
+      return new GroupError(CODES[refusal.refused], text, { outcome: 'not-applied' });
     }
     const message = `${refusal.op} needs version ${refusal.version} of the state machine`;
     return new GroupError(
@@ -98,15 +159,14 @@ export class Gateway {
   #freeBytes(): number {
     const memory = this.#memory;
     if (memory === undefined) return Number.POSITIVE_INFINITY;
-    return memory.full.length > 0 ? 0 : (memory.tightest?.bytes ?? Number.POSITIVE_INFINITY);
+    return memory.full.length > 0 ? 0 : Math.max(0, memory.tightest?.bytes ?? Number.POSITIVE_INFINITY);
   }
 
-  #shortage(bytes: number): string {
+  #shortage(): string {
     const memory = this.#memory;
-    const free = Math.max(0, this.#freeBytes() - this.#reservedBytes);
     return (
       memoryTrouble(memory) ??
-      `${memory?.tightest?.voter} has no memory left for this write, which may need ${bytes} bytes while ${free} are free: ${MEMORY_ADVICE}`
+      `${memory?.tightest?.voter} has no memory left for a write of this size: ${MEMORY_ADVICE}`
     );
   }
 }

@@ -102,7 +102,7 @@ export class NodeMemory implements KvMemory {
       this.#reportedState = memory;
     }
     if (reported === null || memory <= this.#reportedState) return reported;
-    return { voter: reported.voter, bytes: reported.bytes - (memory - this.#reportedState) };
+    return { ...reported, bytes: reported.bytes - (memory - this.#reportedState) };
   }
 
   close(): void {

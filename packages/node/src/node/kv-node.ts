@@ -63,6 +63,7 @@ export interface Telemetry {
 export class KvNode implements KvService {
   node: KvService['node'];
   readonly machine = new KvMachine();
+  readonly electionMinMs: number | undefined;
   group: KvGroup | null = null;
   readonly scheduler = new NodeScheduler();
   checkpoints: KvService['checkpoints'] = null;
@@ -91,7 +92,8 @@ export class KvNode implements KvService {
   /** Those who wait for the log to be open. */
   readonly #early = new Set<() => void>();
 
-  protected constructor({ id, listen, resp, http }: MemberSettings, parts: NodeParts) {
+  protected constructor({ id, listen, resp, http, timing }: MemberSettings, parts: NodeParts) {
+    this.electionMinMs = timing.electionMinMs;
     this.#parts = { ...DEFAULT_PLUGINS, ...parts };
     this.node = { id, version: VERSION, listen, resp: resp ?? '', http: http ?? '' };
   }

@@ -6,8 +6,8 @@ export interface KvMemory {
   readonly use: MemoryUse;
   /** The voters that have reached their limit. While there is one, writes that need memory are refused. */
   readonly full: readonly string[];
-  /** The voter with the least free memory, and its free bytes; null or absent if that is unknown. */
-  readonly tightest?: { readonly voter: string; readonly bytes: number } | null;
+  /** The voter with the least free memory, its free bytes and its limit; null or absent if that is unknown. */
+  readonly tightest?: { readonly voter: string; readonly bytes: number; readonly limit: number } | null;
 }
 
 export const MEMORY_ADVICE = 'delete keys, let workers drain the queues, or give the node more memory';

@@ -39,6 +39,8 @@ export interface KvService {
   readonly exposed?: string | null;
   /** Null or absent where nobody looks at it, and then nothing is refused for want of it. */
   readonly memory?: KvMemory | null;
+  /** The shortest election timeout, if it is not the default. A longer one allows larger commands. */
+  readonly electionMinMs?: number | undefined;
   /** Until when its certificate is good, and whether clients may come without TLS; null or absent if it has none. */
   readonly tls?: { readonly until: Date; readonly optional: boolean } | null;
   /** What is known of the whole cluster; null or absent where nobody looks at it. */

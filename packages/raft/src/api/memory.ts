@@ -51,4 +51,5 @@ export interface FreeMemory {
   readonly voter: PeerId;
   /** The limit minus the use, as last reported. It is 0 or less if the voter is full. */
   readonly bytes: number;
+  readonly limit: number;
 }

@@ -49,6 +49,8 @@ import type { Watches } from './watches.ts';
 /** Milliseconds of applying in one turn, and bytes read at once. */
 const SLICE_MS = 8;
 const READ_BYTES = 1024 * 1024;
+/** The rest of a batch of expensive entries is left for a later turn after this time, so that heartbeats go on. */
+const MAX_BATCH_MS = 50;
 
 /** Where applying begins: a state, and the last entry in it. */
 export interface AppliedState {
@@ -257,6 +259,7 @@ export class Applier {
    * @param read from the store: what is in memory was sealed here, or verified when it came.
    */
   #applyAll(entries: readonly Entry[], read: boolean): boolean {
+    const end = this.#clock.now() + MAX_BATCH_MS;
     for (const entry of entries) {
       if (this.#stopped) return false;
       if (entry.index !== this.#at.index + 1)
@@ -279,6 +282,7 @@ export class Applier {
       this.#parts.passed(entry);
       if (entry.term !== this.#waiting.term) this.#waiting.passed(at);
       if (entry.index >= this.#watches.next) this.#watches.reached(at);
+      if (this.#clock.now() > end) break;
     }
     this.#parts.applied(this.#at);
     return true;

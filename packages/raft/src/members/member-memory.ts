@@ -140,7 +140,8 @@ export class MemberMemory implements GroupMemory {
     let found: FreeMemory | null = null;
     for (const key of votersOf(this.#context.consensus.configuration)) {
       const bytes = this.#freeBytes(key);
-      if (bytes !== null && (found === null || bytes < found.bytes)) found = { voter: memberId(key), bytes };
+      if (bytes === null || (found !== null && found.bytes <= bytes)) continue;
+      found = { voter: memberId(key), bytes, limit: this.useOf(key)?.limit ?? 0 };
     }
     if (found?.voter !== this.tightest?.voter || found?.bytes !== this.tightest?.bytes) this.tightest = found;
   }

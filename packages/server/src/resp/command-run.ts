@@ -32,6 +32,7 @@ const SINCE = 2;
 /** What a word, and a step, may take in the log besides their bytes. */
 const WORD_BYTES = 8;
 const STEP_BYTES = 16;
+const LIMITS_BYTES = 32;
 
 /** A client that has waited for its replies so often, one after the other, is one that does. */
 const WAITS = 16;
@@ -95,7 +96,7 @@ export class CommandRun {
   /** Takes a command that was sent in these words, unless it has to be sent by itself. */
   take(command: KvCommand, words: readonly string[], answered: Answered): boolean {
     if (!this.#gathers || !isStep(command)) return false;
-    let bytes = STEP_BYTES;
+    let bytes = STEP_BYTES + (command.limits === undefined ? 0 : LIMITS_BYTES);
     for (const word of words) bytes += WORD_BYTES + word.length;
     if (this.#steps.bytes + bytes > this.#most) this.flush();
     if (bytes > this.#most) return false;

@@ -34,7 +34,10 @@ export class Steps {
   get command(): KvCommand {
     const [only] = this.#steps;
     if (only !== undefined && this.size === 1) return only;
-    return { op: 'transaction', conditions: [], steps: this.#steps };
+    const batch = { op: 'transaction', conditions: [], steps: this.#steps } as const;
+    // Steps have no limits of their own in the log, so the newest apply to the whole batch.
+    const limits = this.#steps.findLast((step) => step.limits !== undefined)?.limits;
+    return limits === undefined ? batch : { ...batch, limits };
   }
 
   add(step: Step, bytes: number, answered: Answered): void {

@@ -150,6 +150,33 @@ describe('a burst of typed calls', () => {
   });
 });
 
+describe.each([3, 4])('at machine version %d, a command whose cost depends on the state', (version) => {
+  const copy = (to: string): KvCommand => ({ op: 'copy', key: 'big', to, when: 'always' });
+
+  it('cannot overshoot the limit, however many are in flight', async () => {
+    const { cluster, sim, leader, member, gateway, calls, ends } = await start({ join: {}, version });
+    await ends([calls.execute(set('big', 'v'.repeat(100_000)))]);
+    leader.group.memory.report({ used: 0, limit: 500_000 });
+    await sim.runFor(50);
+    const group = guardedGroup(member.group, gateway);
+    await ends(times(20, (index) => group.execute(copy(`copy ${index}`))));
+    await cluster.converge();
+    const sizes = new Set(cluster.running.map(({ machine }) => machine.size));
+    expect([...sizes]).toEqual([version === 3 ? 5 : 4]);
+  });
+
+  it('is refused if it is too much work, and so is one with too many arguments', async () => {
+    const { sim, calls, ends } = await start({ version });
+    await ends([calls.execute({ op: 'sadd', key: 'set', members: ['member'] })]);
+    const steps = [{ op: 'srandom', key: 'set', seed: 1, count: -1_000_000 } as const];
+    const sample = calls.execute({ op: 'transaction', conditions: [], steps });
+    const refusal = await sim.complete(sample.then(({ result }) => JSON.stringify(result), String));
+    expect(refusal).toContain('the command is too large');
+    const del = calls.execute({ op: 'del', keys: times(100_001, () => '') });
+    expect(await ends([del])).toEqual(['COMMAND_TOO_LARGE not-applied']);
+  });
+});
+
 describe('when another voter is out of memory', () => {
   it('refuses writes on every way in, and lets locks, workers and deletes go on', async () => {
     const { sim, leader, member, gateway, ends } = await start();

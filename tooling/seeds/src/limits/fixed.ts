@@ -102,6 +102,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/core',
   ],
   'how something is done the quickest way, whatever it is': [
+    'raft/applier:MAX_BATCH_MS',
     'core/byte-writer:SHORT_BYTES',
     'raft/entry-window:MOST_FRESH_BYTES',
     'raft/entry-window:LEAST_SLAB_BYTES',

@@ -1,4 +1,4 @@
-import type { KvCommand, KvResult } from '@smalti/keyspace';
+import { type KvCommand, type KvResult, OUT_OF_MEMORY, TOO_MUCH_WORK } from '@smalti/keyspace';
 import type { Gateway, Refusal } from '@smalti/node/internal';
 import { errorReply } from '../error-reply.ts';
 import { bulk, double, failure, integer, nil, OK, type Protocol } from '../reply.ts';
@@ -7,9 +7,6 @@ import type { Call, Render } from './command.ts';
 import { ARRAY, encodeList, type Item, itemsOf, type Shape } from './shapes.ts';
 
 export const LOADING = failure('LOADING this node is opening its log; try again in a moment');
-
-/** In Redis' words. What is refused was not sent: a number that the client gave it is not used up by that. */
-const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
 
 /** Sends a command to the group. */
 export function submit(call: Call, command: KvCommand, render: Render = asItIs): null | string {
@@ -20,24 +17,28 @@ export function submit(call: Call, command: KvCommand, render: Render = asItIs):
   const { connection } = call;
   const { gateway } = connection.server;
   if (!connection.isServed) return LOADING;
+  const numbered = call.number !== undefined;
   // Each command is admitted by itself, before it joins a batch: a refused SET must not fail the DEL beside it.
   const verdict = gateway.admit(command);
   if (verdict.refused !== null) return refusalReply(gateway, command, verdict);
-  const numbered = call.number !== undefined;
   const answered: Answered = (error, result) => {
     gateway.release(verdict);
-    answer(call, result === null ? errorReply(error, numbered) : render(result, rendererOf(call)));
+    // `-OOM` promises that a client's number is not used up, which is untrue once the command is in the log.
+    if (numbered && result?.kind === 'error' && result.message === OUT_OF_MEMORY.message)
+      answer(call, failure(`ERR ${result.message}`));
+    else answer(call, result === null ? errorReply(error, numbered) : render(result, rendererOf(call)));
   };
   if (numbered || !connection.run.take(verdict.command, call.words, answered))
     connection.submit(verdict.command, answered, call.number);
   return null;
 }
 
+/** A refused command was not sent, so a number that the client gave it is not used up. */
 function refusalReply(gateway: Gateway, command: KvCommand, refusal: Refusal): string {
-  if (refusal.refused !== 'memory') return errorReply(gateway.errorOf(refusal));
+  if (refusal.refused === 'version') return errorReply(gateway.errorOf(refusal));
   gateway.count(refusal);
   const aborted = command.op === 'transaction' ? 'EXECABORT Transaction discarded because of: ' : '';
-  return failure(aborted + OUT_OF_MEMORY);
+  return failure(aborted + (refusal.refused === 'memory' ? OUT_OF_MEMORY : TOO_MUCH_WORK).message);
 }
 
 function answer(call: Call, reply: string | null): void {

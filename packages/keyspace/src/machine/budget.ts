@@ -1,0 +1,103 @@
+import { answerCost, type Cost, FREE } from './cost.ts';
+import type { Database } from './database.ts';
+import { textOf } from './item.ts';
+import type { AnyOperation } from './operation.ts';
+import { error, type KvError, OK } from './result.ts';
+import type { KvStep } from './types.ts';
+
+/**
+ * Bounds what a command may cost on the state that it meets. The gateway puts the limits into the log entry, because `apply` must not look
+ * at the memory or the clock of its process. From version 4 on.
+ */
+export interface KvLimits {
+  /** The work of all steps together, in units of about a microsecond. */
+  readonly work: number;
+  /**
+   * The bytes by which the state may grow. All commands with limits that are applied after `spent` was read draw on it, so commands that are
+   * in flight together, from any node, cannot each use the same free memory.
+   */
+  readonly allowance: number;
+  /** `KvMachine.spentBytes` when the allowance was computed. */
+  readonly spent: number;
+  /** Further bytes that a step may use only while it runs. */
+  readonly spare: number;
+}
+
+/** The result of a step that would exceed the allowance. These are the words of Redis. */
+export const OUT_OF_MEMORY = error("OOM command not allowed when used memory > 'maxmemory'.");
+/** The result of a step that would exceed the work limit. */
+export const TOO_MUCH_WORK = error(
+  'ERR the command is too large: it would block the nodes for too long. Process fewer members at a time; DEL removes a key of any size',
+);
+
+/** The hash in the system database that counts the bytes drawn from allowances, modulo {@link SPENT_MODULUS}. */
+const LEDGER_KEY = '#allowances';
+const LEDGER_FIELD = 'spent';
+const SPENT_MODULUS = 2 ** 50;
+
+/** Returns the bytes that commands have drawn from their allowances so far. */
+export function spentBytes({ system }: Database): number {
+  const spent = system.read(LEDGER_KEY, 'hash', (ledger) => Number(textOf(ledger?.get(LEDGER_FIELD) ?? '0')));
+  return typeof spent === 'number' ? spent : 0;
+}
+
+/** Records that a step has made the state larger. */
+export function spend(database: Database, bytes: number): void {
+  const spent = (spentBytes(database) + bytes) % SPENT_MODULUS;
+  database.system.change(LEDGER_KEY, 'hash', (ledger) => {
+    ledger.set(LEDGER_FIELD, String(spent));
+    return OK;
+  });
+}
+
+/** What is left of a command's limits while its steps run. */
+export class Budget {
+  readonly #spare: number;
+  #work: number;
+  #bytes: number;
+  /** The replies of earlier steps stay in memory until the last step has run. */
+  #answerBytes = 0;
+
+  constructor(database: Database, { work, allowance, spent, spare }: KvLimits) {
+    const drawn = (spentBytes(database) - (spent % SPENT_MODULUS) + SPENT_MODULUS) % SPENT_MODULUS;
+    this.#work = work;
+    this.#bytes = Math.max(0, allowance - drawn);
+    this.#spare = spare;
+  }
+
+  /** The bytes of an answer that fit, given that each is copied once. */
+  get maxAnswerBytes(): number {
+    return Math.floor((this.#bytes + this.#spare) / 2);
+  }
+
+  /** Charges a step before it runs. Returns the bytes by which it will grow the state, or the error that refuses it. */
+  charge(database: Database, operation: AnyOperation, step: KvStep): number | KvError {
+    const {
+      work,
+      temporaryBytes = 0,
+      answerBytes = 0,
+      retainedBytes = 0,
+    } = costOf(database, operation, step, this.#work);
+    if (work > this.#work) {
+      // Computing the cost took time too. Halving bounds the sum of that over any number of refused steps.
+      this.#work = Math.floor(this.#work / 2);
+      return TOO_MUCH_WORK;
+    }
+    this.#work -= work;
+    const peak = this.#answerBytes + answerBytes + temporaryBytes + retainedBytes;
+    if (retainedBytes > this.#bytes || peak > this.#bytes + this.#spare) return OUT_OF_MEMORY;
+    this.#bytes -= retainedBytes;
+    this.#answerBytes += answerBytes;
+    return retainedBytes;
+  }
+}
+
+/** A query without a `cost` of its own costs what returning its items does. */
+function costOf(database: Database, operation: AnyOperation, step: KvStep, maxWork: number): Cost {
+  if (operation.cost !== undefined) return operation.cost(database, step, maxWork);
+  const listing = operation.list?.(database, step);
+  if (listing === undefined || listing.kind === 'error') return FREE;
+  const cost = answerCost(listing.steps(), maxWork);
+  listing.release?.();
+  return cost;
+}

@@ -1,0 +1,68 @@
+import type { Priority } from './operation.ts';
+import { operationOf } from './operations.ts';
+import { canGrow } from './requirements.ts';
+import type { KvCommand, KvQuery, KvStep } from './types.ts';
+
+/** The encoding of a number, or of a string's length, takes at most this many bytes. */
+const FIELD_BYTES = 10;
+/** A new key, or a new member of a collection, takes about this much memory besides its characters. */
+const ELEMENT_BYTES = 160;
+
+/** The limits that the gateway may add to a command take at most this many bytes. */
+const LIMITS_BYTES = 32;
+
+/** Returns an upper bound of the encoded size of a command or query, without encoding it. */
+export function sizeOf(operation: KvCommand | KvQuery): number {
+  return weigh(operation) + LIMITS_BYTES;
+}
+
+/** What a command needs, as far as its arguments show it. */
+export interface Demands {
+  /** An estimate of the memory that the arguments add to the state; 0 if the command cannot grow the state. */
+  bytes: number;
+  /** The number of keys, members, conditions and steps. */
+  elements: number;
+  /** True if the work or the memory also depends on the state, so that the command needs `limits`. */
+  dependsOnState: boolean;
+}
+
+/** @throws RangeError if the machine has no such operation. */
+export function demandsOf(command: KvCommand): Demands {
+  const demands = { bytes: 0, elements: 0, dependsOnState: false };
+  if (command.op !== 'transaction') return addDemands(demands, command);
+  demands.elements = command.conditions.length + command.steps.length;
+  for (const step of command.steps) addDemands(demands, step);
+  return demands;
+}
+
+function addDemands(demands: Demands, step: KvStep): Demands {
+  const operation = operationOf(step.op);
+  let [size, elements] = [0, 0];
+  for (const name in step) {
+    const value: unknown = step[name as keyof KvStep];
+    size += weigh(value);
+    if (Array.isArray(value)) elements += value.length;
+  }
+  // Characters count twice, because a sorted set stores them twice.
+  if (canGrow(operation, step)) demands.bytes += 2 * size + ELEMENT_BYTES * (1 + elements);
+  demands.elements += elements;
+  demands.dependsOnState ||= (operation.cost ?? operation.list ?? operation.shortens) !== undefined;
+  return demands;
+}
+
+/** Returns the priority of a command. A transaction never overtakes, and is a completion if one of its steps is. */
+export function priorityOf(command: KvCommand): Priority {
+  if (command.op !== 'transaction') return operationOf(command.op).priority?.(command) ?? 'normal';
+  return command.steps.some((step) => priorityOf(step as KvCommand) === 'completion')
+    ? 'completion'
+    : 'normal';
+}
+
+function weigh(value: unknown): number {
+  if (typeof value === 'string') return FIELD_BYTES + value.length;
+  let bytes = FIELD_BYTES;
+  if (Array.isArray(value)) for (const element of value) bytes += weigh(element);
+  else if (typeof value === 'object' && value !== null)
+    for (const part of Object.values(value)) bytes += weigh(part);
+  return bytes;
+}

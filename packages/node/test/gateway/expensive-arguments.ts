@@ -1,0 +1,174 @@
+import type { KvPlainCommand, KvQuery } from '@smalti/keyspace';
+
+type Operation = KvPlainCommand | KvQuery;
+type Arguments = { readonly [Each in Operation as Each['op']]: readonly Omit<Each, 'op'>[] };
+
+/** The key, and the queue, that holds most of the data. */
+export const BIG = 'big';
+
+const MIB = 1024 * 1024;
+const MAX = 2 ** 32 - 1;
+const TERMS = { attempts: 1, leaseMs: 1, maxLostLeases: 1 };
+
+export function memberName(index: number): string {
+  return `member:${index}`;
+}
+
+export function times<T>(count: number, make: (index: number) => T): T[] {
+  return Array.from({ length: count }, (_, index) => make(index));
+}
+
+/**
+ * Lists the most expensive arguments for each operation of the table. The type has a property for each operation, so a new row must be added
+ * here. Each call builds the arguments of only one operation, because they share the small heap with the node.
+ *
+ * @param size the number of members at {@link BIG}.
+ * @param length the number of elements in a long list of arguments.
+ */
+export function expensiveArguments(
+  size: number,
+  seed: number,
+  length: number,
+): { readonly [Op in keyof Arguments]: () => Arguments[Op] } {
+  const [key, name, to] = [BIG, BIG, 'copy'];
+  const long = () => 'v'.repeat(MIB);
+  const existing = () => times(length, memberName);
+  const fresh = () => times(length, (index) => `new:${index}`);
+  const pairs = () => fresh().map((each) => [each, ''] as const);
+  const repeated = [[key], [key, key], times(1_000, () => key), [key, 'absent']];
+  const counts = [MAX, size >> 1, size >> 3, size >> 5];
+  const samples = [-(2 ** 40), -4_000_000, -100_000, ...counts].map((count) => ({ key, seed, count }));
+  const ranks = counts.flatMap((count) => [
+    { from: 0, to: count },
+    { from: count, to: -1 },
+  ]);
+  const ranges = [
+    ...ranks.map((each) => ({ by: 'rank', ...each }) as const),
+    { by: 'lex', min: null, max: memberName(5), open: { min: false, max: false } } as const,
+  ];
+  const pages = ranges.map((range) => ({ key, range, direction: 'down', offset: 0, count: null }) as const);
+  const sets = (['union', 'inter', 'diff'] as const).flatMap((how) =>
+    repeated.map((keys) => ({ how, keys })),
+  );
+  const scoredSets = sets.map((each) => ({ ...each, weights: [-1], aggregate: 'sum' }) as const);
+  const types = ['hash', 'list', 'set', 'zset'] as const;
+  const when = { nx: false, xx: false, gt: false, lt: false };
+  const lock = { name, holder: 'holder', ttl: 1_000, permits: MAX };
+  const job = { name, id: 'id', token: 1 };
+  return {
+    del: () => [{ keys: existing() }, { keys: [key] }],
+    expire: () => [
+      { key, when: 'always', in: 1e9 },
+      { key, when: 'always', in: 0 },
+    ],
+    persist: () => [{ key }],
+    flushall: () => [{}],
+    expireat: () => [{ key, when: 'always', at: 1 }],
+    exists: () => [{ keys: existing() }],
+    dbsize: () => [{}],
+    expiry: () => [{ key }],
+    scan: () => [{ after: null, count: MAX }],
+
+    set: () => [{ key, value: long(), when: 'nx', expiry: 'keep', get: true }],
+    mset: () => [{ items: pairs() }],
+    msetnx: () => [{ items: pairs() }],
+    setat: () => [{ key: to, value: long(), when: 'always', at: 2 ** 50, get: 'yes' }],
+    incrby: () => [{ key, delta: 1 }],
+    incrbyfloat: () => [{ key, delta: '1e308' }],
+    append: () => [key, to].map((each) => ({ key: each, value: long() })),
+    setrange: () =>
+      [key, to].flatMap((each) =>
+        [0, 8 * MIB, 63 * MIB].map((offset) => ({ key: each, offset, value: 'v' })),
+      ),
+    getdel: () => [{ key }],
+    getex: () => [{ key, expiry: 1e9, at: null }],
+    rename: () => [{ key, to: key, when: 'always' }],
+    copy: () => times(8, (index) => ({ key, to: `${to} ${index}`, when: 'always' })),
+    get: () => [{ key }],
+    mget: () => [{ keys: existing() }, { keys: times(length, () => key) }],
+    strlen: () => [{ key }],
+    type: () => [{ key }],
+    getrange: () => [{ key, from: 1, to: -1 }],
+    size: () => types.map((type) => ({ key, type })),
+    members: () => types.map((type) => ({ key, type, after: null, count: MAX })),
+
+    hset: () => [{ key, when: 'always', expiry: 1e9, items: pairs() }],
+    hdel: () => [{ key, fields: existing() }],
+    hexpire: () => [{ key, field: memberName(1), in: 1 }],
+    hincrby: () => [{ key, field: 'new', delta: 1 }],
+    hincrbyfloat: () => [{ key, field: 'new', delta: '1e308' }],
+    hget: () => [{ key, fields: existing() }],
+    hall: () => [{ key, what: 'both' }],
+    hrandom: () => samples,
+
+    push: () => [{ key, side: 'left', when: 'always', values: fresh() }],
+    pop: () => counts.map((count) => ({ keys: [key], side: 'right', count })),
+    lset: () => [{ key, index: size >> 1, value: long() }],
+    linsert: () => [{ key, where: 'after', pivot: 'absent', value: 'v' }],
+    lrem: () => ['absent', 'element'].map((value) => ({ key, count: 0, value })),
+    ltrim: () => ranks.map((each) => ({ key, ...each })),
+    lmove: () => [{ key, to, from: 'left', side: 'right' }],
+    splice: () => [
+      { key, index: size >> 1, remove: 0, values: fresh() },
+      ...counts.map((remove) => ({ key, index: 1, remove, values: [] })),
+    ],
+    lswap: () => [{ key, a: 0, b: -1 }],
+    lrange: () => ranks.map((each) => ({ key, ...each })),
+    lfind: () => ['absent', 'element'].map((value) => ({ key, value, rank: 1, count: 0, most: 0 })),
+
+    sadd: () => [{ key, members: fresh() }],
+    srem: () => [{ key, members: existing() }],
+    spop: () => counts.map((count) => ({ key, seed, count })),
+    smove: () => [{ key, to, member: memberName(1) }],
+    sstore: () =>
+      sets.flatMap((each) => [
+        { ...each, to },
+        { ...each, to: key },
+      ]),
+    scombine: () => sets.map((each) => ({ ...each, limit: 0 })),
+    shas: () => [{ key, members: existing() }],
+    srandom: () => samples,
+
+    zadd: () => [
+      { key, when, options: { changed: false, keep: false }, items: fresh().map((each) => [1, each, null]) },
+    ],
+    zincrby: () => [{ key, when, delta: 1, member: long() }],
+    zrem: () => [{ key, members: existing() }],
+    zremrange: () => ranges.map((range) => ({ key, range })),
+    zpop: () => counts.map((count) => ({ keys: [key], side: 'min', count })),
+    zstore: () =>
+      scoredSets.flatMap((each) => [
+        { ...each, to },
+        { ...each, to: key },
+      ]),
+    zstorerange: () => pages.map((each) => ({ ...each, to })),
+    zget: () => [{ key, members: existing() }],
+    zrange: () => pages,
+    zcount: () => ranges.map((range) => ({ key, range })),
+    zrank: () => [{ key, member: memberName(1), direction: 'down' }],
+    zcombine: () => scoredSets.map((each) => ({ ...each, limit: 1 })),
+    zrandom: () => samples,
+
+    acquire: () => [{ ...lock, note: long(), when: 'always' }],
+    release: () => [{ name, holder: 'holder' }],
+    holders: () => [{ name }],
+    lock: () => [{ ...lock, note: long(), process: 'process', since: null, next: null }],
+    abandon: () => [{ name, holder: 'holder', process: 'process' }],
+    lockturn: () => [{ name, permits: MAX, process: null, since: null }],
+    put: () => [{ name, delay: 0, payloads: fresh() }],
+    putjobs: () => [{ name, delay: 0, terms: TERMS, payloads: fresh() }],
+    take: () => [MAX, 1].map((attempts) => ({ name, lease: 1, attempts, count: MAX })),
+    takejobs: () =>
+      [MAX, 1].map((maxLostLeases) => ({
+        name,
+        terms: { ...TERMS, attempts: MAX, maxLostLeases },
+        count: MAX,
+        suspect: true,
+      })),
+    settle: () => [{ ...job, how: 'dead', delay: 0, reason: long() }],
+    bury: () => [{ ...job, reason: '', error: long() }],
+    deadjobs: () => [{ name, ids: existing(), how: 'revive' }],
+    jobs: () => [{ name, after: null, dead: MAX }],
+    guard: () => [{ keys: existing() }],
+  };
+}

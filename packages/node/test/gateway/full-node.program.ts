@@ -1,0 +1,197 @@
+/**
+ * Runs a node, fills it with one type of data, and sends it every operation with its most expensive arguments. It reports to its parent and
+ * then waits to be killed. Started again on the same directory, it reports the state that it has recovered, and deletes it.
+ */
+import { silentLogger } from '@smalti/core';
+import { type KvCommand, type KvResult, type KvStep, operations, TOO_MUCH_WORK } from '@smalti/keyspace';
+import { gatewayOf, guardedGroup } from '../../src/gateway/index.ts';
+import { openMember } from '../../src/index.ts';
+import { BIG, expensiveArguments, memberName, times } from './expensive-arguments.ts';
+
+export type DataType = keyof typeof FILLERS;
+
+export interface Plan {
+  readonly data: string;
+  readonly listen: string;
+  readonly type: DataType;
+  /** The share of the memory limit to fill. */
+  readonly share: number;
+  readonly seed: number;
+  /** Also sends each operation many times at once, and refills the node after each. */
+  readonly isThorough: boolean;
+  readonly isRestart: boolean;
+}
+
+export interface Report {
+  readonly keys: number;
+  readonly members: number;
+  readonly filledShare: number;
+  readonly refused: number;
+  /** The most CPU time that one entry took. */
+  readonly slowest: { readonly op: string; readonly ms: number };
+}
+
+const BATCH = 1_000;
+const names = (from: number) => times(BATCH, (index) => memberName(from + index));
+const FILLERS = {
+  strings: (from) => ({ op: 'mset', items: names(from).map((key) => [key, 'v'.repeat(300)]) }),
+  string: () => ({ op: 'append', key: BIG, value: 'v'.repeat(300 * BATCH) }),
+  hash: (from) => ({
+    op: 'hset',
+    key: BIG,
+    when: 'always',
+    expiry: 'never',
+    items: names(from).map((field) => [field, 'value']),
+  }),
+  list: () => ({
+    op: 'push',
+    key: BIG,
+    side: 'right',
+    when: 'always',
+    values: times(BATCH, () => 'element'),
+  }),
+  set: (from) => ({ op: 'sadd', key: BIG, members: names(from) }),
+  zset: (from) => ({
+    op: 'zadd',
+    key: BIG,
+    when: { nx: false, xx: false, gt: false, lt: false },
+    options: { changed: false, keep: false },
+    items: names(from).map((member, index) => [
+      ((from + index) * 7_919 + plan.seed) % 1_000_003,
+      member,
+      null,
+    ]),
+  }),
+  jobs: () => ({ op: 'put', name: BIG, delay: 0, payloads: times(8, () => 'v'.repeat(30_000)) }),
+} satisfies Record<string, (from: number) => KvCommand>;
+
+const plan = JSON.parse(process.argv[2] ?? '') as Plan;
+const { data, listen } = plan;
+const member = await openMember({ data, listen, key: 'the key of the full node', logger: silentLogger });
+const { machine } = member;
+const group = guardedGroup(member.group, gatewayOf(member));
+let slowest = { op: '', ms: 0 };
+let refused = 0;
+let filled = 0;
+
+async function send(command: KvCommand): Promise<KvResult | null> {
+  try {
+    const { result } = await group.execute(command, { timeoutMs: 120_000 });
+    if (
+      result.kind === 'error' &&
+      (result.message.startsWith('OOM') || result.message === TOO_MUCH_WORK.message)
+    )
+      refused++;
+    return result;
+  } catch (error) {
+    if (!['OUT_OF_MEMORY', 'COMMAND_TOO_LARGE', 'OVERLOADED'].includes((error as { code: string }).code))
+      throw error;
+    refused++;
+    return null;
+  }
+}
+
+function usedShare(): number {
+  const { used = 0, limit = 1 } = member.memory?.use ?? {};
+  return used / limit;
+}
+
+/** Garbage counts until it is collected, so the node is measured after a collection. */
+async function fill(): Promise<void> {
+  for (let rounds = 0; rounds < 3; rounds++) {
+    while (usedShare() < plan.share) {
+      const result = await send(FILLERS[plan.type](filled));
+      if (result === null || result.kind === 'error') break;
+      filled += BATCH;
+    }
+    globalThis.gc?.();
+    await send({ op: 'persist', key: 'absent' });
+  }
+}
+
+function measureEntries(): void {
+  const apply = machine.apply.bind(machine);
+  machine.apply = (command, context) => {
+    const before = process.cpuUsage();
+    const result = apply(command, context);
+    const ms = process.cpuUsage(before).user / 1_000;
+    const op = command.op === 'transaction' ? `transaction of ${command.steps[0]?.op}` : command.op;
+    if (ms > slowest.ms) slowest = { op, ms };
+    return result;
+  };
+}
+
+/** Yields each operation with each of its arguments, and whether it is a command and can be a step. */
+function* cases(): Iterable<{ step: KvStep; isCommand: boolean; isStep: boolean }> {
+  const table: Record<string, () => readonly object[]> = expensiveArguments(
+    filled,
+    plan.seed,
+    plan.isThorough ? 20_000 : 1_000,
+  );
+  for (const { op, number, step } of operations) {
+    const all = table[op]?.();
+    if (all === undefined)
+      throw new Error(`add the most expensive arguments of ${op} to expensive-arguments.ts`);
+    // The quick form takes the first arguments, which are the most expensive, and one more by the seed.
+    const chosen = plan.isThorough
+      ? all
+      : all.filter((_, index) => index === 0 || index === (plan.seed + number) % all.length);
+    for (const each of chosen)
+      yield {
+        step: { op, ...each } as KvStep,
+        isCommand: number < 16 || number > 63,
+        isStep: step !== false,
+      };
+  }
+}
+
+/** A failing last step undoes the transaction, so the node stays full. */
+async function sendAndUndo(step: KvStep, count: number): Promise<void> {
+  const fail: KvStep = { op: 'rename', key: 'absent', to: 'absent', when: 'always' };
+  await send({ op: 'transaction', conditions: [], steps: [...times(count, () => step), fail], whole: true });
+}
+
+/** Long arguments are repeated less often, because the sender shares the heap with the node. */
+function repeats(step: KvStep, max: number): number {
+  return Math.max(1, Math.min(max, Math.floor(500_000 / JSON.stringify(step).length)));
+}
+
+/** These empty the node, so they are sent after the restart. */
+const DELETING = ['del', 'expire', 'expireat', 'flushall', 'getdel'];
+
+function report(filledShare: number): void {
+  const figures: Report = { keys: machine.size, members: membersAtBig(), filledShare, refused, slowest };
+  process.send?.(figures);
+}
+
+function membersAtBig(): number {
+  const sizes = (['hash', 'list', 'set', 'zset'] as const).map((type) =>
+    machine.query({ op: 'size', key: BIG, type }),
+  );
+  return sizes.reduce((sum, size) => sum + (size.kind === 'integer' ? Number(size.value) : 0), 0);
+}
+
+process.on('disconnect', () => process.exit());
+while (member.group.status().machineVersion.inForce < machine.version)
+  await member.group.when.advanced('applied');
+if (plan.isRestart) {
+  await send({ op: 'persist', key: 'absent' });
+  report(usedShare());
+  for (const { step } of cases()) if (DELETING.includes(step.op)) await send(step as KvCommand);
+  report(usedShare());
+} else {
+  await fill();
+  const filledShare = usedShare();
+  measureEntries();
+  for (const { step, isStep } of cases()) {
+    if (isStep) await sendAndUndo(step, plan.isThorough ? repeats(step, 200) : 1);
+  }
+  for (const { step, isCommand } of cases()) {
+    if (!isCommand || DELETING.includes(step.op)) continue;
+    const before = machine.memory;
+    await Promise.all(times(plan.isThorough ? repeats(step, 10) : 1, () => send(step as KvCommand)));
+    if (plan.isThorough && machine.memory < 0.9 * before) await fill();
+  }
+  await fill();
+  report(filledShare);
+}

@@ -1,0 +1,60 @@
+import { type KvCommand, type KvStep, needsMemory, operations } from '@smalti/keyspace';
+import { expect, it } from 'vitest';
+import type { Call, RespCommand } from '../../src/resp/commands/command.ts';
+import { TABLE } from '../../src/resp/commands/table.ts';
+
+/** Arguments for the commands that do not accept `1` everywhere. */
+const ARGUMENTS: Readonly<Record<string, string>> = {
+  linsert: 'k before 1 1',
+  lmove: 'k k left left',
+  blmove: 'k k left left 1',
+  lmpop: '1 k left',
+  blmpop: '1 1 k left',
+  zmpop: '1 k min',
+  bzmpop: '1 1 k min',
+  copy: 'a b',
+  getex: 'k persist',
+  object: 'encoding k',
+  ...Object.fromEntries(
+    ['zremrangebylex', 'zrangebylex', 'zrevrangebylex', 'zlexcount'].map((name) => [name, 'k [a [a']),
+  ),
+};
+
+/** Session commands send other commands. `SMOVE` has the flags that Redis gives it, although it can create a key. */
+const EXCEPTIONS = ['smalti.session', 'smalti.exec', 'smove'];
+
+/** Returns the operation that a command sends, as `EXEC` collects it. */
+function stepOf(command: RespCommand): KvStep | undefined {
+  const given =
+    ARGUMENTS[command.name]?.split(' ') ?? Array.from({ length: Math.abs(command.arity) - 1 }, () => '1');
+  const steps: KvStep[] = [];
+  const connection = { protocol: 2, server: { machineVersion: 4 } };
+  const call = {
+    words: [command.name, ...given],
+    connection,
+    weigh() {},
+    collect: (step: KvStep) => steps.push(step),
+  };
+  command.run(call as unknown as Call);
+  return steps[0];
+}
+
+it('the flags write and denyoom of each command follow from the row of its operation', () => {
+  const commands = [...TABLE.values()].filter(
+    ({ flags, inTransaction, name }) =>
+      (flags.includes('write') || flags.includes('readonly')) &&
+      inTransaction !== 'never' &&
+      !EXCEPTIONS.includes(name),
+  );
+  const declared = commands.map(({ name, flags }) =>
+    [name, flags.includes('write'), flags.includes('denyoom')].join(),
+  );
+  const derived = commands.map((command) => {
+    const step = stepOf(command);
+    if (step === undefined) return `${command.name} sent nothing: add it to ARGUMENTS`;
+    const number = operations.find(({ op }) => op === step.op)?.number ?? 0;
+    return [command.name, number < 16 || number > 63, needsMemory(step as KvCommand)].join();
+  });
+  expect(commands.length).toBeGreaterThan(100);
+  expect(declared).toEqual(derived);
+});
