@@ -105,6 +105,18 @@ it('has the key of a file read as text and as bytes, also in a group that was fo
   expect(joined.group.status().cluster).toBe(cluster);
 });
 
+it('applies the options limits and cluster', async () => {
+  const member = await open({ limits: { maxCommandBytes: '2K' }, http: '127.0.0.1:0' });
+  const put = (bytes: number) =>
+    fetch(`http://${member.node.http}/kv/a`, { method: 'PUT', body: 'x'.repeat(bytes) });
+  expect([(await put(1_000)).ok, (await put(3_000)).status]).toEqual([true, 413]);
+  const [{ listen }, cluster] = [member.node, member.group.status().cluster ?? ''];
+  await member.close();
+
+  await expect(open({ listen, cluster: 'f'.repeat(32) })).rejects.toThrow(cluster);
+  expect((await open({ listen, cluster })).online).toBe(true);
+});
+
 it('waits for its group until it is told not to', async () => {
   const given = new AbortController();
   const listen = `127.0.0.1:${await freePort()}`;
