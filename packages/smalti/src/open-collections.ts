@@ -10,7 +10,7 @@ import {
 import { gatewayOf, TypedCalls } from '@smalti/node/internal';
 import { type LoggerLike, toLogger } from '@smalti/platform-node';
 
-/** What collections need of the machine that they run on. */
+/** The platform services that the typed API needs. */
 export interface CollectionsPlatform {
   readonly clock: Clock;
   readonly random: Random;
@@ -21,8 +21,8 @@ export interface CollectionsPlatform {
 }
 
 /**
- * The collections of a group that a program has joined by itself, with `createNode` and a `KvMachine`, which has to be the one that it
- * has joined with. Others have `openSmalti`.
+ * Returns the typed API for a group that the program has joined itself with `createNode`. `machine` must be the `KvMachine` that it
+ * joined with. Most programs use `openSmalti` instead.
  */
 export function openCollections(
   group: KvGroup,

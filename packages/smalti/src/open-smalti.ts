@@ -6,8 +6,8 @@ import { Smalti } from './smalti.ts';
 const loadProtocols = async () => (await import('@smalti/server')).protocols;
 
 /**
- * Opens this process's part in a group, and waits until the group can be read and written. A new group needs more than half of its
- * processes for that.
+ * Starts this process as a member of a Raft group, and resolves when it can read and write. That needs a majority of the group's
+ * processes.
  *
  * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open then.
  */

@@ -5,22 +5,22 @@ import { gatewayOf, guardedGroup } from '@smalti/node/internal';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import { clientOf } from './open-collections.ts';
 
-/** Where a process serves clients, with the ports that were free if any were asked for; null for nowhere. */
+/** The addresses of this process's servers, with the actual port where port 0 was given. Null if a server is not open. */
 export interface SmaltiServers {
   readonly redis: string | null;
   readonly http: string | null;
 }
 
-/** This process's part in a group, and the collections in it. */
+/** This process's membership in a group, with the typed API. */
 export class Smalti extends Collections implements AsyncDisposable {
-  /** All that the group offers: members, status, events, checkpoints. */
+  /** The Raft group: members, status, events and checkpoints. */
   readonly group: KvGroup;
   readonly servers: SmaltiServers;
-  /** Resolves if this process can take part no more, with the reason: a broken disk, say, or that the group has removed it. */
+  /** Resolves with the reason if this process cannot take part any more, for example after a disk failure or its removal from the group. */
   readonly failed: Promise<SmaltiError>;
   readonly #member: Member;
 
-  /** For `openSmalti`. */
+  /** `openSmalti` creates it. */
   constructor(member: Member, logger: Logger) {
     const platform = { clock: nodeClock, random: nodeRandom, logger };
     super(clientOf(member, platform));
@@ -32,8 +32,8 @@ export class Smalti extends Collections implements AsyncDisposable {
   }
 
   /**
-   * Ends what is done under locks and with jobs, as it is with {@link Collections.close}; lets another process lead, if this one does;
-   * answers what clients of its servers have asked, and lets go of everything. What was acknowledged stays.
+   * Drains locks and jobs as {@link Collections.close} describes. It then transfers leadership if this process leads, answers the pending
+   * requests of its servers, and closes all ports and files. The process stays a member, and acknowledged writes are kept.
    */
   override async close(options?: CloseOptions): Promise<void> {
     await super.close(options);

@@ -5,36 +5,36 @@ import type { Condition, KeyspaceClient, Placed } from '../typed/keyspace-client
 import { type InTransaction, isUnfit, isWrite } from './in-transaction.ts';
 import { type Source, sourceOf } from './sources.ts';
 
-/** What the work of a transaction is given. */
+/** The `tx` that a transaction's function receives. */
 export interface Transaction {
-  /** A collection as a part of it. @throws SmaltiError `BAD_OPTION` */
+  /** Returns a view of the collection whose reads and writes belong to this transaction. @throws SmaltiError `BAD_OPTION` */
   on<C extends object>(collection: C): InTransaction<C>;
-  /** The job is done, and gone, if this is applied; and this is applied only if no other worker has the job. */
+  /** Acknowledges the job with this transaction, which is applied only if no other worker has the job. */
   done(job: Job<unknown>): void;
 }
 
-/** What a transaction does. */
+/** The function of a transaction. */
 export type TransactionWork = (tx: Transaction) => unknown;
 
-/** A step, and for errors what has asked for it: `set of map users`. */
+/** A step, with the call that made it for error messages: `set of map users`. */
 export interface WrittenStep {
   readonly what: string;
   readonly step: KvStep;
 }
 
-/** A call that writes. Its steps are there once its values are encoded, which may take its time. */
+/** A call that writes. Its steps are complete once its values are encoded, which an asynchronous schema delays. */
 interface Call {
   readonly what: string;
   readonly steps: readonly KvStep[];
   readonly failure: Promise<{ readonly error: unknown } | null>;
 }
 
-/** Of results of steps, which nobody sees. */
+/** A placeholder position for writes within a transaction, whose results the program never sees. */
 const AT = Object.freeze({ index: 0, term: 0 }) as Placed['at'];
 
-/** What a transaction has read and is to write, at one try. */
+/** The reads and writes of one run of a transaction's function. */
 export class Attempt implements Transaction {
-  /** What has to hold, and is not read again if it does not. */
+  /** The conditions whose failure ends the transaction instead of retrying it. */
   readonly needed: Condition[] = [];
   /** The conditions that everything which was read is unchanged. */
   readonly read: Condition[] = [];
@@ -46,7 +46,7 @@ export class Attempt implements Transaction {
   readonly #reads = new Set<string>();
   #over = false;
 
-  /** @param upToDate resolves when this process has all that was acknowledged before the transaction. */
+  /** @param upToDate resolves when this process has applied every write that was acknowledged before the transaction. */
   constructor(client: KeyspaceClient, upToDate: () => Promise<Placed>) {
     this.#client = client;
     this.#upToDate = upToDate;
@@ -70,7 +70,7 @@ export class Attempt implements Transaction {
     this.#calls.push({ what, steps: [job.ending], failure: Promise.resolve(null) });
   }
 
-  /** Gives what is to be written, in the order of the calls. */
+  /** Runs the function, and returns its writes in call order. */
   async run(work: TransactionWork): Promise<readonly WrittenStep[]> {
     try {
       await work(this);
@@ -90,7 +90,7 @@ export class Attempt implements Transaction {
     return this.read.find((each) => !this.#client.holds(each));
   }
 
-  /** What was written is applied. */
+  /** Called when the transaction was applied. */
   applied(): void {
     for (const job of this.#jobs) job.endedElsewhere();
   }
@@ -117,7 +117,7 @@ export class Attempt implements Transaction {
     return undefined;
   }
 
-  /** What nobody waits for cannot decide anything. */
+  /** Tracks a pending read: one that the function does not await cannot have influenced its writes, and is an error. */
   #noted(what: string, answer: unknown): unknown {
     if (!(answer instanceof Promise)) return answer;
     const over = (): void => void this.#reads.delete(what);
@@ -159,7 +159,7 @@ export class Attempt implements Transaction {
   }
 }
 
-/** Takes the steps of a call, and tells it nothing. */
+/** Returns a client that collects the steps of a call and returns placeholder results. */
 function writing(what: string, steps: KvStep[], logger: Logger): KeyspaceClient {
   return only(what, {
     logger,
@@ -174,12 +174,12 @@ function writing(what: string, steps: KvStep[], logger: Logger): KeyspaceClient 
       steps.push(...command.steps);
       return { result: { kind: 'results', results: command.steps.map(() => OK) }, at: AT };
     },
-    // Where there is nothing to write, a call asks for the present position.
+    // An empty write queries the current log index.
     query: async () => ({ result: OK, at: AT }),
   });
 }
 
-/** That the members that a query names stay as they are, or else all that is at its keys. */
+/** Returns the conditions that the members which a query names are unchanged, or its whole keys if it names none. */
 function conditionsOn(what: string, query: KvQuery, client: KeyspaceClient): readonly Condition[] {
   if ('keys' in query) return query.keys.map((key) => client.conditionOn(key));
   if (!('key' in query)) throw unfit(what);
@@ -190,7 +190,7 @@ function conditionsOn(what: string, query: KvQuery, client: KeyspaceClient): rea
     : members.map((member) => client.conditionOn(key, member));
 }
 
-/** A client that can do this alone: whoever asks it for anything else is no part of a transaction. */
+/** Returns a client with only these members. A method that uses another cannot be part of a transaction. */
 function only(what: string, allowed: Partial<KeyspaceClient>): KeyspaceClient {
   return new Proxy(allowed as KeyspaceClient, {
     get(client, name) {

@@ -1,4 +1,4 @@
-/** Methods of collections that write: within a transaction they are done together, at its end. */
+/** The methods that write. A transaction applies them together at its end. */
 const WRITES = [
   'add',
   'clear',
@@ -26,14 +26,14 @@ const WRITES = [
 
 type Write = (typeof WRITES)[number];
 
-/** Those that wait, or are transactions themselves. */
+/** The methods that wait, or are transactions themselves. */
 const UNFIT = ['compareExchange', 'dead', 'take', 'update', 'wait', 'watch', 'work'] as const;
 
 type Unfit = (typeof UNFIT)[number];
 
 /**
- * A collection within a transaction. What reads is as it is elsewhere. What writes gives nothing back: it is done at the end, and what it
- * would tell is known to whoever has read before.
+ * A collection within a transaction. Reads work as usual. Writes return nothing, because they are applied at the end of the
+ * transaction.
  */
 export type InTransaction<C> = {
   readonly [Name in Exclude<keyof C, Unfit>]: Name extends Write

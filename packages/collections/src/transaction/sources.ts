@@ -1,12 +1,12 @@
 import { SmaltiError } from '@smalti/core';
 import type { KeyspaceClient } from '../typed/keyspace-client.ts';
 
-/** How a collection came to be. */
+/** The origin of a collection handle. */
 export interface Source {
   readonly client: KeyspaceClient;
-  /** For errors: `map users`. */
+  /** Names the collection in messages: `map users`. */
   readonly where: string;
-  /** Makes the same one, which asks another client. */
+  /** Creates a handle to the same collection on another client. */
   readonly make: (client: KeyspaceClient) => object;
 }
 

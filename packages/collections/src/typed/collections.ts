@@ -44,8 +44,8 @@ const CLOSE_OPTIONS: OptionNames<CloseOptions> = { timeoutMs: true };
 const CLOSE_MS = 5_000;
 
 /**
- * Collections that all members of a group have. They are made by their names, as often as one likes: what is in them is in the
- * keyspace, where clients of the Redis protocol see it, too.
+ * The typed API of a group. Each method returns a cheap handle to the collection of that name. The data is stored in the
+ * keyspace, where Redis clients see it too.
  */
 export class Collections {
   readonly #client: KeyspaceClient;
@@ -144,8 +144,8 @@ export class Collections {
    * }
    * ```
    *
-   * @throws SmaltiError `REJECTED` if something cannot be written, `TIMEOUT` if others come between each time, `BAD_OPTION`; and what `work`
-   * throws, and those of the group. Nothing is written then, unless `outcome` is `unknown`.
+   * @throws SmaltiError `REJECTED` if a write fails, `TIMEOUT` if conflicts last too long, `BAD_OPTION`, or an error of the group; and what
+   * `work` throws. Nothing is written then, unless `outcome` is `unknown`.
    */
   transaction(work: TransactionWork, options?: TransactionOptions): Promise<Transacted> {
     return transact(this.#client, work, options);

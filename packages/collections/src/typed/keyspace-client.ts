@@ -8,33 +8,33 @@ import {
   type KvResult,
 } from '@smalti/keyspace';
 
-/** How long a call may take, and what ends it before. */
+/** The timeout and the abort signal of a call. */
 export interface CallOptions {
   readonly signal?: AbortSignal;
-  /** In milliseconds. Default 10,000. */
+  /** In milliseconds. By default a call times out after ten seconds without progress. */
   readonly timeoutMs?: number;
 }
 
 export const CALL_OPTIONS: OptionNames<CallOptions> = { signal: true, timeoutMs: true };
 
-/** How fresh an answer has to be: see `Consistency` of `@smalti/raft`. */
+/** How fresh a read must be: see `Consistency` of `@smalti/raft`. */
 export type ReadConsistency = 'strong' | 'weak' | { readonly maxAgeMs: number };
 
-/** How something is read. */
+/** The options of a read. */
 export interface ReadOptions extends CallOptions {
-  /** Default `strong`: the answer sees all that was acknowledged anywhere before the call. */
+  /** Default `strong`, which is linearizable: the read sees every write that was acknowledged anywhere before the call. */
   readonly consistency?: ReadConsistency;
 }
 
 export const READ_OPTIONS: OptionNames<ReadOptions> = { ...CALL_OPTIONS, consistency: true };
 
-/** A result, and the position that it is of. */
+/** A result, with the log position at which it was computed. */
 export interface Placed {
   readonly result: KvResult;
   readonly at: Cursor;
 }
 
-/** What collections need of the group whose keyspace they are in. */
+/** The connection of the typed API to a group that runs the keyspace. */
 export interface KeyspaceClient {
   execute(command: KvCommand, options?: CallOptions): Promise<Placed>;
   /**
@@ -43,7 +43,7 @@ export interface KeyspaceClient {
    */
   readonly downgrades?: true;
   query(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): Promise<Placed>;
-  /** What this process has in memory. */
+  /** Runs a query on the local copy. */
   peek(query: KvQuery): KvResult;
   /**
    * Optional. Yields the result of a query in parts, all from one snapshot, and lets other work run in between. A list can be cut anywhere,
@@ -52,57 +52,57 @@ export interface KeyspaceClient {
   pages?(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): AsyncIterable<KvResult>;
   /** Optional. Like `peek`, but yields the result as `pages` does, from a snapshot that it takes at once. The caller must start iterating. */
   peekPages?(query: KvQuery): AsyncIterable<KvResult>;
-  /** That a key, or that member of it, goes on holding what this process has of it. */
+  /** Returns the condition that a key, or one member of it, keeps the value that it has in the local copy. */
   conditionOn(key: string, member?: string): KvCondition;
-  /** True if that is so in what this process has. */
+  /** Returns true if the condition holds in the local copy. */
   holds(condition: KvCondition): boolean;
-  /** What happened lately in this process's copy. */
+  /** The recent changes of the local copy. */
   readonly changes: Changes;
-  /** The same, where locks and queues of work are. */
+  /** The recent changes of the system database, which holds locks and job queues. */
   readonly systemChanges: Changes;
   readonly clock: Clock;
   readonly random: Random;
-  /** Aborts when this process leaves the group: nothing can be asked here any more. */
+  /** Aborts when this process leaves the group. All calls fail from then on. */
   readonly ended: AbortSignal;
   readonly logger: Logger;
-  /** Group time now, in milliseconds; null while this process does not know it. */
+  /** Returns the current group time in milliseconds; null while this process does not know it. */
   time(): number | null;
-  /** The place in the log of the last entry that was applied in this process. */
+  /** Returns the index of the last log entry that this process has applied. */
   applied(): number;
-  /** Resolves when that entry of the log was applied in this process. */
+  /** Resolves when this process has applied the log entry at that index. */
   reaches(at: number, options?: CallOptions): Promise<unknown>;
 }
 
-/** What a transaction can ask for: that something is as it was when one looked. */
+/** A condition of a transaction: that a value is unchanged, or that a lock or a job is still held. */
 export type Condition = KvCondition;
 
-/** What was seen, and that it is still so. */
+/** A value that was read, with the condition that it is unchanged. */
 export interface Seen<V> {
-  /** What was acknowledged up to there is in it. */
+  /** The read includes all writes up to this log index. */
   readonly at: number;
-  /** Undefined if there was nothing. */
+  /** Undefined if there was no value. */
   readonly value: V | undefined;
   readonly unchanged: Condition;
 }
 
-/** What became of a change. */
+/** The result of a write. */
 export interface Changed {
-  /** Its place in the log: `reaches` waits for it in another process. */
+  /** Its log index. Pass it to `reaches` to wait for the write in another process. */
   readonly at: number;
-  /** False if everything was as it should be already, or a condition did not hold. */
+  /** False if the write had no effect, or its condition failed. */
   readonly changed: boolean;
 }
 
-/** What became of an exchange. */
+/** The result of `compareExchange`. */
 export interface Exchanged<V> {
   readonly at: number;
   readonly exchanged: boolean;
-  /** What is there now. */
+  /** The value after the call. */
   readonly current: V | undefined;
 }
 
 /**
- * A check of what is written, from any library that knows Standard Schema (https://standardschema.dev): Zod, Valibot, ArkType.
+ * A validator for written values, from any library that implements Standard Schema (https://standardschema.dev): Zod, Valibot, ArkType.
  */
 export interface Schema<V> {
   readonly '~standard': {
@@ -122,14 +122,14 @@ type SchemaResult<V> =
       }[];
     };
 
-/** What the values of a collection are. */
+/** How the values of a collection are encoded and validated. */
 export interface ValueOptions<V> {
   /**
    * Default: JSON, which `redis-cli` can show; for a set, text. `textCodec` suits text that Redis clients write, `bytesCodec` bytes, and
    * `cborCodec()` values that JSON loses, such as a `Map`.
    */
   readonly codec?: Codec<V>;
-  /** Looks at each value before it is written. */
+  /** Validates each value before it is written. */
   readonly schema?: Schema<V>;
 }
 

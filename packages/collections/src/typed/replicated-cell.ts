@@ -32,9 +32,9 @@ import {
   watch,
 } from './watch.ts';
 
-/** How a cell is written. */
+/** The options of `set` on a cell. */
 export interface CellOptions extends CallOptions {
-  /** The value is gone after so many milliseconds of the group's time. Default: it stays. */
+  /** The value expires after this many milliseconds of group time. Default: no TTL. */
   readonly ttlMs?: number;
 }
 
@@ -45,10 +45,10 @@ interface CellWritten<V> extends Positioned {
   readonly value: V;
 }
 
-/** What happened to a cell. `at` is the place in the log. */
+/** A change of a cell, as `watch` yields it. */
 export type CellChange<V> = CellWritten<V> | Cleared | Lagged<V>;
 
-/** One value that all members of a group have: the string of that name, for clients of the Redis protocol. */
+/** A single replicated value. Redis clients see it as the string of that name. */
 export class ReplicatedCell<V> {
   readonly #at: StoredKey;
   readonly #values: Values<V>;
@@ -58,7 +58,7 @@ export class ReplicatedCell<V> {
     this.#values = new Values(this.#at, options);
   }
 
-  /** Resolves when a majority has it on disk, and this process in memory. */
+  /** Writes the value. Resolves when a majority has it on disk and this process has applied it. */
   async set(value: V, options: CellOptions = {}): Promise<Changed> {
     const read = this.#at.options(options, CELL_OPTIONS);
     const call = callOf(read);
@@ -123,11 +123,11 @@ export class ReplicatedCell<V> {
   async see(options: ReadOptions = {}): Promise<Seen<V>> {
     const { key, client } = this.#at;
     const { at } = await this.#at.query({ op: 'get', key }, options);
-    // What this process has by now, which may be newer: it is read, and named as the condition, in one go.
+    // The local copy may be newer than the query's result, so the value and its condition are both taken from that copy.
     return { at: at.index, value: this.peek(), unchanged: client.conditionOn(key) };
   }
 
-  /** What a transaction can ask for: that the value is still what it is now. */
+  /** Returns a condition that stops a transaction if the value changes from now on. */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#at.unchanged(options);
   }
@@ -148,7 +148,7 @@ export class ReplicatedCell<V> {
     return this.#read(textIn((await this.#at.query({ op: 'get', key: this.#at.key }, options)).result));
   }
 
-  /** What this process has in memory, at once: another node may know newer. */
+  /** Reads the local copy synchronously. The result may be stale. */
   peek(): V | undefined {
     return this.#read(textIn(this.#at.peek({ op: 'get', key: this.#at.key })));
   }

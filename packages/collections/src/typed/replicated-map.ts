@@ -32,11 +32,11 @@ import {
   watch,
 } from './watch.ts';
 
-/** How an entry of a map is written. */
+/** The options of `set` and `extend` on a map. */
 export interface EntryOptions extends CallOptions {
-  /** It is gone after so many milliseconds of the group's time. Default: it stays. */
+  /** The entry expires after this many milliseconds of group time. Default: no TTL. */
   readonly ttlMs?: number;
-  /** Only where there is nothing yet, or only where there is something. Default: always. */
+  /** Writes only new entries, or only existing ones. Default: both. */
   readonly if?: 'absent' | 'present';
 }
 
@@ -48,10 +48,10 @@ type MapEntryChange<V> = Positioned &
     | { readonly type: 'delete'; readonly key: string }
   );
 
-/** What happened in a map. `at` is the place in the log. */
+/** A change of a map, as `watch` yields it. */
 export type MapChange<V> = MapEntryChange<V> | Cleared | Lagged<ReadonlyMap<string, V>>;
 
-/** A map that all members of a group have: the hash of that name, for clients of the Redis protocol. */
+/** A replicated map. Redis clients see it as the hash of that name. */
 export class ReplicatedMap<V> {
   readonly #at: StoredKey;
   readonly #values: Values<V>;
@@ -61,12 +61,12 @@ export class ReplicatedMap<V> {
     this.#values = new Values(this.#at, options);
   }
 
-  /** Resolves when a majority has it on disk, and this process in memory. */
+  /** Writes the value. Resolves when a majority has it on disk and this process has applied it. */
   set(key: Name, value: V, options: EntryOptions = {}): Promise<Changed> {
     return this.extend([[key, value]], options);
   }
 
-  /** All entries at once, or none. */
+  /** Writes all entries atomically. */
   async extend(entries: Iterable<readonly [Name, V]>, options: EntryOptions = {}): Promise<Changed> {
     const read = this.#at.options(options, ENTRY_OPTIONS);
     const call = callOf(read);
@@ -160,12 +160,12 @@ export class ReplicatedMap<V> {
     const { key: map } = this.#at;
     const member = this.#at.member(key);
     const { result, at } = await this.#at.query({ op: 'hget', key: map, fields: [member] }, options);
-    // What is stored is compared there: it may have been written in another way, and mean the same.
+    // The condition holds the stored bytes, because encoding the value again could give different ones.
     const held = valuesOf(result)[0] ?? null;
     return { at: at.index, value: this.#read(held, member), unchanged: { key: map, member, held } };
   }
 
-  /** What a transaction can ask for: that the whole map is still as it is now. What is read from now on is covered by it. */
+  /** Returns a condition that stops a transaction if the map changes from now on. It covers all later reads. */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#at.unchanged(options);
   }
@@ -175,7 +175,7 @@ export class ReplicatedMap<V> {
     return this.#read(valuesOf((await this.#at.query(query, options)).result)[0] ?? null, query.fields[0]);
   }
 
-  /** What this process has in memory, at once: another node may know newer. */
+  /** Reads the local copy synchronously. The result may be stale. */
   peek(key: Name): V | undefined {
     const query = { op: 'hget', key: this.#at.key, fields: [this.#at.member(key)] } as const;
     return this.#read(valuesOf(this.#at.peek(query))[0] ?? null, query.fields[0]);

@@ -13,10 +13,10 @@ import { StoredKey } from './stored-key.ts';
 import type { Name } from './texts.ts';
 import { Values } from './values.ts';
 
-/** A place in the log that is never reached: who waits for it is told when there is no use in waiting any more. */
+/** This log index is never reached, so a wait for it ends only with its timeout, its signal or the group. */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
-/** One value that is written once: the first one wins, and stays. For clients of the Redis protocol a string that was set with NX. */
+/** A value that is written once: the first write wins. Redis clients see it as a string that was set with NX. */
 export class ReplicatedOnce<V> {
   readonly #at: StoredKey;
   readonly #values: Values<V>;
@@ -28,7 +28,7 @@ export class ReplicatedOnce<V> {
     this.#cell = new ReplicatedCell(client, name, options);
   }
 
-  /** `exchanged` is false if another was first; `current` is what is there, whoever wrote it. */
+  /** Writes the value unless there is one. `exchanged` is false if another write came first, and `current` is the value that won. */
   async set(value: V, options: CallOptions = {}): Promise<Exchanged<V>> {
     const encoded = this.#values.toStored(value);
     const stored = typeof encoded === 'string' ? encoded : await encoded;
@@ -50,7 +50,7 @@ export class ReplicatedOnce<V> {
     return this.#cell.get(options);
   }
 
-  /** What this process has in memory, at once: another node may know newer. */
+  /** Reads the local copy synchronously. The result may be stale. */
   peek(): V | undefined {
     return this.#cell.peek();
   }
@@ -63,7 +63,7 @@ export class ReplicatedOnce<V> {
     const ended = withSignal([call.signal, done.signal], (signal) =>
       client.reaches(NEVER, { ...call, signal }),
     ).finally(() => done.abort());
-    // Also if nobody waits for it any more.
+    // It can reject after this call has returned.
     ended.catch(() => {});
     try {
       const changes = this.#cell.watch({ signal: done.signal });

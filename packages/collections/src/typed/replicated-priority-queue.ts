@@ -36,35 +36,35 @@ import {
   watch,
 } from './watch.ts';
 
-/** A key with its priority, and the value that it stands for. */
+/** An entry of a priority queue. */
 export interface QueueEntry<V> {
   readonly key: string;
   readonly priority: number;
   readonly value: V;
 }
 
-/** What a priority queue is like. */
+/** The options of a priority queue. */
 export interface QueueOptions<V> extends ValueOptions<V> {
   /**
-   * How many entries it has at most: whoever adds more with this option removes those with the least priorities, the new ones among them.
-   * Default: any number.
+   * The maximum number of entries. A write beyond it removes the entries with the lowest priorities, which may be the new ones.
+   * Default: no limit.
    */
   readonly capacity?: number;
 }
 
 export const QUEUE_OPTIONS: OptionNames<QueueOptions<unknown>> = { ...VALUE_OPTIONS, capacity: true };
 
-/** How a value is exchanged for another. */
+/** The options of `compareExchange` on a priority queue. */
 interface ExchangeOptions extends CallOptions {
-  /** Default: the one that there is. */
+  /** Default: the current priority. */
   readonly priority?: number;
 }
 
 const EXCHANGE_OPTIONS: OptionNames<ExchangeOptions> = { ...CALL_OPTIONS, priority: true };
 
-/** How entries are read. */
+/** The options of `entries`. */
 interface EntriesOptions extends ReadOptions {
-  /** Default `up`: the least priority first. */
+  /** Default `up`: the lowest priority first. */
   readonly order?: 'up' | 'down';
 }
 
@@ -76,7 +76,7 @@ type QueueEntryChange<V> = Positioned &
     | { readonly type: 'delete'; readonly key: string }
   );
 
-/** What happened in a priority queue. `at` is the place in the log. */
+/** A change of a priority queue, as `watch` yields it. */
 export type QueueChange<V> = QueueEntryChange<V> | Cleared | Lagged<readonly QueueEntry<V>[]>;
 
 type AddItem = readonly [score: number, member: string, value: string | null];
@@ -85,8 +85,7 @@ const ALWAYS = { nx: false, xx: false, gt: false, lt: false };
 const THERE = { ...ALWAYS, xx: true };
 
 /**
- * Values by their keys, in the order of their priorities, that all members of a group have: the sorted set of that name, for clients of
- * the Redis protocol.
+ * A replicated priority queue, with one value and one priority for each key. Redis clients see it as the sorted set of that name.
  */
 export class ReplicatedPriorityQueue<V> {
   readonly #at: StoredKey;
@@ -106,7 +105,7 @@ export class ReplicatedPriorityQueue<V> {
     return this.extend([{ key, priority, value }], options);
   }
 
-  /** All at once, or none. */
+  /** Writes all entries atomically. */
   async extend(
     entries: Iterable<{ readonly key: Name; readonly priority: number; readonly value: V }>,
     options: CallOptions = {},
@@ -121,13 +120,13 @@ export class ReplicatedPriorityQueue<V> {
     return await this.#at.change(this.#add(items), options, this.#trim);
   }
 
-  /** Of a key that is there. */
+  /** Changes the priority of an existing key. */
   async updatePriority(key: Name, priority: number, options: CallOptions = {}): Promise<Changed> {
     const item = [this.#checked(priority), this.#at.member(key), null] as const;
     return await this.#at.change(this.#add([item], THERE), options);
   }
 
-  /** Of a key that is there. */
+  /** Changes the value of an existing key. */
   async updateValue(key: Name, value: V, options: CallOptions = {}): Promise<Changed> {
     const encoded = this.#values.toStored(value);
     const item = [0, this.#at.member(key), typeof encoded === 'string' ? encoded : await encoded] as const;
@@ -135,10 +134,10 @@ export class ReplicatedPriorityQueue<V> {
   }
 
   /**
-   * Writes `next` if what the key stands for equals `expected`; `undefined` stands for nothing, in both. The priority stays, if no other is
-   * named; a new key needs one.
+   * Writes `next` if the stored value equals `expected`; `undefined` stands for no entry, in both. The priority stays unless another is
+   * given; a new key needs one.
    *
-   * @returns what is there now, which may be another's.
+   * @returns the value that the key has now, which another caller may have written.
    */
   async compareExchange(
     key: Name,
@@ -176,7 +175,7 @@ export class ReplicatedPriorityQueue<V> {
     return await this.#at.change({ op: 'zrem', key: this.#at.key, members }, options);
   }
 
-  /** All whose priority is from `min` to `max`. */
+  /** Deletes all entries with a priority from `min` to `max`, inclusive. */
   async deleteRange(min: number, max: number, options: CallOptions = {}): Promise<Changed> {
     const ends = { min: this.#checked(min), max: this.#checked(max) };
     const range = { by: 'score', ...ends, open: { min: false, max: false } } as const;
@@ -187,7 +186,7 @@ export class ReplicatedPriorityQueue<V> {
     return this.#at.clear(options);
   }
 
-  /** Takes the one with the least priority. */
+  /** Removes and returns the entry with the lowest priority. */
   popMin(options: CallOptions = {}): Promise<Taken<QueueEntry<V>>> {
     return this.#pop('min', options);
   }
@@ -208,7 +207,7 @@ export class ReplicatedPriorityQueue<V> {
     return (await this.see(key, options)).value;
   }
 
-  /** What is there, and what a transaction can ask for: that it still is, with its priority. */
+  /** Returns the current entry, and a condition that stops a transaction if its value or priority has changed. */
   async see(key: Name, options: ReadOptions = {}): Promise<Seen<QueueEntry<V>>> {
     const { key: queue } = this.#at;
     const member = this.#at.member(key);
@@ -235,7 +234,7 @@ export class ReplicatedPriorityQueue<V> {
     return this.entries();
   }
 
-  /** What a transaction can ask for: that the whole queue is still as it is now. What is read from now on is covered by it. */
+  /** Returns a condition that stops a transaction if the queue changes from now on. It covers all later reads. */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#at.unchanged(options);
   }
@@ -272,12 +271,12 @@ export class ReplicatedPriorityQueue<V> {
     return state.length === 0 ? undefined : state;
   }
 
-  /** @param keep the priorities that they have already. */
+  /** @param keep leaves the priorities of existing keys unchanged. */
   #add(items: readonly AddItem[], when = ALWAYS, keep = false): KvPlainCommand {
     return { op: 'zadd', key: this.#at.key, when, options: { changed: true, keep }, items };
   }
 
-  /** What is done after something was added. */
+  /** The steps that enforce the capacity after a write. */
   get #trim(): readonly KvStep[] {
     if (this.#capacity === null) return [];
     const range = { by: 'rank', from: 0, to: -1 - this.#capacity } as const;
@@ -308,7 +307,7 @@ export class ReplicatedPriorityQueue<V> {
   }
 
   #entry({ member, score, value }: KvScored): QueueEntry<V> {
-    // A client of the Redis protocol may have added it, without a value.
+    // A member that a Redis client has added has no value.
     const read = value === null ? (undefined as V) : this.#values.fromStored(value, () => toText(member));
     return { key: toText(member), priority: score, value: read };
   }

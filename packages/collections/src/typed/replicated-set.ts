@@ -25,12 +25,12 @@ interface SetValueChange<T> extends Positioned {
   readonly value: T;
 }
 
-/** What happened in a set. `at` is the place in the log. */
+/** A change of a set, as `watch` yields it. */
 export type SetChange<T> = SetValueChange<T> | Cleared | Lagged<ReadonlySet<T>>;
 
 /**
- * Values, each once, that all members of a group have: the set of that name, for clients of the Redis protocol. They are texts, or what a
- * codec makes of them, which has to give equal bytes for equal values.
+ * A replicated set. Redis clients see it as the set of that name. Its values are strings unless it has a codec, which must encode equal
+ * values as equal bytes.
  */
 export class ReplicatedSet<T = string> {
   readonly #at: StoredKey;
@@ -41,7 +41,7 @@ export class ReplicatedSet<T = string> {
     this.#values = new Values(this.#at, { codec: texts as never, ...options });
   }
 
-  /** All at once; `changed` if any of them was not there. */
+  /** Adds the values atomically. `changed` is true if any of them was new. */
   async add(values: T | readonly T[], options: CallOptions = {}): Promise<Changed> {
     const encoded = this.#values.allToStored(listOf(values));
     const members = encoded instanceof Promise ? await encoded : encoded;
@@ -64,7 +64,7 @@ export class ReplicatedSet<T = string> {
     return valuesOf((await this.#at.query(query, options)).result)[0] != null;
   }
 
-  /** What this process has in memory, at once: another node may know newer. */
+  /** Reads the local copy synchronously. The result may be stale. */
   peek(value: T): boolean {
     const found = this.#at.peek({
       op: 'shas',
@@ -78,7 +78,7 @@ export class ReplicatedSet<T = string> {
     return integerOf((await this.#at.query({ op: 'size', key: this.#at.key, type: 'set' }, options)).result);
   }
 
-  /** True if the other set has all that this one has, at one moment. */
+  /** Returns true if the other set contains every value of this one, in one snapshot. */
   async isSubsetOf(other: Name, options: ReadOptions = {}): Promise<boolean> {
     const keys = [this.#at.key, toStored(other, 'the name of a set')];
     return (
@@ -96,7 +96,7 @@ export class ReplicatedSet<T = string> {
     return this.values();
   }
 
-  /** What a transaction can ask for: that the whole set is still as it is now. What is read from now on is covered by it. */
+  /** Returns a condition that stops a transaction if the set changes from now on. It covers all later reads. */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#at.unchanged(options);
   }

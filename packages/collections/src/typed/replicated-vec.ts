@@ -20,10 +20,10 @@ import {
   watch,
 } from './watch.ts';
 
-/** What was taken out. */
+/** The result of removing a value. */
 export interface Taken<V> {
   readonly at: number;
-  /** Undefined if there was nothing. */
+  /** Undefined if there was no value. */
   readonly value: V | undefined;
 }
 
@@ -31,12 +31,12 @@ interface VecSomeChange extends Positioned {
   readonly type: 'changed';
 }
 
-/** What happened in a vec. `at` is the place in the log. */
+/** A change of a vec, as `watch` yields it. */
 export type VecChange<V> = VecSomeChange | Cleared | Lagged<readonly V[]>;
 
 /**
- * Values in an order, that all members of a group have: the list of that name, for clients of the Redis protocol. Indices count from
- * 0, and from the end if they are negative.
+ * A replicated list. Redis clients see it as the list of that name. Indices count from
+ * 0, or from the end if they are negative.
  */
 export class ReplicatedVec<V> {
   readonly #at: StoredKey;
@@ -52,7 +52,7 @@ export class ReplicatedVec<V> {
     return this.extend([value], options);
   }
 
-  /** Adds all of them to the end, in their order, at once. */
+  /** Appends the values atomically, in order. */
   async extend(values: Iterable<V>, options: CallOptions = {}): Promise<Changed> {
     const encoded = this.#values.allToStored(values);
     const stored = encoded instanceof Promise ? await encoded : encoded;
@@ -72,7 +72,7 @@ export class ReplicatedVec<V> {
     );
   }
 
-  /** Takes the last one. */
+  /** Removes and returns the last value. */
   pop(options: CallOptions = {}): Promise<Taken<V>> {
     return this.#pop('right', options);
   }
@@ -81,7 +81,7 @@ export class ReplicatedVec<V> {
     return this.#pop('left', options);
   }
 
-  /** Puts values before the one at the index. `REJECTED` if that is beyond the end. */
+  /** Inserts values before the index. @throws SmaltiError `REJECTED` if the index is beyond the end. */
   async insert(index: number, values: Iterable<V>, options: CallOptions = {}): Promise<Changed> {
     const place = this.#at.whole('the index', index);
     const encoded = this.#values.allToStored(values);
@@ -94,7 +94,7 @@ export class ReplicatedVec<V> {
     return { at: at.index, changed: true };
   }
 
-  /** Removes the one at the index. `REJECTED` if there is none. */
+  /** Removes and returns the value at the index. @throws SmaltiError `REJECTED` if there is no such index. */
   async remove(index: number, options: CallOptions = {}): Promise<Taken<V>> {
     const place = this.#at.whole('the index', index);
     const command = { op: 'splice', key: this.#at.key, index: place, remove: 1, values: [] } as const;
@@ -102,7 +102,7 @@ export class ReplicatedVec<V> {
     return { at: at.index, value: this.#read(valuesOf(result)[0]) };
   }
 
-  /** `REJECTED` if there is no such index. */
+  /** Replaces the value at the index. @throws SmaltiError `REJECTED` if there is no such index. */
   async set(index: number, value: V, options: CallOptions = {}): Promise<Changed> {
     const place = this.#at.whole('the index', index);
     const encoded = this.#values.toStored(value);
@@ -118,7 +118,7 @@ export class ReplicatedVec<V> {
     return { at: at.index, changed: a !== b };
   }
 
-  /** Keeps the first ones, so many. */
+  /** Keeps the first `length` values. */
   async truncate(length: number, options: CallOptions = {}): Promise<Changed> {
     if (this.#at.whole('the length', length) <= 0) return await this.clear(options);
     const { at } = await this.#at.execute(
@@ -136,12 +136,12 @@ export class ReplicatedVec<V> {
     return this.#read(valuesOf((await this.#at.query(this.#one(index), options)).result)[0], index);
   }
 
-  /** What this process has in memory, at once: another node may know newer. */
+  /** Reads the local copy synchronously. The result may be stale. */
   peek(index: number): V | undefined {
     return this.#read(valuesOf(this.#at.peek(this.#one(index)))[0], index);
   }
 
-  /** The first index of what is written as that value is; -1 if there is none. */
+  /** Returns the first index whose stored bytes equal those of `value`, or -1. */
   async indexOf(value: V, options: ReadOptions = {}): Promise<number> {
     const stored = await this.#values.toStored(value);
     const query = { op: 'lfind', key: this.#at.key, value: stored, rank: 1, count: 1, most: 0 } as const;
@@ -162,7 +162,7 @@ export class ReplicatedVec<V> {
     return this.values();
   }
 
-  /** What a transaction can ask for: that the whole vec is still as it is now. What is read from now on is covered by it. */
+  /** Returns a condition that stops a transaction if the vec changes from now on. It covers all later reads. */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#at.unchanged(options);
   }

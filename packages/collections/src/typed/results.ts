@@ -1,7 +1,7 @@
 import { type ErrorCode, SmaltiError } from '@smalti/core';
 import { type KvResult, type KvScored, OUT_OF_MEMORY } from '@smalti/keyspace';
 
-/** @throws SmaltiError `REJECTED` if the result says why nothing was done. */
+/** @throws SmaltiError `REJECTED` if the result is an error. */
 export function checked(result: KvResult, where: string): KvResult {
   if (result.kind !== 'error') return result;
   if (result.message === OUT_OF_MEMORY.message) {
@@ -34,7 +34,7 @@ export function isFinal(error: unknown): boolean {
   return !(error instanceof SmaltiError) || FINAL_CODES.has(error.code);
 }
 
-/** True if there is something else at the key than was asked for. */
+/** Returns true if the key holds another type than the operation expects. */
 export function isOfAnother(result: KvResult): boolean {
   return result.kind === 'error' && result.message.startsWith('WRONGTYPE');
 }

@@ -16,11 +16,11 @@ import { readOptions, toNumber, wholeNumber } from './options.ts';
 import { checked, integerOf, isOfAnother } from './results.ts';
 import { type Name, toStored, toText } from './texts.ts';
 
-/** The key of the keyspace that a collection is at, and the calls about it. */
+/** The key at which a collection is stored, and the calls that all kinds of collections make on it. */
 export class StoredKey {
   readonly client: KeyspaceClient;
   readonly key: string;
-  /** For errors. */
+  /** Names the collection in messages: `map users`. */
   readonly where: string;
   readonly #member: string;
 
@@ -31,12 +31,12 @@ export class StoredKey {
     this.#member = `a key of ${this.where}`;
   }
 
-  /** A key in the collection. @throws SmaltiError `BAD_OPTION` */
+  /** Encodes a key of the collection. @throws SmaltiError `BAD_OPTION` */
   member(key: Name): string {
     return toStored(key, this.#member);
   }
 
-  /** One, or several. @throws SmaltiError `BAD_OPTION` */
+  /** Encodes one key or several. @throws SmaltiError `BAD_OPTION` */
   members(keys: Name | readonly Name[]): string[] {
     return (Array.isArray(keys) ? keys : [keys]).map((key) => this.member(key));
   }
@@ -51,7 +51,7 @@ export class StoredKey {
     return callOf(this.options(options, known));
   }
 
-  /** @param least of the number, which is what is given for `option`. @throws SmaltiError `BAD_OPTION` */
+  /** Checks that `option` is a whole number of at least `least`. @throws SmaltiError `BAD_OPTION` */
   whole(option: string, value: number, least = Number.MIN_SAFE_INTEGER): number {
     return wholeNumber(this.where, option, value, least);
   }
@@ -66,14 +66,14 @@ export class StoredKey {
     return ttlMs === null ? null : this.whole('ttlMs', Math.ceil(toNumber(this.where, 'ttlMs', ttlMs)), 0);
   }
 
-  /** @throws SmaltiError of the group, `REJECTED` for what the keyspace refuses, `BAD_OPTION` for what is no option of a call. */
+  /** @throws SmaltiError of the group, `REJECTED` if the keyspace returns an error, `BAD_OPTION` for an invalid option. */
   async execute(command: KvCommand, options: CallOptions): Promise<Placed> {
     const placed = await execute(this.client, command, this.callOf(options, CALL_OPTIONS));
     checked(placed.result, this.where);
     return placed;
   }
 
-  /** Carries out all steps at once. Null if a condition does not hold: then nothing was done. */
+  /** Applies all steps in one log entry. Returns null, and applies none, if a condition fails. */
   async transact(
     conditions: readonly Condition[],
     steps: readonly KvStep[],
@@ -85,7 +85,7 @@ export class StoredKey {
     return { at: at.index, results: result.results };
   }
 
-  /** Whether the command has changed anything: its result counts that. @param and what is done with it, at once. */
+  /** Runs a command whose result counts its changes. @param and further steps for the same log entry. */
   async change(command: KvPlainCommand, options: CallOptions, and: readonly KvStep[] = []): Promise<Changed> {
     const steps = [command, ...and];
     const all = and.length === 0 ? command : ({ op: 'transaction', conditions: [], steps } as const);
@@ -119,7 +119,7 @@ export class StoredKey {
     return undefined;
   }
 
-  /** What this process has in memory. */
+  /** Runs a query on the local copy. */
   peek(query: KvQuery): KvResult {
     return checked(this.client.peek(query), this.where);
   }
@@ -131,7 +131,7 @@ export class StoredKey {
     }
   }
 
-  /** That all of it stays as this process has it by now: no older than what was acknowledged before the call. */
+  /** Brings the local copy up to date, and returns the condition that the whole collection is unchanged from then on. */
   async unchanged(options: ReadOptions): Promise<Condition> {
     await this.query({ op: 'exists', keys: [] }, options);
     return this.client.conditionOn(this.key);
@@ -141,7 +141,7 @@ export class StoredKey {
     return this.change({ op: 'del', keys: [this.key] }, options);
   }
 
-  /** Nothing is to be written: the present position is told. */
+  /** Stands in for an empty write: it returns the current log index. */
   async nothing(options: CallOptions): Promise<Changed> {
     const call = this.callOf(options, CALL_OPTIONS);
     const { at } = await this.client.query({ op: 'exists', keys: [] }, 'strong', call);

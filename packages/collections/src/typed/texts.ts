@@ -1,16 +1,16 @@
 import { type Codec, SmaltiError } from '@smalti/core';
 import { Latin1Writer, latin1Of } from '@smalti/keyspace';
 
-/** A name or a key: text, which is kept as UTF-8, or bytes. */
+/** A name or a key: a string, which is stored as UTF-8, or bytes. */
 export type Name = string | Uint8Array;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** Texts as UTF-8. Bytes that are none are shown by U+FFFD. */
+/** Encodes strings as UTF-8. Invalid bytes decode as U+FFFD. */
 export const texts: Codec<string> = {
   encode: (value) => {
-    // A number turned into a text would be read as a text.
+    // A number that was converted here would be read back as a string.
     if (typeof value !== 'string')
       throw new TypeError(`${kindOf(value)} is no text: name a codec for others`);
     return encoder.encode(value);
@@ -19,9 +19,9 @@ export const texts: Codec<string> = {
 };
 
 /**
- * In the keyspace each byte is one character.
+ * Converts a name to the latin1 string that the keyspace stores, with one character for each byte.
  *
- * @param what is named, for errors: `a key of map users`.
+ * @param what describes the name in errors: `a key of map users`.
  * @throws SmaltiError `BAD_OPTION` if it is neither text nor bytes.
  */
 export function toStored(name: Name, what: string): string {
@@ -31,12 +31,12 @@ export function toStored(name: Name, what: string): string {
   throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
 }
 
-/** Also those of another realm, as test runners have them. */
+/** This also accepts arrays of another realm, which some test runners create. */
 function isBytes(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && (value as Uint8Array).BYTES_PER_ELEMENT === 1;
 }
 
-/** A value in an error, for who has written it by mistake. */
+/** Describes a value for an error message. */
 export function kindOf(value: unknown): string {
   if (value == null) return String(value);
   if (Array.isArray(value)) return 'an array';
@@ -50,7 +50,7 @@ export function bytesOf(stored: string): Uint8Array {
   return new Latin1Writer(stored.length).raw(stored).finish();
 }
 
-/** The text that is kept so. Bytes that are no UTF-8 are shown by U+FFFD. */
+/** Converts a stored string back to text. Invalid UTF-8 becomes U+FFFD. */
 export function toText(stored: string): string {
   return decoder.decode(bytesOf(stored));
 }

@@ -39,7 +39,7 @@ export class Values<V> {
     return this.#written(this.#checked(result));
   }
 
-  /** The same of several, in their order. */
+  /** Like `toStored`, for several values in order. */
   allToStored(values: Iterable<V>): string[] | Promise<string[]> {
     if (typeof values?.[Symbol.iterator] !== 'function')
       throw bad(
@@ -127,7 +127,7 @@ function messageOf(cause: unknown): string {
   return cause instanceof Error ? cause.message : String(cause);
 }
 
-/** Functions, symbols and `undefined`: JSON has no text of them, and `jsonCodec` no bytes. */
+/** JSON cannot represent functions, symbols and `undefined`, so `jsonCodec` encodes them as empty bytes. */
 function isNothing(value: unknown): boolean {
   return value === undefined || typeof value === 'function' || typeof value === 'symbol';
 }
