@@ -40,4 +40,5 @@ export {
 export { leaseKey, MAX_LOCK_NAME_BYTES } from './system/leases.ts';
 export { type ExpiredLease, type TakenJob, takenIn } from './system/take-jobs.ts';
 export { waiterRefreshMs, waitersKey } from './system/waiters.ts';
+export { guardConditions } from './watch/guards.ts';
 export type { KeyWatch } from './watch/key-watch.ts';

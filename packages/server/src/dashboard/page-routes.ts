@@ -5,6 +5,7 @@ import { checkToken } from '../http/admin-token.ts';
 import { handleOf } from '../http/connection-handles.ts';
 import { HttpError, noSuchPath, pageForBrowsers } from '../http/http-error.ts';
 import { openGroup } from '../http/kv-routes.ts';
+import { isNotModified } from '../http/preconditions.ts';
 import { decodeKey, type HttpEnv, rawPath } from '../http/raw-path.ts';
 import { keyContent } from './key-content.ts';
 import { isKeyType, keyPage } from './key-pages.ts';
@@ -97,8 +98,7 @@ async function file(context: Context<HttpEnv>, name: string): Promise<Response> 
   context.header('x-content-type-options', 'nosniff');
   context.header('referrer-policy', 'no-referrer');
   context.header('cache-control', 'no-cache');
-  context.header('etag', tag);
-  if (context.req.header('if-none-match') === tag) return context.body(null, 304);
+  if (isNotModified(context, tag)) return context.body(null, 304);
   context.header('content-type', type);
   return context.body(bytes);
 }

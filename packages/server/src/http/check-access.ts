@@ -17,7 +17,8 @@ export function checkAccess(access: Access, adminToken: string | null): Middlewa
   return async (context, next) => {
     const { remoteAddress } = context.env.incoming.socket;
     const isOpen = !access.needsPassword && !access.keepsOut(remoteAddress);
-    if (isOpen || HEALTH.has(context.req.path)) return await next();
+    const { method, path } = context.req;
+    if (isOpen || HEALTH.has(path) || (method === 'OPTIONS' && path === '/')) return await next();
     const authorization = context.req.header('authorization') ?? '';
     const given = passwordIn(authorization);
     if (given !== null && (access.isPassword(given) || isToken(given, adminToken))) return await next();

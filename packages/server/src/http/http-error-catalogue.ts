@@ -13,6 +13,10 @@ export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorWords
     meaning: 'There is a collection at this key, which has no single value.',
     advice: 'Read it over the Redis protocol, or with a collection of `smalti`.',
   },
+  PRECONDITION_FAILED: {
+    meaning: 'The condition in `If-Match` or `If-None-Match` is false. Nothing was written.',
+    advice: 'Read the key again, and retry with its current ETag.',
+  },
   BAD_KEY: {
     meaning: 'The percent-encoding of the key is damaged.',
     advice: 'Write a percent sign as `%25`.',

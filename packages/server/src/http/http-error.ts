@@ -8,6 +8,7 @@ import { HTTP_ROUTES } from './route-catalogue.ts';
 export type HttpErrorCode =
   | 'KEY_NOT_FOUND'
   | 'WRONG_TYPE'
+  | 'PRECONDITION_FAILED'
   | 'BAD_KEY'
   | 'BAD_REQUEST'
   | 'BODY_TOO_LARGE'

@@ -51,6 +51,8 @@ export const DEFAULT_HTTP_LIMITS: HttpLimits = Object.freeze({
 const MAX_HEADER_BYTES = 64 * 1024;
 const HEADERS_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 60_000;
+/** Load balancers keep idle connections for 60 s. If the node closed one first, a request that crossed the close would get a 502. */
+const KEEP_ALIVE_MS = 75_000;
 /** How often those two are looked at: by default they can be late by half a minute. */
 const CHECK_MS = 1_000;
 /** How long a client may take to ask once more when the server ends, in milliseconds. */
@@ -113,6 +115,7 @@ export class HttpServer {
       maxHeaderSize: MAX_HEADER_BYTES,
       headersTimeout: HEADERS_TIMEOUT_MS,
       requestTimeout: REQUEST_TIMEOUT_MS,
+      keepAliveTimeout: KEEP_ALIVE_MS,
       connectionsCheckingInterval: CHECK_MS,
       // The listener refuses what has none, with a code.
       requireHostHeader: false,
@@ -123,6 +126,8 @@ export class HttpServer {
     this.#server = createServer(options, (request, response) => {
       if (connectionLimit.hasRefused(request.socket)) return;
       this.#requests++;
+      // HTTP/1.0, which health checks use, needs no Host header. The listener needs one to build a URL.
+      if (request.httpVersion === '1.0') request.headers.host ??= 'localhost';
       serve(request, response);
     });
     const connectionLimit = new ConnectionLimit(this.#server, maxConnections, new DescriptorReserve(logger));

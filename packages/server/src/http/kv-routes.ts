@@ -5,8 +5,10 @@ import { gatewayOf, guardedHandle, type KvGroup, type KvService } from '@smalti/
 import type { CommandOptions, Consistency } from '@smalti/raft';
 import type { Context } from 'hono';
 import { Hono } from 'hono';
+import { type KeyWrite, writeIf } from './conditional-write.ts';
 import { handleOf } from './connection-handles.ts';
 import { HttpError, noSuchPath } from './http-error.ts';
+import { etagOf, isNotModified, preconditionsOf } from './preconditions.ts';
 import { decodeKey, type HttpEnv, rawPath } from './raw-path.ts';
 import { readBody } from './read-body.ts';
 import { wholeNumber } from './whole-number.ts';
@@ -16,7 +18,7 @@ const PREFIX = '/kv/';
 const PIECE_BYTES = 256 * 1024;
 const MAX_AGE_MS = 86_400_000;
 
-/** `GET`, `PUT` and `DELETE /kv/{key}`: raw bytes, linearizable unless asked otherwise. */
+/** `GET`, `PUT` and `DELETE /kv/{key}`: raw bytes, linearizable unless asked otherwise, and conditional by ETag. */
 export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
@@ -39,6 +41,7 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
     if (result.kind === 'error') throw wrongType();
     if (result.kind !== 'value') throw unexpected(result);
     if (result.value === null) throw notFound();
+    if (isNotModified(context, await etagOf(result.value))) return context.body(null, 304);
     context.header('content-type', 'application/octet-stream');
     // For HEAD, whose answer has no body to measure.
     context.header('content-length', String(result.value.length));
@@ -49,13 +52,20 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
   app.put(`${PREFIX}*`, async (context) => {
     const key = keyOf(context);
     const value = (await readBody(context, maxValueBytes)).toString('latin1');
+    // RFC 9110, section 14.5: otherwise a part would replace the whole value.
+    if (context.req.header('content-range') !== undefined) {
+      const message = 'Content-Range is not supported in a PUT: send the whole value';
+      throw new HttpError(400, 'BAD_REQUEST', message, 'not-applied');
+    }
     const plain = { when: 'always', expiry: 'never', get: false } as const;
-    await execute(context, service, { op: 'set', key, value, ...plain });
+    await write(context, service, key, { op: 'set', key, value, ...plain });
+    context.header('etag', await etagOf(value));
     return context.body(null, 204);
   });
 
   app.delete(`${PREFIX}*`, async (context) => {
-    const result = await execute(context, service, { op: 'del', keys: [keyOf(context)] });
+    const key = keyOf(context);
+    const result = await write(context, service, key, { op: 'del', keys: [key] });
     if (result.kind === 'integer' && result.value === 0) throw notFound();
     return context.body(null, 204);
   });
@@ -85,13 +95,29 @@ function inPieces(value: string): ReadableStream<Uint8Array> {
   });
 }
 
-async function execute(context: Context<HttpEnv>, service: KvService, command: KvCommand): Promise<KvResult> {
+/** Runs a write through the gateway, under the preconditions of its request. */
+async function write(
+  context: Context<HttpEnv>,
+  service: KvService,
+  key: string,
+  command: KeyWrite,
+): Promise<KvResult> {
+  const [preconditions, number] = [preconditionsOf(context), numberOf(context)];
   const handle = guardedHandle(handleOf(context, await openGroup(service)), gatewayOf(service));
-  const { result, at } = await traced(context, service, command.op, () =>
-    handle.execute(command, numberOf(context)),
-  );
-  mark(context, at);
-  return result;
+  const execute = async (sent: KvCommand): Promise<KvResult> => {
+    const { result, at } = await traced(context, service, command.op, () => handle.execute(sent, number));
+    mark(context, at);
+    return result;
+  };
+  if (preconditions === null) return await execute(command);
+  const { signal } = context.req.raw;
+  return await writeIf(preconditions, key, command, {
+    machine: service.machine,
+    isNumbered: number.as !== undefined,
+    readBarrier: () => handle.query({ op: 'exists', keys: [] }, 'strong', { signal }),
+    guard: async () => (await handle.execute({ op: 'guard', keys: [key] })).result,
+    execute,
+  });
 }
 
 function traced<Answer extends { readonly at: Cursor }>(

@@ -20,13 +20,13 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     path: '/kv/{key}',
     needs: 'password',
     answer:
-      '200 with the value as it is, 404 `KEY_NOT_FOUND`, or 409 `WRONG_TYPE` for a collection. The value is the newest that was acknowledged anywhere. With `?consistency=weak` it is what this node has, with `?maxAge=MS` the same if that is known to be no older.',
+      '200 with the value and its [ETag](#conditional-requests), 404 `KEY_NOT_FOUND`, or 409 `WRONG_TYPE` for a collection. The value is the newest that was acknowledged anywhere. With `?consistency=weak` it is what this node has, with `?maxAge=MS` the same if that is known to be no older.',
   },
   {
     method: 'PUT',
     path: '/kv/{key}',
     needs: 'password',
-    answer: '204 once the body is stored as the value.',
+    answer: '204 with the new ETag once the body is stored as the value.',
   },
   {
     method: 'DELETE',

@@ -1,6 +1,6 @@
 import { type KvService, memoryTrouble } from '@smalti/node/internal';
 import type { MemoryUse } from '@smalti/raft';
-import { Hono } from 'hono';
+import { type Context, Hono } from 'hono';
 import { checkpointView } from './checkpoint-view.ts';
 import type { Digest } from './digests.ts';
 import { Digests } from './digests.ts';
@@ -19,9 +19,10 @@ export function statusRoutes(service: KvService): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   const digests = new Digests(service);
 
-  app.get('/healthz', (context) => context.json({ status: 'alive' }));
+  // HAProxy checks with OPTIONS unless it is given a method, and asks for / unless it is given a path.
+  app.on(['GET', 'OPTIONS'], '/healthz', (context) => context.json({ status: 'alive' }));
 
-  app.get('/readyz', (context) => {
+  const readiness = (context: Context<HttpEnv>): Response => {
     if (service.group === null) throw notReady();
     const why = service.awaitedPeers;
     if (why) return context.json({ status: 'waiting', why });
@@ -29,7 +30,9 @@ export function statusRoutes(service: KvService): Hono<HttpEnv> {
       throw new HttpError(503, 'NOT_READY', 'this node knows no leader, or has not caught up yet');
     }
     return context.json({ status: 'ready' });
-  });
+  };
+  app.on(['GET', 'OPTIONS'], '/readyz', readiness);
+  app.options('/', readiness);
 
   app.get('/status', async (context) => {
     const { group } = service;

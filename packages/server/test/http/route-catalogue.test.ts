@@ -8,7 +8,7 @@ it('every path that is served is in the catalogue, and no other', () => {
   const { routes } = routesOf(fakeService(new FakeGroup()), silentLogger, DEFAULT_HTTP_LIMITS);
   // What all methods have are checks before a path, and answers to those that it does not have.
   const served = routes
-    .filter(({ method, path }) => method !== 'ALL' && !path.startsWith('/page/'))
+    .filter(({ method, path }) => method !== 'ALL' && method !== 'OPTIONS' && !path.startsWith('/page/'))
     .map(({ method, path }) => `${method} ${path}`);
   const told = HTTP_ROUTES.map(({ method, path }) => {
     const pattern = path

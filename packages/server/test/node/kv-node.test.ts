@@ -344,3 +344,65 @@ describe('a node that cannot start', () => {
     });
   });
 });
+
+describe('conditional HTTP writes in a real group', () => {
+  async function put(node: KvNode, body: string, headers: Record<string, string> = {}) {
+    const response = await fetch(`http://${node.node.http}/kv/a`, { method: 'PUT', body, headers });
+    await response.text();
+    return { status: response.status, etag: response.headers.get('etag') ?? '' };
+  }
+
+  it('lose no update when writers on three nodes compete', async () => {
+    const peers: Record<string, string> = {};
+    for (const id of ['n1', 'n2', 'n3']) peers[id] = `127.0.0.1:${await freePort()}`;
+    const timing = { heartbeatMs: 50, electionMinMs: 500, electionMaxMs: 1_000 };
+    const nodes = await Promise.all(
+      Object.entries(peers).map(([id, listen]) =>
+        start({ id, listen, peers, timing, bootstrap: false, data: join(dir, id) }),
+      ),
+    );
+    for (const node of nodes) await online(node);
+    const writers = [...nodes, ...nodes];
+    const created = await Promise.all(writers.map((node) => put(node, '0', { 'if-none-match': '*' })));
+    expect(created.map(({ status }) => status).sort()).toEqual([204, 412, 412, 412, 412, 412]);
+    const read = async (node: KvNode) => {
+      const response = await fetch(`http://${node.node.http}/kv/a`);
+      return { count: Number(await response.text()), etag: response.headers.get('etag') ?? '' };
+    };
+    const statuses = new Set<number>();
+    await Promise.all(
+      writers.map(async (node) => {
+        for (let done = 0; done < 5; ) {
+          const { count, etag } = await read(node);
+          const { status } = await put(node, String(count + 1), { 'if-match': etag });
+          statuses.add(status);
+          if (status !== 412) done++;
+        }
+      }),
+    );
+    expect([...statuses].sort()).toEqual([204, 412]);
+    const [first, ...others] = await Promise.all(nodes.map(read));
+    expect(first?.count).toBe(30);
+    expect(others).toEqual([first, first]);
+  }, 30_000);
+
+  it('replace a value that fills a whole command, and repeat their answer to a resent request', async () => {
+    const node = await start();
+    await online(node);
+    await vi.waitFor(() => expect(node.group?.status().machineVersion.inForce).toBeGreaterThan(3), 5_000);
+    const opened = await fetch(`http://${node.node.http}/sessions`, { method: 'POST' });
+    const { session } = (await opened.json()) as { session: string };
+    const numbered = async (number: number, body: string, etag: string) => {
+      const headers = { 'if-match': etag, 'smalti-session': session, 'smalti-number': String(number) };
+      return await put(node, body, headers);
+    };
+    const { etag } = await put(node, 'a'.repeat(90_000));
+    const second = await numbered(1, 'b'.repeat(90_000), etag);
+    expect(second.status).toBe(204);
+    expect(await numbered(1, 'b'.repeat(90_000), etag)).toEqual(second);
+    expect((await numbered(2, 'c', etag)).status).toBe(412);
+    expect((await numbered(3, 'a'.repeat(90_000), second.etag)).status).toBe(204);
+    expect((await numbered(2, 'c', etag)).status).toBe(412);
+    expect((await put(node, 'd'.repeat(50_000), { 'if-match': etag })).status).toBe(204);
+  });
+});
