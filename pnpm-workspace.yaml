@@ -24,6 +24,8 @@ catalog:
   "@hono/node-server": 2.1.9
   "@noble/hashes": 2.4.0
   "@opentelemetry/api": 1.10.0
+  "@opentelemetry/exporter-prometheus": 0.302.0
+  "@opentelemetry/sdk-metrics": 3.1.2
   "@types/node": 24.19.2
   "@types/ws": 8.18.2
   axe-core: 4.14.1

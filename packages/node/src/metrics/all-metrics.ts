@@ -1,4 +1,5 @@
 import type { ServerCounts } from '../service/kv-traffic.ts';
+import { eventLoopDelaySeconds } from './event-loop-delay.ts';
 import type { HistogramMetric, Metric, NumberMetric, Reading, Unit } from './metric.ts';
 import type { Sample } from './recorder.ts';
 import type { Sources } from './sources.ts';
@@ -365,6 +366,18 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       's',
       'When the certificate of the node expires, since 1970.',
       ({ service }) => seconds(service.tls?.until.getTime()),
+    ),
+  ],
+  'The process': [
+    counter('process.cpu', 's', 'CPU time that the process has used.', () => {
+      const { user, system } = process.cpuUsage();
+      return (user + system) / 1e6;
+    }),
+    gauge(
+      'process.eventloop.delay',
+      's',
+      'The 99th percentile of the delay of the event loop, since metrics were last collected.',
+      eventLoopDelaySeconds,
     ),
   ],
 };

@@ -35,7 +35,7 @@ export interface HistogramMetric extends Described {
 /** All that is to be said of a metric: what Prometheus and OpenTelemetry get, and the page of the manual, follow from it. */
 export type Metric = NumberMetric | HistogramMetric;
 
-/** As the Prometheus exporters of OpenTelemetry call it: dashboards fit both ways. */
+/** Returns the name at `/metrics`, and in the OpenTelemetry Collector. The Prometheus exporter for Node.js omits the unit. */
 export function prometheusName({ name, unit, kind }: Pick<Metric, 'name' | 'unit' | 'kind'>): string {
   const suffix = { s: '_seconds', By: '_bytes' }[unit as string] ?? '';
   return `${name.replaceAll('.', '_')}${suffix}${kind === 'counter' ? '_total' : ''}`;

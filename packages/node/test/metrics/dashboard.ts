@@ -159,13 +159,13 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       title: 'Processor',
       says: 'The part of one core that a process uses.',
       unit: 'percentunit',
-      queries: [[rate('process_cpu_seconds_total', 'instance'), '{{instance}}']],
+      queries: [[rate('smalti_process_cpu_seconds_total', 'node'), '{{node}}']],
     },
     {
       title: 'Event loop',
       says: 'How late work of the process begins, for one in a hundred.',
       unit: 's',
-      queries: [['nodejs_eventloop_lag_p99_seconds', '{{instance}}']],
+      queries: [['smalti_process_eventloop_delay_seconds', '{{node}}']],
     },
   ],
 };
@@ -249,7 +249,10 @@ function shown({ title, says, unit, queries, stat }: Panel): Record<string, unkn
   };
 }
 
-/** Of the clusters that one Prometheus looks at, the one that was chosen. */
+/** Restricts an expression to the chosen job, and makes units optional: OpenTelemetry's exporter for Node.js omits them from names. */
 export function ofJob(expression: string): string {
-  return expression.replaceAll(/\b(smalti|process|nodejs)_\w+/g, '$&{job="$job"}');
+  return expression.replaceAll(/\bsmalti_\w+/g, (name) => {
+    const pattern = name.replace(/_(seconds|bytes)(?=$|_total$|_bucket$)/, '($&)?');
+    return pattern === name ? `${name}{job="$job"}` : `{__name__=~"${pattern}",job="$job"}`;
+  });
 }

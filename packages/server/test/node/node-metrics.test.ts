@@ -100,7 +100,9 @@ describe('the metrics of a node', () => {
       kept: [{ anchor: cursor(1, 5), root: 'ab', format: 1, bytes: 4_096, agreed: true }],
     } as never;
     const from = { service, told: new Recorder(keptDistributions), now };
-    const ofNode = allMetrics.filter(({ isOfGroup }) => !isOfGroup);
+    const ofNode = allMetrics.filter(
+      ({ isOfGroup, name }) => !isOfGroup && !name.startsWith('smalti.process.'),
+    );
     expect(measure(ofNode, { ...from, status: group.status() })).toEqual(
       measure(ofNode, { ...from, status: null }),
     );
