@@ -10,9 +10,7 @@ name: smalti
 
 x-node: &node
   image: smalti
-  build:
-    context: ../../..
-    dockerfile: apps/node-cluster/deploy/Dockerfile
+  pull_policy: never # the service `key` builds it
   depends_on:
     key: { condition: service_completed_successfully }
   # The same for all: a node is called as its host.
@@ -26,6 +24,7 @@ x-node: &node
   restart: unless-stopped
   stop_grace_period: 30s
   read_only: true
+  tmpfs: [/tmp] # for `smalti backup -`
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
 
@@ -33,6 +32,11 @@ services:
   # Makes the key of the group and the token of its operator once.
   key:
     image: smalti
+    # Only this service builds the image: parallel builds of one tag conflict.
+    build:
+      context: ../../..
+      dockerfile: apps/node-cluster/deploy/Dockerfile
+    pull_policy: build
     user: root
     entrypoint:
       - sh

@@ -10,6 +10,7 @@ kind: Service
 metadata: { name: smalti }
 spec:
   clusterIP: None
+  ipFamilyPolicy: PreferDualStack
   publishNotReadyAddresses: true # members find each other before they are ready
   selector: { app: smalti }
   ports: [{ name: group, port: 9001 }]
@@ -18,6 +19,7 @@ apiVersion: v1
 kind: Service
 metadata: { name: smalti-clients }
 spec:
+  ipFamilyPolicy: PreferDualStack
   selector: { app: smalti }
   ports: [{ name: redis, port: 7001 }, { name: http, port: 8001 }]
 ---
@@ -57,7 +59,9 @@ spec:
           image: registry.example/smalti # made by the Dockerfile beside this file
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: POD_IPS, valueFrom: { fieldRef: { fieldPath: status.podIPs } } }
           # The first three found the group. Pods that come when there are more replicas join it.
+          # [::] accepts IPv4 too, but cannot be bound where IPv6 is disabled.
           command: [sh, -c]
           args:
             - >-
@@ -65,8 +69,9 @@ spec:
               smalti-[012]) group=--peers=smalti-0=smalti-0.smalti:9001,smalti-1=smalti-1.smalti:9001,smalti-2=smalti-2.smalti:9001 ;;
               *) group=--join=smalti-0.smalti:9001,smalti-1.smalti:9001,smalti-2.smalti:9001 ;;
               esac;
+              case "$POD_IPS" in *:*) any='[::]' ;; *) any=0.0.0.0 ;; esac;
               exec smalti node --id="$POD" "$group" --advertise="$POD.smalti:9001"
-              --listen=0.0.0.0:9001 --resp=0.0.0.0:7001 --http=0.0.0.0:8001
+              --listen="$any:9001" --resp="$any:7001" --http="$any:8001"
               --data=/data --key-file=/key/group.key --admin-token-file=/key/admin.token
           ports: [{ containerPort: 7001 }, { containerPort: 8001 }, { containerPort: 9001 }]
           # It is ready when it has what its leader has: only then the next one is replaced.
@@ -79,8 +84,11 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          volumeMounts: [{ name: data, mountPath: /data }, { name: key, mountPath: /key, readOnly: true }]
-      volumes: [{ name: key, secret: { secretName: smalti, defaultMode: 0440 } }]
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: key, mountPath: /key, readOnly: true }
+            - { name: tmp, mountPath: /tmp } # for `smalti backup -`
+      volumes: [{ name: key, secret: { secretName: smalti, defaultMode: 0440 } }, { name: tmp, emptyDir: {} }]
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 10Gi } } }

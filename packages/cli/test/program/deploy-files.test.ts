@@ -60,7 +60,8 @@ describe('the files to deploy with', () => {
   it('have Kubernetes start three nodes that found a group, and more that join it', async () => {
     const documents = parseAllDocuments(read('kubernetes.yaml')).map((each) => each.toJS());
     const [container] = documents.find(({ kind }) => kind === 'StatefulSet').spec.template.spec.containers;
-    const settings = (id: string) => settingsOf(wordsOf(container.args[0], { POD: id }));
+    const settings = (id: string, ips = '10.0.0.5') =>
+      settingsOf(wordsOf(container.args[0], { POD: id, POD_IPS: ips }));
     const peers = Object.fromEntries([0, 1, 2].map((i) => [`smalti-${i}`, `smalti-${i}.smalti:9001`]));
     expect(await settings('smalti-1')).toMatchObject({ id: 'smalti-1', peers, join: [], ...PORTS });
     const more = {
@@ -70,6 +71,15 @@ describe('the files to deploy with', () => {
       advertise: 'smalti-10.smalti:9001',
     };
     expect(await settings('smalti-10')).toMatchObject(more);
+    for (const ips of ['fd00::5', '10.0.0.5,fd00::5']) {
+      expect(await settings('smalti-1', ips)).toMatchObject({
+        listen: '[::]:9001',
+        resp: '[::]:7001',
+        http: '[::]:8001',
+      });
+    }
+    const services = documents.filter(({ kind }) => kind === 'Service');
+    expect(services.map(({ spec }) => spec.ipFamilyPolicy)).toEqual(['PreferDualStack', 'PreferDualStack']);
   });
 
   it('have Docker start three nodes that found a group', async () => {
@@ -85,6 +95,15 @@ describe('the files to deploy with', () => {
       });
     }
     expect(nodes).toHaveLength(3);
+  });
+
+  it('have Docker build the image once, and never pull it', () => {
+    const { services } = parse(read('compose.yaml'), { merge: true });
+    const sources = Object.values<{ build?: object; pull_policy: string }>(services).map((each) => [
+      each.build !== undefined,
+      each.pull_policy,
+    ]);
+    expect(sources).toEqual([[true, 'build'], ...Array(3).fill([false, 'never'])]);
   });
 
   it('have systemd start a node with the configuration that they show', async () => {

@@ -31,7 +31,7 @@ export interface StatefulSetManifest extends Manifest {
         readonly containers: readonly [Container];
         readonly volumes: readonly {
           readonly name: string;
-          readonly secret: { readonly defaultMode: number };
+          readonly secret?: { readonly defaultMode: number };
         }[];
       };
     };

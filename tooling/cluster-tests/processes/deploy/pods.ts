@@ -36,7 +36,7 @@ export class Pods implements AsyncDisposable {
     mkdirSync(key, { mode: 0o755 });
     for (const [name, text] of Object.entries(secrets)) {
       writeFileSync(join(key, name), text);
-      this.#giveToGroup(join(key, name), volume?.secret.defaultMode ?? 0);
+      this.#giveToGroup(join(key, name), volume?.secret?.defaultMode ?? 0);
     }
     writeFileSync(this.#hosts, '');
   }
@@ -110,8 +110,7 @@ export class Pods implements AsyncDisposable {
       ...['run', '--detach', '--replace', `--name=${this.#nameOf(id)}`, `--hostname=${id}`],
       ...[`--network=ns:/run/netns/${this.#namespaces.name(place)}`, '--no-hosts'],
       ...[`--volume=${this.#hosts}:/etc/hosts:ro`, ...this.#volumes(id), ...this.#limits()],
-      // All variables are the name of the pod.
-      ...this.#container.env.map(({ name }) => `--env=${name}=${id}`),
+      ...this.#container.env.map(({ name }) => `--env=${name}=${name === 'POD_IPS' ? address : id}`),
       ...[`--entrypoint=${JSON.stringify(command)}`, this.#image, ...args],
     );
   }
@@ -119,7 +118,9 @@ export class Pods implements AsyncDisposable {
   #volumes(id: string): string[] {
     const { fsGroup } = this.#set.spec.template.spec.securityContext;
     return this.#container.volumeMounts.map(({ name, mountPath, readOnly = false }) => {
-      const isShared = this.#set.spec.template.spec.volumes.some((volume) => volume.name === name);
+      const isShared = this.#set.spec.template.spec.volumes.some(
+        (volume) => volume.name === name && volume.secret,
+      );
       const folder = join(this.#directory, isShared ? name : `${name}-${id}`);
       if (!isShared && mkdirSync(folder, { recursive: true }) !== undefined) {
         chownSync(folder, 0, fsGroup);
