@@ -1,4 +1,5 @@
-import type { KvPlainCommand } from '@smalti/keyspace';
+import { randomBytes } from 'node:crypto';
+import type { KvCommand, KvPlainCommand } from '@smalti/keyspace';
 import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal';
 
 /** How often some are sent, in milliseconds, and how many. */
@@ -8,7 +9,7 @@ const AT_A_TIME = 12;
 const MOST_OPEN = 240;
 const SESSIONS = 4_000;
 const USERS = 200;
-/** For so long a session is kept, in milliseconds. */
+/** Every key expires this long after its last write. */
 const KEPT_MS = 600_000;
 const ALWAYS = { nx: false, xx: false, gt: false, lt: false };
 const PADDING = 'smalti '.repeat(1_000);
@@ -16,6 +17,8 @@ const PADDING = 'smalti '.repeat(1_000);
 /** Writes what a small shop might, so that there is something to see: some hundred commands and 3 MB a second, of which 30 MB are there at a time. */
 export class SteadyWrites {
   readonly #service: KvService;
+  /** No user has keys under this prefix, because it is random. */
+  readonly #prefix = `smalti-demo:${randomBytes(6).toString('hex')}:`;
   #timer: NodeJS.Timeout | null = null;
   #open = 0;
   #sent = 0;
@@ -36,22 +39,22 @@ export class SteadyWrites {
     const handle = guardedHandle(group, gatewayOf(this.#service));
     for (let left = AT_A_TIME; left > 0 && this.#open < MOST_OPEN; left--) {
       this.#open++;
-      handle.submit(orderOf(this.#sent++), () => {
+      handle.submit(orderOf(this.#prefix, this.#sent++), () => {
         this.#open--;
       });
     }
   }
 }
 
-function orderOf(number: number): KvPlainCommand {
+function orderOf(prefix: string, number: number): KvCommand {
   const user = `user:${(number * 7) % USERS}`;
   switch (number % 12) {
     case 0:
-      return { op: 'hincrby', key: user, field: 'visits', delta: 1 };
+      return expiring({ op: 'hincrby', key: prefix + user, field: 'visits', delta: 1 });
     case 1:
-      return { op: 'zincrby', key: 'most visits', when: ALWAYS, delta: 1, member: user };
+      return expiring({ op: 'zincrby', key: `${prefix}most visits`, when: ALWAYS, delta: 1, member: user });
     case 2:
-      return { op: 'incrby', key: 'orders', delta: 1 };
+      return expiring({ op: 'incrby', key: `${prefix}orders`, delta: 1 });
     default: {
       const value = JSON.stringify({
         user,
@@ -59,8 +62,13 @@ function orderOf(number: number): KvPlainCommand {
         basket: [number % 97, number % 31],
         note: PADDING,
       });
-      const key = `session:${number % SESSIONS}`;
+      const key = `${prefix}session:${number % SESSIONS}`;
       return { op: 'set', key, value, when: 'always', expiry: KEPT_MS, get: false };
     }
   }
+}
+
+function expiring(write: KvPlainCommand & { readonly key: string }): KvCommand {
+  const expire = { op: 'expire', key: write.key, when: 'always', in: KEPT_MS } as const;
+  return { op: 'transaction', conditions: [], steps: [write, expire] };
 }

@@ -157,6 +157,8 @@ export interface KeySummary {
 export interface KeyContent extends KeySummary {
   /** Of a string. */
   readonly value: string | null;
+  /** The ETag of a string that `value` holds completely. */
+  readonly etag?: string;
   /** Of a collection. */
   readonly entries: readonly EntryView[];
   /** What the next page begins with, or null. */
@@ -170,5 +172,6 @@ export interface EntryView {
   readonly value: string | null;
   /** How many bytes the value has. */
   readonly bytes: number;
-  readonly score: number | null;
+  /** The score as text, because JSON has no infinity. */
+  readonly score: string | null;
 }

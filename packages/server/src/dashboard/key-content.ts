@@ -66,7 +66,7 @@ function scores(machine: KvMachine, key: string, offset: number): EntryView[] {
   const members = pages.flatMap((page) => (page.kind === 'scored' ? page.members : []));
   return withinBytes(
     members.flatMap((each) =>
-      each === null ? [] : [{ ...entry(each.member, each.value), score: each.score }],
+      each === null ? [] : [{ ...entry(each.member, each.value), score: String(each.score) }],
     ),
   );
 }

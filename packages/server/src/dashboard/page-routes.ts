@@ -5,7 +5,7 @@ import { checkToken } from '../http/admin-token.ts';
 import { handleOf } from '../http/connection-handles.ts';
 import { HttpError, noSuchPath, pageForBrowsers } from '../http/http-error.ts';
 import { openGroup } from '../http/kv-routes.ts';
-import { isNotModified } from '../http/preconditions.ts';
+import { etagOf, isNotModified } from '../http/preconditions.ts';
 import { decodeKey, type HttpEnv, rawPath } from '../http/raw-path.ts';
 import { keyContent } from './key-content.ts';
 import { isKeyType, keyPage } from './key-pages.ts';
@@ -69,7 +69,9 @@ export function pageRoutes(service: KvService, access: Access, token: string | n
     const key = bytesOf(context, 'key') ?? '';
     const content = keyContent(service.machine, timeOf(service), key, bytesOf(context, 'from'));
     if (content === null) throw new HttpError(404, 'KEY_NOT_FOUND', 'there is nothing at this key');
-    return json(context, JSON.stringify(content));
+    const { value, size } = content;
+    const etag = value?.length === size ? await etagOf(value) : undefined;
+    return json(context, JSON.stringify({ ...content, etag }));
   });
 
   app.post('/page/nodes/:node/:misfortune', (context) => {

@@ -1,6 +1,14 @@
 import type { ClusterView, MemberView, NodeReport, RehearsedNode } from '@smalti/node/view';
 import { describe, expect, it } from 'vitest';
-import { dumpOf, jsonOf, latin1Of, nameOf, percentOf, textOf } from '../../src/dashboard/browser/bytes.ts';
+import {
+  draftOf,
+  dumpOf,
+  jsonOf,
+  latin1Of,
+  nameOf,
+  percentOf,
+  textOf,
+} from '../../src/dashboard/browser/bytes.ts';
 import { summaryOf } from '../../src/dashboard/browser/condition.ts';
 import { elsewhere } from '../../src/dashboard/browser/elsewhere.ts';
 import { bytes, duration, milliseconds } from '../../src/dashboard/browser/figures.ts';
@@ -142,7 +150,6 @@ describe('keys and values', () => {
 
   it('are shown as JSON where nothing is lost by that', () => {
     expect(jsonOf('{"a":[1]}')).toBe('{\n  "a": [\n    1\n  ]\n}');
-    expect(jsonOf('{"a":12345678901234567890}')).toBeNull();
     expect(jsonOf('12')).toBeNull();
     expect(jsonOf('[1')).toBeNull();
   });
@@ -159,4 +166,41 @@ it('says numbers as people do', () => {
     '10 days',
   ]);
   expect([0.234, 5.67, 1_234].map(milliseconds)).toEqual(['0.23', '5.7', '1,234']);
+});
+
+describe('user data in the dashboard', () => {
+  it('keeps every token of JSON as it was written', () => {
+    const json = '{"b":1.10,"1":[1e400,-0,12345678901234567890,{}],"b":"\\u00e9\\", [x"}';
+    expect(jsonOf(json)).toBe(
+      '{\n  "b": 1.10,\n  "1": [\n    1e400,\n    -0,\n    12345678901234567890,\n    {}\n  ],\n  "b": "\\u00e9\\", [x"\n}',
+    );
+    expect(jsonOf('['.repeat(1_000) + ']'.repeat(1_000))).toBeNull();
+  });
+
+  it.each([
+    ['user:\u200b1', 'user:\\u{200b}1'],
+    ['\ufeffa', '\\u{feff}a'],
+    ['a\u00a0b\u3164\u202e', 'a\\u{a0}b\\u{3164}\\u{202e}'],
+    [' a b  c ', '\\x20a b \\x20c\\x20'],
+    ['x\\ny', 'x\\\\ny'],
+    ['caf\u00e9', 'caf\u00e9'],
+    ['cafe\u0301', 'cafe\\u{301}'],
+    ['', '(empty)'],
+    ['(empty)', '\\x28empty)'],
+  ])('shows the key %j as %s', (key, shown) => {
+    expect(nameOf(latin1Of(key))).toBe(shown);
+  });
+
+  it.each(['a\r\nb\r\n', 'a\rb', 'a\nb', 'a\r\nb\nc\r', '\ufeffa\r\n\u240d\nb'])(
+    'edits %j without changing other bytes',
+    (value) => {
+      const draft = draftOf(textOf(latin1Of(value)) ?? '');
+      expect(draft.text).not.toContain('\r');
+      expect(draft.restore(draft.text.replace('b', 'B!'))).toBe(value.replace('b', 'B!'));
+    },
+  );
+
+  it('gives a new line the line end of the others', () => {
+    expect(draftOf('a\r\nb').restore('a\nb\nc')).toBe('a\r\nb\r\nc');
+  });
 });

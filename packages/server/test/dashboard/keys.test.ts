@@ -88,7 +88,7 @@ describe('what a key holds', () => {
     expect(pages('hash')[1]?.[0]).toEqual({ name: 'm50', value: 'of m50', bytes: 6, score: null });
     expect(pages('set')[1]?.[0]).toEqual({ name: 'm50', value: null, bytes: 0, score: null });
     expect(pages('list')[1]?.[0]).toEqual({ name: '50', value: 'm50', bytes: 3, score: null });
-    expect(pages('zset')[0]?.[0]).toMatchObject({ name: 'm59', score: 41 });
+    expect(pages('zset')[0]?.[0]).toMatchObject({ name: 'm59', score: '41' });
   });
 
   it('is cut where a value in a collection is long', () => {

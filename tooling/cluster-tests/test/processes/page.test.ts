@@ -115,10 +115,10 @@ async function everythingElse(
   await hand.says('All 3 nodes are well');
 
   await page.getByRole('link', { name: 'Data' }).click();
-  await page.getByLabel('Keys that begin with').fill('session:1');
+  await page.getByLabel('Keys that begin with').fill('smalti-demo:');
   await hand.press('Show');
   await page
-    .getByRole('button', { name: /^session:1\d/ })
+    .getByRole('button', { name: /:session:1\d/ })
     .first()
     .click();
   await page.getByRole('button', { name: 'JSON' }).waitFor();

@@ -6,6 +6,7 @@ const TIMEOUT_MS = 3_000;
 export interface Asked {
   readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
   readonly body?: string | Uint8Array<ArrayBuffer>;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
   /** False for what everybody may see who has the password, which the browser sends by itself: an old token spoils nothing then. */
   readonly token?: boolean;
@@ -34,17 +35,19 @@ export function takeTokenFromAddress(): void {
 
 /** @throws Error with what the node says about it, or that it says nothing. */
 export async function ask<Answer>(path: string, asked: Asked = {}): Promise<Answer> {
-  const { method = 'GET', body, timeoutMs = TIMEOUT_MS, token: withToken = true } = asked;
+  const { method = 'GET', body, headers = {}, timeoutMs = TIMEOUT_MS, token: withToken = true } = asked;
   const response = await fetch(path, {
     method,
     ...(body === undefined ? {} : { body }),
-    headers: token === null || !withToken ? {} : { authorization: `Bearer ${token}` },
+    headers: token === null || !withToken ? headers : { ...headers, authorization: `Bearer ${token}` },
     signal: AbortSignal.timeout(timeoutMs),
   }).catch((error: unknown) => {
     const late = error instanceof DOMException && error.name === 'TimeoutError';
     throw new Error(late ? 'The node has not answered in time.' : 'The node cannot be reached.');
   });
   const text = await response.text();
+  if (response.status === 412)
+    throw new Error('The value has changed since it was shown. Open the key again.');
   if (!response.ok) throw new Error(messageIn(text) ?? `The node answers with status ${response.status}.`);
   return (text === '' ? null : JSON.parse(text)) as Answer;
 }

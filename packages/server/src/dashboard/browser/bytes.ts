@@ -3,7 +3,7 @@
 /** What they say if they are text, as UTF-8; else null. */
 export function textOf(latin1: string): string | null {
   try {
-    const text = new TextDecoder('utf-8', { fatal: true }).decode(
+    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(
       Uint8Array.from(latin1, (each) => each.charCodeAt(0)),
     );
     return /[^\P{Cc}\n\r\t]/u.test(text) ? null : text;
@@ -12,11 +12,54 @@ export function textOf(latin1: string): string | null {
   }
 }
 
-/** A key, or the name of an entry, on one line: what is no text has its bytes after `\x`. */
+/** Characters that are invisible or look like a space, and spaces that HTML collapses or that stand at an end. */
+const INVISIBLE = /[\\\p{C}\p{Default_Ignorable_Code_Point}\u2800]|[^\P{Z} ]|^ | $|(?<= ) /gu;
+const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' };
+const EMPTY = '(empty)';
+
+/** Returns a key or an entry on one line, with escapes where different bytes would otherwise look the same. */
 export function nameOf(latin1: string): string {
+  if (latin1 === '') return EMPTY;
+  if (latin1 === EMPTY) return `\\x28${EMPTY.slice(1)}`;
   const text = textOf(latin1);
-  if (text !== null) return text.replaceAll('\n', '\\n').replaceAll('\r', '\\r').replaceAll('\t', '\\t');
-  return latin1.replaceAll(/[^ -~]/g, (each) => `\\x${hex(each)}`);
+  if (text === null) return latin1.replaceAll(/[^!-~]|\\/g, (each) => ESCAPES[each] ?? `\\x${hex(each)}`);
+  const visible = text.replaceAll(INVISIBLE, escaped);
+  // An accent can be part of its letter or a character of its own.
+  return text === text.normalize() ? visible : visible.replaceAll(/[^ -~]/gu, escaped);
+}
+
+function escaped(character: string): string {
+  const code = character.codePointAt(0) ?? 0;
+  return ESCAPES[character] ?? (code < 0x80 ? `\\x${hex(character)}` : `\\u{${code.toString(16)}}`);
+}
+
+/** A text in the form for a `textarea`, which turns every line end into `\n`. */
+export interface Draft {
+  readonly text: string;
+  /** The character that stands for a carriage return in a text with mixed line ends, or null. */
+  readonly marker: string | null;
+  /** Returns the edited text with its original line ends. */
+  restore(edited: string): string;
+}
+
+export function draftOf(text: string): Draft {
+  const [ending = '\n', ...others] = new Set(text.match(/\r\n|\r|\n/g));
+  if (others.length === 0) {
+    return {
+      text: text.replaceAll(ending, '\n'),
+      marker: null,
+      restore: (edited) => edited.replaceAll('\n', ending),
+    };
+  }
+  // U+240D is the symbol for a carriage return.
+  let code = 0x240d;
+  while (text.includes(String.fromCodePoint(code))) code++;
+  const marker = String.fromCodePoint(code);
+  return {
+    text: text.replaceAll('\r', marker),
+    marker,
+    restore: (edited) => edited.replaceAll(marker, '\r'),
+  };
 }
 
 export function latin1Of(text: string): string {
@@ -39,14 +82,34 @@ export function dumpOf(latin1: string): string {
     .join('\n');
 }
 
-/** JSON on several lines; null if it is none, a text alone, or has numbers that would not be the same afterwards. */
+/** Indentation grows with the square of the depth, so deeper JSON is shown as text. */
+const MAX_JSON_DEPTH = 64;
+const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/g;
+
+/**
+ * Returns a JSON object or array with indentation, or null for any other text. Only white space changes: parsing and printing would round
+ * numbers, reorder keys and drop duplicates.
+ */
 export function jsonOf(text: string): string | null {
-  if (!/^\s*[[{]/.test(text) || /\d{16}/.test(text)) return null;
+  if (!/^\s*[[{]/.test(text)) return null;
   try {
-    return JSON.stringify(JSON.parse(text), null, 2);
+    JSON.parse(text);
   } catch {
     return null;
   }
+  let [result, depth] = ['', 0];
+  const newLine = (change: number): string => {
+    depth += change;
+    return `\n${'  '.repeat(depth)}`;
+  };
+  for (const [token] of text.matchAll(JSON_TOKEN)) {
+    if (token === '{' || token === '[') result += token + newLine(1);
+    else if (token === '}' || token === ']') result += newLine(-1) + token;
+    else if (token === ',') result += token + newLine(0);
+    else result += token === ':' ? ': ' : token;
+    if (depth > MAX_JSON_DEPTH) return null;
+  }
+  return result;
 }
 
 function hex(character: string): string {

@@ -1,6 +1,6 @@
 import type { EntryView, KeyContent, KeyPage, KeySummary } from '@smalti/node/view';
 import { ask, knownToken } from './ask.ts';
-import { dumpOf, jsonOf, latin1Of, nameOf, percentOf, textOf } from './bytes.ts';
+import { draftOf, dumpOf, jsonOf, latin1Of, nameOf, percentOf, textOf } from './bytes.ts';
 import type { Deed } from './deeds.ts';
 import { button, byId, make, say } from './dom.ts';
 import { bytes, count, duration } from './figures.ts';
@@ -54,7 +54,7 @@ function lineOf(summary: KeySummary): HTMLElement {
   const { key, type } = summary;
   const open = button('', () => void showContent(key));
   open.append(
-    make('span', { class: 'key' }, nameOf(key) || '(empty)'),
+    make('span', { class: 'key' }, nameOf(key)),
     make('span', { class: 'quiet' }, `${named(type)}, ${sizeOf(summary)}`),
   );
   return make('li', {}, open);
@@ -64,7 +64,7 @@ async function showContent(key: string): Promise<void> {
   shown = key;
   byId('content-value').replaceChildren();
   byId('content').hidden = false;
-  say(byId('content-title'), nameOf(key) || '(empty)');
+  say(byId('content-title'), nameOf(key));
   const content = await addEntries(key, null);
   byId('content-title').focus();
   showDeeds(byId('content-deeds'), knownToken() === null ? [] : deedsOf(content), nameOf(key));
@@ -129,13 +129,15 @@ function rowOf({ name, value, bytes: size, score }: EntryView, type: string): HT
   const rest = value !== null && size > value.length ? ` … ${bytes(size - value.length)} more` : '';
   const texts =
     type === 'zset'
-      ? [String(score), nameOf(name)]
+      ? [score ?? '', nameOf(name)]
       : [nameOf(name), ...(value === null ? [] : [nameOf(value) + rest])];
   return make('tr', {}, ...texts.map((text) => make('td', {}, text)));
 }
 
-function deedsOf({ key, type, value, size, expiresMs }: KeyContent): Deed[] {
-  const name = nameOf(key) || '(empty)';
+function deedsOf({ key, type, value, size, expiresMs, etag }: KeyContent): Deed[] {
+  // Browsers resolve these in a path even when they are encoded, so the request would reach another key.
+  if (key === '.' || key === '..') return [];
+  const name = nameOf(key);
   const path = `kv/${percentOf(key)}`;
   const text = value === null || value.length < size ? null : textOf(value);
   const remove = {
@@ -151,13 +153,23 @@ function deedsOf({ key, type, value, size, expiresMs }: KeyContent): Deed[] {
       await showKeys();
     },
   };
+  const draft = draftOf(text ?? '');
   const write = {
     title: `Change ${name}?`,
-    text: expiresMs === null ? 'On all nodes.' : 'On all nodes. It does not expire any more then.',
+    text: [
+      'On all nodes.',
+      ...(expiresMs === null ? [] : ['A changed value does not expire.']),
+      ...(draft.marker === null
+        ? []
+        : [`The line ends are mixed: ${draft.marker} stands for a carriage return.`]),
+    ].join(' '),
     deed: 'Write it',
-    fields: [{ label: 'Value', kind: 'text', value: text ?? '' } as const],
+    fields: [{ label: 'Value', kind: 'text', value: draft.text } as const],
     act: async ([given = '']: readonly string[]) => {
-      await ask(path, { method: 'PUT', body: new TextEncoder().encode(given) });
+      if (given !== draft.text) {
+        const body = new TextEncoder().encode(draft.restore(given));
+        await ask(path, { method: 'PUT', body, headers: { 'if-match': etag ?? '' } });
+      }
       await showContent(key);
     },
   };
