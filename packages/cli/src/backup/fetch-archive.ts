@@ -1,6 +1,8 @@
 import type { IncomingMessage } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { invariant } from '@smalti/core';
 import {
+  askNode,
   authorizationOf,
   beginRequest,
   type Credentials,
@@ -11,69 +13,121 @@ import {
   understand,
   unreachable,
 } from '../client/index.ts';
-import type { PartFile } from './part-file.ts';
+import type { Tell } from '../progress/index.ts';
+import type { BackupFile } from './backup-file.ts';
 
-/** How long nothing may come of an answer that has begun, in milliseconds. */
+/** A download fails if no data arrives for this long. */
 const STALL_MS = 60_000;
-/** How much longer an answer is waited for than the node waits itself, in milliseconds. */
+/** The client waits this much longer than the node, so that the node's own error arrives first. */
 const SLACK_MS = 2_000;
-/** Bytes of an answer that is no backup. */
+/** How often the node's status is read while it takes a checkpoint. */
+const POLL_MS = 500;
+/** The largest error response that is read. */
 const MAX_ANSWER_BYTES = 64 * 1024;
 
-/** What is asked for. */
+/** A request for a backup. */
 export interface ArchiveRequest {
-  readonly fresh: boolean;
+  /** Asks for a new checkpoint. With null, the node sends its newest existing one. */
+  readonly take: { readonly quorumTimeoutMs: number } | null;
   readonly credentials: Credentials;
-  /** Until the answer begins. */
+  /** How long the checkpoint may make no progress, or the node may be silent. */
   readonly timeoutMs: number;
-  /** Bytes that came, and how many there are about. */
-  readonly progress: (done: number, all: number) => void;
+  readonly progress: Tell;
+}
+
+interface CheckpointSize {
+  readonly marker: number;
+  readonly bytes: number;
+}
+
+/** The part of a node's status that describes its checkpoints. */
+interface CheckpointsStatus {
+  readonly kept?: readonly (CheckpointSize & { readonly agreed: boolean })[];
+  readonly cutting?: CheckpointSize | null;
+}
+
+/** Returns the newest agreed checkpoint of a node and the one that it is writing, or null if the node does not respond. */
+export async function checkpointsOf(
+  address: string,
+  credentials: Credentials,
+  timeoutMs: number,
+  signal?: AbortSignal,
+): Promise<{ readonly newest: CheckpointSize | null; readonly cutting: CheckpointSize | null } | null> {
+  const request = { method: 'GET', path: '/status?digest=none', body: null, isForOperator: true } as const;
+  const answer = await askNode(address, request, credentials, timeoutMs, signal);
+  if (!answer.ok && ['UNREACHABLE', 'NO_ANSWER'].includes(answer.failure.code)) return null;
+  const { kept = [], cutting = null } = ((answer.ok && answer.body.checkpoints) || {}) as CheckpointsStatus;
+  return { newest: kept.findLast(({ agreed }) => agreed) ?? null, cutting };
 }
 
 /**
- * Gets the backup of one node into a file. What is in the file afterwards is not verified. Gives why it could not be
- * had, or null.
+ * Downloads the backup of one node into a file, without verifying it. Returns the failure, or null.
  *
  * @throws SmaltiError if the file cannot be written.
  */
 export async function fetchArchive(
   address: string,
-  { fresh, credentials, timeoutMs, progress }: ArchiveRequest,
-  into: PartFile,
+  request: ArchiveRequest,
+  into: BackupFile,
 ): Promise<Failure | null> {
-  const query = new URLSearchParams({ timeout: String(timeoutMs), ...(fresh ? { fresh: 'true' } : {}) });
+  const { take, credentials, timeoutMs, progress } = request;
+  // Released nodes send an old checkpoint unless `fresh` is given.
+  const query = new URLSearchParams({ timeout: String(timeoutMs), fresh: String(take !== null) });
+  if (take !== null) query.set('quorumTimeout', String(take.quorumTimeoutMs));
   const { tls = null } = credentials;
   const headers = authorizationOf(credentials, true);
+  const answered = new AbortController();
   const begun = await new Promise<IncomingMessage | Failure>((resolve) => {
     let connected = false;
     const path = `/admin/backup?${query}`;
     const call = beginRequest(address, path, tls, { headers }, (response) => {
-      clearTimeout(timer);
       call.setTimeout(STALL_MS, () => call.destroy(new Error(`nothing came for ${STALL_MS} ms`)));
       resolve(response);
     });
-    const timer = setTimeout(() => call.destroy(new Error('no answer in time')), timeoutMs + SLACK_MS);
+    // The node reports a stalled checkpoint itself, so the client only has to detect a silent node.
+    const silence = setTimeout(() => call.destroy(new Error('no answer in time')), timeoutMs + SLACK_MS);
+    answered.signal.addEventListener('abort', () => clearTimeout(silence));
+    if (take !== null) void showCheckpoint(address, request, answered.signal, () => silence.refresh());
     onceConnected(call, () => (connected = true));
-    // Of a response that has begun, whoever reads it is told, too.
+    // Once the response has begun, its reader gets the error too.
     call.on('error', (error: NodeJS.ErrnoException) => {
-      clearTimeout(timer);
       const answer = connected
         ? unanswered(address, failureOf(error), false)
         : unreachable(address, error.code ?? error.message, tls);
       resolve(answer.failure);
     });
     call.end();
-  });
+  }).finally(() => answered.abort());
   if ('code' in begun) return begun;
   if (begun.statusCode !== 200) return await refusal(address, begun);
   return await receive(address, begun, into, progress);
 }
 
+/** Shows the progress of a checkpoint until `signal` aborts. The size of the previous checkpoint serves as the total. */
+async function showCheckpoint(
+  address: string,
+  { credentials, timeoutMs, progress }: ArchiveRequest,
+  signal: AbortSignal,
+  onResponse: () => void,
+): Promise<void> {
+  while (await sleep(POLL_MS, true, { signal }).catch(() => false)) {
+    const status = await checkpointsOf(address, credentials, timeoutMs, signal);
+    if (status === null || signal.aborted) continue;
+    onResponse();
+    const { cutting, newest } = status;
+    if (cutting === null) progress(0, 0, `${address} is waiting for the other nodes`);
+    else {
+      const total = newest !== null && newest.bytes > cutting.bytes ? newest.bytes : 0;
+      progress(cutting.bytes, total, `checkpoint on ${address}`);
+    }
+  }
+}
+
 async function receive(
   address: string,
   response: IncomingMessage,
-  into: PartFile,
-  progress: (done: number, all: number) => void,
+  into: BackupFile,
+  progress: Tell,
 ): Promise<Failure | null> {
   const all = Number(response.headers['smalti-bytes'] ?? 0);
   const chunks: AsyncIterator<Buffer> = response[Symbol.asyncIterator]();
@@ -87,7 +141,7 @@ async function receive(
         return unanswered(address, why, false).failure;
       }
       if (next.done === true) return null;
-      await into.write(next.value);
+      await into.append(next.value);
       done += next.value.length;
       progress(done, Math.max(all, done));
     }

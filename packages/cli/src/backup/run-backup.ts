@@ -1,105 +1,126 @@
 import { type VerifiedArchive, verifyArchive } from '@smalti/backup';
 import { nodeHasher } from '@smalti/platform-node';
-import { ELSEWHERE, type Failure, tellFailure } from '../client/index.ts';
+import { type Failure, tellFailure } from '../client/index.ts';
 import { ExitCode, type Output } from '../program/index.ts';
-import { withProgress } from '../progress/index.ts';
+import { showTime, withProgress } from '../progress/index.ts';
 import type { BackupSettings, VerifySettings } from '../settings/index.ts';
-import { fetchArchive } from './fetch-archive.ts';
-import { FileSource } from './file-source.ts';
-import { PartFile } from './part-file.ts';
-import { showSummary, summaryOf } from './summary.ts';
+import { BackupFile, type Stdin } from './backup-file.ts';
+import { openDestination, type Stdout } from './destination.ts';
+import { type ArchiveRequest, checkpointsOf, fetchArchive } from './fetch-archive.ts';
+import { type BackupSummary, showSummary, summaryOf } from './summary.ts';
+
+/** How long each node waits for a majority before an older checkpoint is considered. That is enough for an election. */
+const QUORUM_WAIT_MS = 5_000;
+/** Failures that the command line causes, so that asking another node does not help. */
+const USAGE_FAILURES: ReadonlySet<string> = new Set([
+  'UNAUTHORIZED',
+  'PROTECTED_MODE',
+  'TLS_REQUIRED',
+  'BAD_REQUEST',
+  'BAD_OPTION',
+]);
+/** Failures of a transfer. They do not show that a current backup is impossible. */
+const TRANSFER_FAILURES: ReadonlySet<string> = new Set(['UNREACHABLE', 'NO_ANSWER', 'OVERLOADED']);
 
 /**
- * Gets a backup from the first node that has one, verifies it, and gives it its name. Gives what the process ends with.
+ * Downloads a backup, verifies it and delivers it. It holds everything that was acknowledged before the call. If no node can take such a
+ * checkpoint and `fresh` is not set, it is the newest existing one, with a warning. Returns the exit code.
  *
- * @throws SmaltiError if the file cannot be written, or what came is damaged; then there is no file.
+ * @throws SmaltiError if the destination cannot be written, or the download is corrupt; then there is no file.
  */
-export async function runBackup(settings: BackupSettings, output: Output): Promise<number> {
+export async function runBackup(
+  settings: BackupSettings,
+  output: Output,
+  stdout: Stdout = process.stdout,
+): Promise<number> {
   const { file, force, json } = settings;
-  const into = await PartFile.begin(file, force);
+  const destination = await openDestination(file, force, stdout);
+  const messages = destination.isStdout ? { ...output, out: output.error } : output;
   try {
-    const failure = await fetchFromAny(settings, into, output);
-    if (failure !== null) return tellFailure(failure, json, output);
-    await into.sync();
-    const verified = await verifyFile(into.part, json, output);
-    await into.finish(force);
-    tell(file, 'backed up and verified', verified, json, output);
+    const { failure, stale } = await download(settings, destination.staged, messages);
+    if (failure !== null && !stale) return tellFailure(failure, json, messages);
+    const summary = summaryOf(file, await verify(destination.staged, json, messages));
+    await withProgress('writing', json ? null : messages, (progress) => destination.deliver(progress));
+    if (failure === null) print(summary, 'backed up and verified', json, messages);
+    else {
+      const ageMs = Math.max(0, Date.now() - summary.time);
+      messages.error(
+        `smalti: warning: this backup is ${showTime(ageMs)} old: it lacks all writes after index ${summary.index} ` +
+          `(${new Date(summary.time).toISOString()}), because no node could take a new checkpoint: ${failure.message}\n`,
+      );
+      print({ ...summary, stale, ageMs }, `stale backup, ${showTime(ageMs)} old, verified`, json, messages);
+    }
     return ExitCode.done;
   } finally {
-    await into.discard();
+    await destination.close();
   }
 }
 
 /**
- * Looks at every byte of a backup. Gives what the process ends with.
+ * Verifies every byte of a backup. Returns the exit code.
  *
  * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_FOREIGN`, `STORAGE_VERSION`, `STORAGE_ACCESS`.
  */
-export async function runVerify({ file, json }: VerifySettings, output: Output): Promise<number> {
-  const verified = await verifyFile(file, json, output);
-  tell(file, 'whole', verified, json, output);
-  return ExitCode.done;
-}
-
-/** Gets the newest checkpoint that one of the nodes has. A new group has none until somebody asks for one. */
-async function fetchFromAny(
-  settings: BackupSettings,
-  into: PartFile,
+export async function runVerify(
+  { file, json }: VerifySettings,
   output: Output,
-): Promise<Failure | null> {
-  const { failure, without } = await fetchFrom(settings, into, output);
-  if (failure === null || settings.fresh || without.length === 0) return failure;
-  if (!settings.json) output.error('there is no checkpoint yet: the group takes one\n');
-  await into.restart();
-  const taken = await fetchFrom({ ...settings, http: without, fresh: true }, into, output);
-  return taken.failure;
-}
-
-interface Fetched {
-  /** Why the last node that was asked gave none, or null. */
-  readonly failure: Failure | null;
-  /** Nodes that had no checkpoint. */
-  readonly without: readonly string[];
-}
-
-/** A backup is only read: whatever one node could not do, the next is asked for. */
-async function fetchFrom(
-  { http, fresh, token, password = null, tls = null, timeoutMs, json }: BackupSettings,
-  into: PartFile,
-  output: Output,
-): Promise<Fetched> {
-  let failure: Failure | null = null;
-  const without: string[] = [];
-  for (const address of http) {
-    if (failure !== null) {
-      if (!json) output.error(`${failure.code} ${failure.message}; ${address} is asked\n`);
-      await into.restart();
-    }
-    const credentials = { token, password, tls };
-    failure = await withProgress(`from ${address}`, json ? null : output, (progress) =>
-      fetchArchive(address, { fresh, credentials, timeoutMs, progress }, into),
-    );
-    if (failure?.code === 'NO_CHECKPOINT') without.push(address);
-    if (failure === null || !(ELSEWHERE.has(failure.code) || ALSO.has(failure.code))) break;
-  }
-  return { failure, without };
-}
-
-/** What is not known of a change, and does no harm here. */
-const ALSO: ReadonlySet<string> = new Set(['NO_ANSWER', 'NO_CHECKPOINT', 'OVERLOADED', 'TIMEOUT']);
-
-async function verifyFile(file: string, json: boolean, output: Output): Promise<VerifiedArchive> {
-  const source = await FileSource.open(file);
+  stdin?: Stdin,
+): Promise<number> {
+  const source = await BackupFile.openInput(file, stdin);
   try {
-    return await withProgress('verifying', json ? null : output, (progress) =>
-      verifyArchive(source, { hasher: nodeHasher, progress }),
-    );
+    print(summaryOf(file, await verify(source, json, output)), 'whole', json, output);
   } finally {
     await source.close();
   }
+  return ExitCode.done;
 }
 
-function tell(file: string, what: string, verified: VerifiedArchive, json: boolean, output: Output): void {
-  const summary = summaryOf(file, verified);
-  output.out(json ? `${JSON.stringify(summary, null, 2)}\n` : `${file}: ${what}\n${showSummary(summary)}`);
+interface Download {
+  /** Why there is no current backup, or null if there is one. */
+  readonly failure: Failure | null;
+  /** True if an older checkpoint was downloaded instead. */
+  readonly stale: boolean;
+}
+
+/** Asks every node for a current backup before it accepts an older one: the first node may merely be cut off. */
+async function download(settings: BackupSettings, into: BackupFile, output: Output): Promise<Download> {
+  const { http, fresh, token, password = null, tls = null, timeoutMs, json } = settings;
+  const credentials = { token, password, tls };
+  const quorumTimeoutMs = fresh ? timeoutMs : Math.min(timeoutMs, QUORUM_WAIT_MS);
+  const fetchFrom = async (address: string, take: ArchiveRequest['take']): Promise<Failure | null> => {
+    await into.clear();
+    return await withProgress(`from ${address}`, json ? null : output, (progress) =>
+      fetchArchive(address, { take, credentials, timeoutMs, progress }, into),
+    );
+  };
+  const refusals = new Map<string, Failure>();
+  let failure: Failure | null = null;
+  for (const address of http) {
+    if (failure !== null && !json) output.error(`${failure.code} ${failure.message}; trying ${address}\n`);
+    failure = await fetchFrom(address, { quorumTimeoutMs });
+    if (failure === null || USAGE_FAILURES.has(failure.code)) return { failure, stale: false };
+    if (!TRANSFER_FAILURES.has(failure.code)) refusals.set(address, failure);
+  }
+  const candidates = await Promise.all(
+    [...(fresh ? [] : refusals)].map(async ([address, refusal]) => {
+      const newest = (await checkpointsOf(address, credentials, timeoutMs))?.newest;
+      return { address, refusal, index: newest?.marker ?? 0 };
+    }),
+  );
+  for (const { address, refusal } of candidates.toSorted((a, b) => b.index - a.index)) {
+    if ((await fetchFrom(address, null)) === null) return { failure: refusal, stale: true };
+  }
+  return { failure, stale: false };
+}
+
+function verify(source: BackupFile, json: boolean, output: Output): Promise<VerifiedArchive> {
+  return withProgress('verifying', json ? null : output, (progress) =>
+    verifyArchive(source, { hasher: nodeHasher, progress }),
+  );
+}
+
+function print(summary: BackupSummary, headline: string, json: boolean, output: Output): void {
+  output.out(
+    json ? `${JSON.stringify(summary, null, 2)}\n` : `${summary.file}: ${headline}\n${showSummary(summary)}`,
+  );
 }

@@ -14,7 +14,7 @@ import { type Founding, foundFrom } from '@smalti/raft';
 import { ExitCode, type Output } from '../program/index.ts';
 import { withProgress } from '../progress/index.ts';
 import type { RestoreSettings } from '../settings/index.ts';
-import { FileSource } from './file-source.ts';
+import { BackupFile, type Stdin } from './backup-file.ts';
 import { called, NewNode } from './new-node.ts';
 import { startCommands } from './start-commands.ts';
 
@@ -35,11 +35,12 @@ export async function runRestore(
   settings: RestoreSettings,
   { keys, doubt }: GroupKeys,
   output: Output,
+  stdin?: Stdin,
 ): Promise<number> {
   const { file, data, json } = settings;
   await refuseUsed(data);
   if (doubt !== null) output.error(`${settings.keyFile}: ${doubt}\n`);
-  const source = await FileSource.open(file);
+  const source = await BackupFile.openInput(file, stdin);
   const begun: NewNode[] = [];
   const held: Release[] = [];
   const begin = async (old: CheckpointRoot): Promise<Restored> => {

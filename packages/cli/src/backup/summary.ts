@@ -15,6 +15,10 @@ export interface BackupSummary {
   readonly machine: { readonly signature: string; readonly version: number };
   /** Items and bytes of each kind of state. */
   readonly sections: Readonly<Record<string, { readonly items: number; readonly bytes: number }>>;
+  /** Present if `backup` had to use an older checkpoint, which may lack acknowledged writes. */
+  readonly stale?: boolean;
+  /** The age of a stale backup. */
+  readonly ageMs?: number;
 }
 
 export function summaryOf(file: string, { root, parts, bytes }: VerifiedArchive): BackupSummary {

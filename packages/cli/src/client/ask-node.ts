@@ -38,6 +38,7 @@ export function askNode(
   { method, path, body, isForOperator = false }: AdminRequest,
   credentials: Credentials,
   timeoutMs: number,
+  cancel?: AbortSignal,
 ): Promise<NodeAnswer> {
   const isChange = method !== 'GET';
   const { tls = null } = credentials;
@@ -55,6 +56,7 @@ export function askNode(
       ...authorizationOf(credentials, isChange || isForOperator),
     };
     const signal = AbortSignal.timeout(timeoutMs + SLACK_MS);
+    const abort = (): void => void call.destroy(new Error('cancelled'));
     const call = beginRequest(address, path, tls, { method, headers, signal }, (response) => {
       const chunks: Buffer[] = [];
       let bytes = 0;
@@ -71,6 +73,8 @@ export function askNode(
     });
     onceConnected(call, () => (connected = true));
     call.on('error', fail);
+    cancel?.addEventListener('abort', abort);
+    call.on('close', () => cancel?.removeEventListener('abort', abort));
     call.end(body ?? undefined);
   });
 }

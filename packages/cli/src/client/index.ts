@@ -1,4 +1,5 @@
 export {
+  askNode,
   authorizationOf,
   beginRequest,
   type Credentials,
@@ -9,4 +10,4 @@ export {
   understand,
   unreachable,
 } from './ask-node.ts';
-export { ELSEWHERE, runClient, tellFailure } from './run-client.ts';
+export { runClient, tellFailure } from './run-client.ts';

@@ -74,7 +74,7 @@ function isForAnother({ code, reason }: Failure): boolean {
 }
 
 /** What another node may do that this one could not. */
-export const ELSEWHERE: ReadonlySet<string> = new Set([
+const ELSEWHERE: ReadonlySet<string> = new Set([
   'UNREACHABLE',
   'NOT_READY',
   'ADMIN_DISABLED',

@@ -5,7 +5,7 @@ import { ArchiveReader, verifyArchive } from '@smalti/backup';
 import { SmaltiError } from '@smalti/core';
 import { byName, UsageError } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
-import { FileSource } from '../backup/file-source.ts';
+import { BackupFile } from '../backup/backup-file.ts';
 import { type BackupSummary, summaryOf } from '../backup/summary.ts';
 import type { Tell } from '../progress/index.ts';
 import { isWritten } from '../start/is-written.ts';
@@ -130,7 +130,7 @@ async function examineBackups(path: string, names: readonly Dirent[], section: S
 
 /** True also for one that is damaged behind its beginning. */
 async function isBackup(file: string): Promise<boolean> {
-  const source = await FileSource.open(file).catch(() => null);
+  const source = await BackupFile.open(file).catch(() => null);
   if (source === null) return false;
   try {
     await ArchiveReader.open(source, nodeHasher);
@@ -143,7 +143,7 @@ async function isBackup(file: string): Promise<boolean> {
 }
 
 async function verify(file: string, section: Section): Promise<BackupSummary> {
-  const source = await FileSource.open(file);
+  const source = await BackupFile.open(file);
   try {
     const verified = await section(`verifying ${file}`, (progress) =>
       verifyArchive(source, { hasher: nodeHasher, progress }),

@@ -14,24 +14,24 @@ export function addBackupCommands(program: Command, run: Run): void {
     return command.action((file: string) => run(name, file, command.opts()));
   };
 
-  define('backup', 'Write the state of a group that runs into a file: a checkpoint that its nodes agreed on.')
+  define('backup', 'Back up everything that a running cluster has acknowledged, to a file or to - (stdout).')
     .option(
       '--http <list>',
       'where nodes serve HTTP, e.g. 127.0.0.1:8001,127.0.0.1:8002; the first that can gives it (default: 127.0.0.1:8001)',
       repeatable(),
     )
-    .option('--fresh', 'have the group take a checkpoint now, instead of using the newest that there is')
+    .option('--fresh', 'fail if no new checkpoint can be taken, instead of using an older one with a warning')
     .option('--force', 'replace a file of that name')
-    .option('--timeout <ms>', 'how long a node may take until it begins to answer (default: 60000)')
+    .option('--timeout <ms>', 'how long the checkpoint may make no progress (default: 60000)')
     .option('--token-file <file>', 'the file with the token of the nodes (default: SMALTI_TOKEN)')
     .option('--token <token>', 'the token itself, which others on this machine can see')
     .option('--password-file <file>', 'the file with the password of the nodes: the token lets in as well')
     .option('--tls', 'the nodes speak TLS, with certificates that this machine trusts')
     .option('--tls-ca-file <file>', 'the same, with certificates that this authority has signed');
-  define('verify', 'Look at every byte of a backup, without any node.');
+  define('verify', 'Verify a backup offline, from a file or from - (stdin).');
   const restore = define(
     'restore',
-    'Make a backup the first node of a new group, which smalti node then runs.',
+    'Create the first node of a new cluster from a backup file or from - (stdin).',
   );
   restore.option('--id <name>', 'the name of the new node, e.g. n1');
   addPlace(restore);

@@ -19,6 +19,7 @@ const LONGEST_BAR = 40;
  */
 export function barLine({ what, unit, done, all }: Stage, perSecond: number, width: number): string {
   const show = (amount: number): string => (unit === 'bytes' ? showBytes(amount) : `${Math.round(amount)}`);
+  if (all === 0 && done === 0) return longest([what], width);
   const rate = perSecond > 0 ? `${show(perSecond)}/s` : '';
   if (all <= done) return longest([joined(what, show(done), rate), joined(what, show(done))], width);
   const share = `${String(Math.floor((100 * done) / all)).padStart(3)} %`;

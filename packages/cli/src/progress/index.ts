@@ -1,4 +1,4 @@
-export { showBytes } from './amounts.ts';
+export { showBytes, showTime } from './amounts.ts';
 export { Bar } from './bar.ts';
 export type { Stage } from './bar-line.ts';
 export { type LastLine, lastLineHere } from './last-line.ts';

@@ -1,3 +1,4 @@
+import { showBytes } from './amounts.ts';
 import { Bar } from './bar.ts';
 import type { LastLine } from './last-line.ts';
 
@@ -7,8 +8,8 @@ interface ProgressOutput {
   readonly lastLine?: LastLine | undefined;
 }
 
-/** Told now and then how many bytes are done, and how many there are about. */
-export type Tell = (done: number, all: number) => void;
+/** Reports the bytes that are done and the estimated total, which is 0 if it is unknown. `stage` replaces the label. */
+export type Tell = (done: number, all: number, stage?: string) => void;
 
 /** How often a line is written where lines stay, in milliseconds. */
 const LINE_MS = 2_000;
@@ -30,7 +31,7 @@ export async function withProgress<T>(
   if (lastLine === undefined) return await work(progressLines(what, output.error, now));
   const bar = new Bar(lastLine, now);
   try {
-    return await work((done, all) => bar.show({ what, unit: 'bytes', done, all }));
+    return await work((done, all, stage = what) => bar.show({ what: stage, unit: 'bytes', done, all }));
   } finally {
     bar.show(null);
   }
@@ -39,10 +40,11 @@ export async function withProgress<T>(
 /** Tells people how far something is, now and then, a line each; `say` is where to. */
 function progressLines(what: string, say: (text: string) => void, now: () => number): Tell {
   let last = now();
-  return (done, all) => {
+  return (done, all, stage = what) => {
     const at = now();
-    if (at - last < LINE_MS || done >= all) return;
+    if (at - last < LINE_MS || (all > 0 && done >= all)) return;
     last = at;
-    say(`${what}: ${Math.floor((100 * done) / all)} %\n`);
+    if (all > 0) say(`${stage}: ${Math.floor((100 * done) / all)} %\n`);
+    else say(done > 0 ? `${stage}: ${showBytes(done)}\n` : `${stage}\n`);
   };
 }

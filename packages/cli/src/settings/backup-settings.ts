@@ -21,11 +21,11 @@ export interface BackupSettings {
   readonly password?: string | null;
   /** How the nodes are reached over TLS; null for nodes without. */
   readonly tls?: ClientTls | null;
-  /** Take a checkpoint for it, instead of the newest there is. */
+  /** Fail if no new checkpoint can be taken, instead of using an older one. */
   readonly fresh: boolean;
   /** Replace a file of that name. */
   readonly force: boolean;
-  /** How long a checkpoint, and the beginning of the answer, may take. */
+  /** How long the checkpoint may make no progress. */
   readonly timeoutMs: number;
   readonly json: boolean;
 }

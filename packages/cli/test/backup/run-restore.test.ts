@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { partsOf, writeArchive } from '@smalti/backup';
 import {
   decodeGenesis,
@@ -307,4 +308,12 @@ describe('a restore that was not finished', () => {
     expect(readdirSync(settings.data).toSorted()).toEqual(complete);
     expect((await look()).hardState.commit).toBe(42);
   });
+});
+
+it('restores from standard input', async () => {
+  const stdin = Readable.from([readFileSync(settings.file)]);
+  expect(await runRestore({ ...settings, file: '-' }, KEYS, { out: () => {}, error: () => {} }, stdin)).toBe(
+    0,
+  );
+  expect((await look()).machine.length).toBeGreaterThanOrEqual(400);
 });

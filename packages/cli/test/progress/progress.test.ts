@@ -30,7 +30,7 @@ describe('a bar', () => {
 
   it('tells what it knows where nobody knows how much there is', () => {
     expect(line(60, { all: 0 })).toBe('verifying  40.0 MiB  5.0 MiB/s');
-    expect(line(60, { done: 0, all: 0 }, 0)).toBe('verifying  0 B');
+    expect(line(60, { done: 0, all: 0 }, 0)).toBe('verifying');
     expect(line(60, { unit: 'entries', done: 5, all: 10 }, 2)).toMatch(/\] {3}50 % {2}2\/s {2}3 s left$/);
   });
 

@@ -1,7 +1,10 @@
-import { SmaltiError } from '@smalti/core';
+import { type Clock, SmaltiError } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
 import type { KvCheckpoints, KvGroup } from '../service/index.ts';
 import type { WatchedLeases } from './watched-leases.ts';
+
+/** How often the progress of a requested checkpoint is checked. */
+const PROGRESS_CHECK_MS = 1_000;
 
 /** The checkpoints of a group on this node, as its servers use them. */
 export function servedCheckpoints(group: KvGroup, store: WatchedLeases, platform: Platform): KvCheckpoints {
@@ -13,19 +16,60 @@ export function servedCheckpoints(group: KvGroup, store: WatchedLeases, platform
     get leases() {
       return store.leases;
     },
-    take: async ({ timeoutMs }) => {
-      const late = new AbortController();
-      const text = `there was no agreement on a checkpoint within ${timeoutMs} ms: wait longer for a large state; is a majority of the voters there?`;
-      const timer = clock.setTimer(timeoutMs, () => late.abort(new SmaltiError('TIMEOUT', text)));
+    take: async ({ timeoutMs, quorumTimeoutMs = timeoutMs, signal }) => {
+      // A checkpoint holds what this node has applied, so the node must first apply what others have acknowledged.
+      await readBarrier(group, clock, quorumTimeoutMs);
+      const finished = new AbortController();
+      const taken = group.checkpoints.take(AbortSignal.any([finished.signal, ...(signal ? [signal] : [])]));
       try {
-        // What was acknowledged elsewhere may not have come here yet, and a checkpoint is of what is applied here.
-        await group.query({ op: 'exists', keys: [] }, 'strong', { signal: late.signal, timeoutMs });
-        await group.checkpoints.take(late.signal);
-      } catch (error) {
-        throw late.signal.aborted ? late.signal.reason : error;
+        await followProgress(taken, group, clock, timeoutMs, quorumTimeoutMs);
       } finally {
-        timer.cancel();
+        finished.abort();
       }
     },
   };
+}
+
+/** Waits for `taken` as long as the checkpoint makes progress. */
+async function followProgress(
+  taken: Promise<unknown>,
+  group: KvGroup,
+  clock: Clock,
+  timeoutMs: number,
+  quorumTimeoutMs: number,
+): Promise<void> {
+  let last = { stage: '', at: clock.now() };
+  while (!(await resolvesWithin(taken, clock, Math.min(timeoutMs, PROGRESS_CHECK_MS)))) {
+    const { open = null, cutting = null } = group.status().checkpoints ?? {};
+    // This node cannot see the progress of the others. The leader abandons their checkpoint after `abandonMs`, which rejects `taken`.
+    const waitsForOthers = open !== null && cutting === null;
+    if (waitsForOthers) await readBarrier(group, clock, quorumTimeoutMs);
+    const stage = cutting === null ? '' : `${cutting.marker.index} ${cutting.bytes}`;
+    if (waitsForOthers || stage !== last.stage) last = { stage, at: clock.now() };
+    else if (clock.now() - last.at >= timeoutMs) {
+      const message = `timed out: the checkpoint made no progress for ${timeoutMs} ms; check the disk and the log of this node`;
+      throw new SmaltiError('TIMEOUT', message);
+    }
+  }
+}
+
+/** Resolves when this node has applied everything that was acknowledged before the call, which needs a quorum. */
+async function readBarrier(group: KvGroup, clock: Clock, timeoutMs: number): Promise<void> {
+  const late = new AbortController();
+  const message = `timed out after ${timeoutMs} ms waiting for a majority of the voters, which a checkpoint needs`;
+  const timer = clock.setTimer(timeoutMs, () => late.abort(new SmaltiError('TIMEOUT', message)));
+  try {
+    await group.query({ op: 'exists', keys: [] }, 'strong', { signal: late.signal, timeoutMs });
+  } catch (error) {
+    throw late.signal.aborted ? late.signal.reason : error;
+  } finally {
+    timer.cancel();
+  }
+}
+
+function resolvesWithin(work: Promise<unknown>, clock: Clock, ms: number): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    const timer = clock.setTimer(ms, () => resolve(false));
+    void work.then(() => resolve(true), reject).finally(() => timer.cancel());
+  });
 }

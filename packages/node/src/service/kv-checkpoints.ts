@@ -21,5 +21,11 @@ export interface KvCheckpoints {
    *
    * @throws SmaltiError `TIMEOUT`, or as a command of the group does.
    */
-  take(options: { readonly timeoutMs: number }): Promise<void>;
+  take(options: {
+    /** How long the checkpoint may make no progress. */
+    readonly timeoutMs: number;
+    /** How long a majority may be unreachable. Default: `timeoutMs`. */
+    readonly quorumTimeoutMs?: number;
+    readonly signal?: AbortSignal;
+  }): Promise<void>;
 }

@@ -1,14 +1,16 @@
 import { partsOf, writeArchive } from '@smalti/backup';
-import type { Logger, Manifest } from '@smalti/core';
-import type { KvCheckpoints, KvService } from '@smalti/node/internal';
+import { decodeRoot, type Logger, type Manifest, SmaltiError } from '@smalti/core';
+import { type KvCheckpoints, type KvService, timeOf } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import { HttpError } from './http-error.ts';
 import { flagOf, timeoutOf } from './query.ts';
 import type { HttpEnv } from './raw-path.ts';
 
-/** The longest that a checkpoint is waited for, in milliseconds: a large state is cut for minutes. */
+/** The largest timeout that a request may give. */
 const MAX_TAKE_MS = 3_600_000;
-/** How long a reader may take for a piece before it is left, in milliseconds. */
+/** How long a backup waits for a majority before it uses an older checkpoint. That is enough for an election. */
+const QUORUM_WAIT_MS = 5_000;
+/** How long a backup may make no progress, while its checkpoint is taken or while it is read. */
 const STALL_MS = 60_000;
 /** Backups that are read from one node at a time: each costs disk and memory. */
 const MAX_BACKUPS = 2;
@@ -17,8 +19,8 @@ const MAX_BACKUPS = 2;
 const reading = new WeakMap<KvCheckpoints, number>();
 
 /**
- * `GET /admin/backup`: the newest agreed checkpoint of this node as an archive; with `fresh=true` one that is taken now.
- * The headers tell which: `smalti-index`, `smalti-term` and `smalti-bytes`, of its parts.
+ * `GET /admin/backup` sends a checkpoint with everything that was acknowledged before the request. If none can be taken, it sends the newest
+ * existing one, with the headers `smalti-stale` and `smalti-age-ms`. `fresh=true` fails instead, and `fresh=false` takes no checkpoint.
  */
 export async function backup(
   context: Context<HttpEnv>,
@@ -26,9 +28,28 @@ export async function backup(
   logger: Logger,
 ): Promise<Response> {
   const { checkpoints } = service;
-  const [fresh, timeoutMs] = [flagOf(context, 'fresh'), timeoutOf(context, MAX_TAKE_MS)];
+  const fresh = context.req.query('fresh') === undefined ? null : flagOf(context, 'fresh');
+  const timeoutMs = timeoutOf(context, MAX_TAKE_MS, STALL_MS);
+  const quorumWaitMs = fresh === true ? timeoutMs : Math.min(timeoutMs, QUORUM_WAIT_MS);
+  const quorumTimeoutMs = timeoutOf(context, MAX_TAKE_MS, quorumWaitMs, 'quorumTimeout');
   if (checkpoints === null) throw none(service);
-  if (fresh) await checkpoints.take({ timeoutMs });
+  const { signal } = context.req.raw;
+  const newest = (): Manifest | undefined => checkpoints.store.manifests().findLast(({ agreed }) => agreed);
+  let stale = fresh === false;
+  try {
+    if (!stale) await checkpoints.take({ timeoutMs, quorumTimeoutMs, signal });
+  } catch (error) {
+    if (fresh === true || signal.aborted || !(error instanceof SmaltiError) || newest() === undefined)
+      throw error;
+    logger.warn('cannot take a checkpoint for a backup; sending an older one', { error });
+    stale = true;
+  }
+  const manifest = newest();
+  if (manifest === undefined) {
+    const text = 'this node has no agreed checkpoint yet: omit fresh=false, or ask another node';
+    throw new HttpError(404, 'NO_CHECKPOINT', text);
+  }
+  const ageMs = stale ? await ageOf(manifest, checkpoints, service) : null;
   const before = reading.get(checkpoints) ?? 0;
   if (before >= MAX_BACKUPS) {
     throw new HttpError(
@@ -39,12 +60,9 @@ export async function backup(
       1_000,
     );
   }
-  const manifest = checkpoints.store.manifests().findLast(({ agreed }) => agreed);
-  if (manifest === undefined) {
-    const text =
-      'this node has no checkpoint that the group agreed on yet: ask for one with fresh=true (smalti backup --fresh), ' +
-      'or ask another node';
-    throw new HttpError(404, 'NO_CHECKPOINT', text);
+  if (ageMs !== null) {
+    context.header('smalti-stale', 'true');
+    context.header('smalti-age-ms', String(ageMs));
   }
   context.header('content-type', 'application/vnd.smalti.backup');
   context.header('cache-control', 'no-store');
@@ -58,6 +76,20 @@ export async function backup(
       context.env.outgoing.destroy();
     }),
   );
+}
+
+/** Returns the milliseconds since the group time of a checkpoint. */
+async function ageOf(manifest: Manifest, { store }: KvCheckpoints, service: KvService): Promise<number> {
+  const [root] = await partsOf(store).get([manifest.root]);
+  if (root == null) {
+    throw new HttpError(
+      404,
+      'NO_CHECKPOINT',
+      'the newest checkpoint of this node cannot be read: ask another node',
+    );
+  }
+  // Group time stands still without a leader.
+  return Math.max(0, Math.round(Math.max(timeOf(service), Date.now()) - decodeRoot(root).time));
 }
 
 /** `POST /admin/checkpoint`: has the group take one now. Gives the newest that this node has then. */

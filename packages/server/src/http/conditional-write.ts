@@ -10,7 +10,13 @@ import {
   textOf,
 } from '@smalti/keyspace';
 import { HttpError, toHttpError } from './http-error.ts';
-import { etagOf, failedHeader, type Preconditions, preconditionFailed, type Resource } from './preconditions.ts';
+import {
+  etagOf,
+  failedHeader,
+  type Preconditions,
+  preconditionFailed,
+  type Resource,
+} from './preconditions.ts';
 
 /** A write is evaluated again when its key changes before it commits, at most this often. */
 const MAX_ATTEMPTS = 100;

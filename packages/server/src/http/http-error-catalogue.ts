@@ -65,7 +65,7 @@ export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorWords
   },
   NO_CHECKPOINT: {
     meaning: 'The node has no checkpoint that the group agreed on, or keeps none.',
-    advice: 'Ask with `fresh=true` (`--fresh`), or ask another node.',
+    advice: 'Omit `fresh=false`, or ask another node.',
   },
   OUT_OF_MEMORY: {
     meaning: 'A voter has no memory left for a larger state.',

@@ -79,6 +79,7 @@ export function isNotModified(context: Context<HttpEnv>, etag: string): boolean 
 }
 
 export function preconditionFailed(outcome: 'none' | 'not-applied'): HttpError {
-  const message = 'the condition in If-Match or If-None-Match is false: read the key again for its current ETag';
+  const message =
+    'the condition in If-Match or If-None-Match is false: read the key again for its current ETag';
   return new HttpError(412, 'PRECONDITION_FAILED', message, outcome);
 }

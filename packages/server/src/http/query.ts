@@ -17,9 +17,13 @@ export function flagOf(context: Context<HttpEnv>, name: string): boolean {
   );
 }
 
-/** How long to wait, in milliseconds, at most so long. @throws HttpError 400. */
-export function timeoutOf(context: Context<HttpEnv>, mostMs = MAX_WAIT_MS): number {
-  const text = context.req.query('timeout');
-  if (text === undefined) return DEFAULT_WAIT_MS;
-  return wholeNumber('timeout', text, mostMs, 'the milliseconds to wait');
+/** Returns a timeout parameter, in milliseconds. @throws HttpError 400. */
+export function timeoutOf(
+  context: Context<HttpEnv>,
+  maxMs = MAX_WAIT_MS,
+  defaultMs = DEFAULT_WAIT_MS,
+  name = 'timeout',
+): number {
+  const text = context.req.query(name);
+  return text === undefined ? defaultMs : wholeNumber(name, text, maxMs, 'the milliseconds to wait');
 }

@@ -136,6 +136,6 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     path: '/admin/backup',
     needs: 'token',
     answer:
-      'The newest checkpoint as a backup file; `?fresh=true` takes one first. The headers `smalti-index`, `smalti-term` and `smalti-bytes` say which it is.',
+      'A [backup](backup.md#over-http) with everything that was acknowledged before the request. Without a majority it is an older one, with `smalti-stale: true` and `smalti-age-ms`.',
   },
 ];

@@ -1,9 +1,21 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import {
+  existsSync,
+  lstatSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable, Writable } from 'node:stream';
 import { type BackupSettings, runBackup, runVerify } from '@smalti/cli/internal';
-import { silentLogger } from '@smalti/core';
+import { SmaltiError, silentLogger } from '@smalti/core';
 import { machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { freePort } from '@smalti/vitest-config/free-port';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -36,12 +48,13 @@ afterEach(async () => {
   rmSync(dir, { recursive: true });
 });
 
-async function run(changes: Partial<BackupSettings> = {}) {
+async function run(changes: Partial<BackupSettings> = {}, stdout: Writable = new Writable()) {
   const said = { out: '', error: '' };
   const settings = { file, http: [here], token, fresh: false, force: false, timeoutMs: 5_000, json: false };
   const code = await runBackup(
     { ...settings, ...changes },
     { out: (text) => (said.out += text), error: (text) => (said.error += text) },
+    stdout,
   );
   return { code, ...said };
 }
@@ -116,24 +129,113 @@ describe('smalti backup', () => {
     expect(error.match(/^[A-Z_]+/gm)).toEqual(['UNREACHABLE', 'NO_ANSWER', 'NO_CHECKPOINT']);
   });
 
-  it('has a new group take a checkpoint, and none that has one', async () => {
-    let taken = 0;
-    checkpoints.taking = async () => {
-      taken++;
-      await checkpoints.keep(machineOf(3), 7);
-    };
-    const nobody = `127.0.0.1:${await freePort()}`;
-    const { code, out, error } = await run({ http: [here, nobody] });
-    expect({ code, taken }).toEqual({ code: 0, taken: 1 });
-    expect(out).toContain('  index   7, of term 3\n');
-    expect(error).toContain('there is no checkpoint yet: the group takes one\n');
-    expect(await run({ force: true, json: true })).toMatchObject({ code: 0, error: '' });
-    expect(taken).toBe(1);
+  it('takes a checkpoint for every backup', async () => {
+    let index = 6;
+    checkpoints.taking = async () => void (await checkpoints.keep(machineOf(3), ++index));
+    expect((await run()).out).toContain('  index   7, of term 3\n');
+    expect((await run({ force: true })).out).toContain('  index   8, of term 3\n');
   });
+
+  it('prefers a node with a majority, and otherwise takes the newest checkpoint and states its age', async () => {
+    const noMajority = (): Promise<void> => Promise.reject(new SmaltiError('TIMEOUT', 'no majority'));
+    const [behind, group] = [new TestCheckpoints(), new FakeGroup()];
+    await behind.keep(machineOf(3), 5);
+    behind.taking = noMajority;
+    const cutOff = new HttpServer({ ...fakeService(new FakeGroup()), checkpoints: behind }, silentLogger, {
+      adminToken: token,
+    });
+    const http = [`127.0.0.1:${await cutOff.listen('127.0.0.1:0')}`, here];
+    const kept = [await checkpoints.keep(machineOf(3), 42)];
+    group.kept = { kept, open: null, cutting: null, waiting: null } as never;
+    service.group = group;
+    const current = JSON.parse((await run({ http, json: true })).out);
+    expect([current.index, current.stale]).toEqual([42, undefined]);
+
+    checkpoints.taking = noMajority;
+    const { code, out, error } = await run({ http, json: true, force: true });
+    expect([code, JSON.parse(out)]).toMatchObject([0, { index: 42, stale: true, ageMs: expect.any(Number) }]);
+    expect(error).toMatch(/warning: this backup is \d+ h \d+ min old: .* after index 42 .*no majority/);
+    expect(await run({ http, fresh: true, force: true })).toMatchObject({ code: 1, out: '' });
+    await cutOff.close(10);
+  });
+
+  it('waits beyond its timeout for a node that is still writing the checkpoint, and shows its progress', async () => {
+    const [group, kept] = [new FakeGroup(), [await checkpoints.keep(machineOf(3), 42)]];
+    const cutting = { marker: { index: 50 }, bytes: Math.ceil((kept[0]?.bytes ?? 0) / 2) };
+    group.kept = { kept, open: null, cutting, waiting: null } as never;
+    service.group = group;
+    const lines: string[] = [];
+    const shown = Promise.withResolvers<void>();
+    checkpoints.taking = () => shown.promise;
+    // Five polls take longer than the client waits for a silent node.
+    const show = (line: string): void => void (lines.push(line) === 5 && shown.resolve());
+    const output = { out: () => {}, error: () => {}, lastLine: { width: 100, show } as never };
+    const settings = { file, http: [here], token, fresh: false, force: false, timeoutMs: 1, json: false };
+    expect(await runBackup(settings, output)).toBe(0);
+    expect(lines[0]).toMatch(/^checkpoint on .*\[#+-+\] +50 %/);
+  });
+
+  it('writes only the backup to standard output, which verify reads from standard input', async () => {
+    await checkpoints.keep(machineOf(300), 42);
+    const pieces: Buffer[] = [];
+    const stdout = new Writable({ write: (piece, _, done) => done(void pieces.push(piece)) });
+    const { code, out, error } = await run({ file: '-', json: true }, stdout);
+    expect([code, out, JSON.parse(error).index]).toEqual([0, '', 42]);
+    let verified = '';
+    const output = { out: (text: string) => (verified += text), error: () => {} };
+    await runVerify({ file: '-', json: true }, output, Readable.from(pieces));
+    expect(verified).toBe(error);
+    const truncated = Readable.from([Buffer.concat(pieces).subarray(0, -1)]);
+    await expect(runVerify({ file: '-', json: true }, output, truncated)).rejects.toThrow(/standard input/);
+  });
+
+  it('fails if standard output is a terminal, or closes early', async () => {
+    await checkpoints.keep(machineOf(3), 42);
+    await expect(run({ file: '-' }, Object.assign(new Writable(), { isTTY: true }))).rejects.toThrow(
+      /terminal/,
+    );
+    const closed = new Writable({
+      write: (_, __, done) => done(Object.assign(new Error(), { code: 'EPIPE' })),
+    });
+    await expect(
+      run(
+        { file: '-' },
+        closed.on('error', () => {}),
+      ),
+    ).rejects.toThrow(/EPIPE/);
+  });
+
+  it.skipIf(process.platform === 'win32')(
+    'writes through links and pipes, and replaces neither',
+    async () => {
+      await checkpoints.keep(machineOf(300), 42);
+      const [link, pipe] = [join(dir, 'link'), join(dir, 'pipe')];
+      symlinkSync('a.backup', link);
+      expect((await run({ file: link })).code).toBe(0);
+      await expect(run({ file: link })).rejects.toThrow(/--force/);
+      expect((await run({ file: link, force: true })).code).toBe(0);
+      expect(lstatSync(link).isSymbolicLink()).toBe(true);
+
+      execFileSync('mkfifo', [pipe]);
+      const [received] = await Promise.all([readFile(pipe), run({ file: pipe, force: true })]);
+      expect([received.equals(readFileSync(file)), lstatSync(pipe).isFIFO()]).toEqual([true, true]);
+      const silent = { out: () => {}, error: () => {} };
+      const [code] = await Promise.all([
+        runVerify({ file: pipe, json: true }, silent),
+        writeFile(pipe, received),
+      ]);
+      expect(code).toBe(0);
+
+      symlinkSync('elsewhere', `${file}.part`);
+      await expect(run({ force: true })).rejects.toThrow(/never replaced/);
+      await expect(run({ file: dir, force: true })).rejects.toThrow(/is a directory/);
+      expect(lstatSync(`${file}.part`).isSymbolicLink()).toBe(true);
+    },
+  );
 
   it('leaves nothing if it fails, and says why', async () => {
     const failures: [Partial<BackupSettings>, RegExp][] = [
-      [{}, /^there is no checkpoint yet: .*\nsmalti: NO_CHECKPOINT .*--fresh/],
+      [{}, /^smalti: NO_CHECKPOINT .*ask another/],
       [{ token: 'another-token-than-theirs' }, /^smalti: UNAUTHORIZED /],
       [{ http: [`127.0.0.1:${await freePort()}`] }, /^smalti: UNREACHABLE /],
       [{ http: [await broken()] }, /^smalti: NO_ANSWER .*the backup ended after 5 bytes/],

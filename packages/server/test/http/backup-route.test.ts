@@ -69,14 +69,31 @@ describe('GET /admin/backup', () => {
     expect(checkpoints.leases).toEqual([]);
   });
 
-  it('has one taken if that is asked for', async () => {
+  it('takes a checkpoint first, unless fresh is false', async () => {
     await checkpoints.keep(machineOf(3), 10);
-    checkpoints.taking = async () => {
-      await checkpoints.keep(machineOf(4), 11);
-    };
-    expect((await verified(await ask())).manifest.anchor.index).toBe(10);
-    expect((await verified(await ask('?fresh=true&timeout=3600000'))).manifest.anchor.index).toBe(11);
-    checkpoints.taking = () => Promise.reject(new SmaltiError('TIMEOUT', 'not agreed in time'));
+    let index = 10;
+    checkpoints.taking = async () => void (await checkpoints.keep(machineOf(4), ++index));
+    for (const [query, taken, stale] of [
+      ['?fresh=false', 10, 'true'],
+      ['', 11, null],
+      ['?fresh=true&timeout=3600000', 12, null],
+    ] as const) {
+      const response = await ask(query);
+      expect(response.headers.get('smalti-stale')).toBe(stale);
+      expect((await verified(response)).manifest.anchor.index).toBe(taken);
+    }
+  });
+
+  it('sends an older checkpoint with its age if none can be taken, unless fresh is true', async () => {
+    checkpoints.taking = () => Promise.reject(new SmaltiError('TIMEOUT', 'no majority'));
+    expect((await ask()).status).toBe(504);
+    await checkpoints.keep(machineOf(3), 10);
+    const earliest = Date.now();
+    const response = await ask();
+    const { root } = await verified(response);
+    expect(response.headers.get('smalti-stale')).toBe('true');
+    const sentAt = root.time + Number(response.headers.get('smalti-age-ms'));
+    expect([sentAt >= earliest, sentAt <= Date.now()]).toEqual([true, true]);
     const late = await ask('?fresh=true&timeout=5');
     expect([late.status, await late.json()]).toMatchObject([504, { code: 'TIMEOUT' }]);
   });

@@ -69,6 +69,7 @@ describe('a server with passwords', () => {
   it('tells everybody whether it lives', async () => {
     expect((await call('GET', '/healthz')).status).toBe(200);
     expect((await call('GET', '/readyz')).status).toBe(200);
+    expect((await call('OPTIONS', '/')).status).toBe(200);
   });
 
   it.each([

@@ -67,8 +67,12 @@ describe.each([3, 4])('conditional requests at machine version %i', (version) =>
     expect((await send('PUT', headers)).status).toBe(create);
     expect(stored()).toMatchObject({ value: create === 204 ? 'new' : null });
     store('old');
-    for (const method of ['GET', 'HEAD']) expect(await send(method, headers)).toMatchObject({ status: read, etag: OLD });
-    for (const [method, value] of [['PUT', 'new'], ['DELETE', null]] as const) {
+    for (const method of ['GET', 'HEAD'])
+      expect(await send(method, headers)).toMatchObject({ status: read, etag: OLD });
+    for (const [method, value] of [
+      ['PUT', 'new'],
+      ['DELETE', null],
+    ] as const) {
       store('old');
       expect((await send(method, headers)).status).toBe(write);
       expect(stored()).toMatchObject({ value: write === 204 ? value : 'old' });

@@ -57,16 +57,22 @@ function call(
 }
 
 describe('a load balancer', () => {
-  it.each(['OPTIONS /', 'OPTIONS /readyz', 'GET /readyz'])('checks readiness with %s over HTTP/1.0', async (line) => {
-    for (const [online, status] of [[true, 200], [false, 503]] as const) {
-      service.online = online;
-      const client = new RawClient(port);
-      client.send(`${line} HTTP/1.0\r\n\r\n`);
-      const answer = await client.rest();
-      expect(answer).toMatch(new RegExp(`^HTTP/1.1 ${status} `));
-      expect(answer).not.toMatch(/access-control/i);
-    }
-  });
+  it.each(['OPTIONS /', 'OPTIONS /readyz', 'GET /readyz'])(
+    'checks readiness with %s over HTTP/1.0',
+    async (line) => {
+      for (const [online, status] of [
+        [true, 200],
+        [false, 503],
+      ] as const) {
+        service.online = online;
+        const client = new RawClient(port);
+        client.send(`${line} HTTP/1.0\r\n\r\n`);
+        const answer = await client.rest();
+        expect(answer).toMatch(new RegExp(`^HTTP/1.1 ${status} `));
+        expect(answer).not.toMatch(/access-control/i);
+      }
+    },
+  );
 
   it('may keep an idle connection for more than 60 s', async () => {
     expect((await call('GET', '/healthz')).headers['keep-alive']).toBe('timeout=75');

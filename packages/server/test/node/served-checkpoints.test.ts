@@ -3,14 +3,14 @@ import { servedCheckpoints, WatchedLeases } from '@smalti/node/internal';
 import { nodePlatform } from '@smalti/platform-node';
 import type { Checkpoints } from '@smalti/raft';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
-import { describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { FakeGroup } from '../support/fake-group.ts';
 
 /** A group of which checkpoints are asked for, in the order of what is asked and answered. */
 class AskedGroup extends FakeGroup {
   readonly said: string[] = [];
 
-  override readonly checkpoints: Checkpoints = {
+  override checkpoints: Checkpoints = {
     list: () => [],
     take: () => {
       this.said.push('taken');
@@ -30,7 +30,12 @@ class AskedGroup extends FakeGroup {
 }
 
 function served(group: AskedGroup): ReturnType<typeof servedCheckpoints> {
-  const platform = nodePlatform();
+  const setTimer = (ms: number, fire: () => void) => {
+    const timer = setTimeout(fire, ms);
+    return { cancel: () => clearTimeout(timer) };
+  };
+  // Unlike the platform's clock, this one follows fake timers.
+  const platform = { ...nodePlatform(), clock: { now: () => Date.now(), setTimer } as never };
   const store = new WatchedLeases(new MemorySnapshotStore(platform), platform.clock);
   return servedCheckpoints(group, store, platform);
 }
@@ -47,5 +52,47 @@ describe('a checkpoint that is asked for over HTTP', () => {
     group.held = true;
     await expect(served(group).take({ timeoutMs: 1 })).rejects.toMatchObject({ code: 'TIMEOUT' });
     expect(group.said).toEqual([]);
+  });
+});
+
+describe('the wait for a checkpoint', () => {
+  const marker = cursor(2, 9);
+  let group: AskedGroup;
+  let outcome: string;
+
+  beforeEach(() => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] });
+    group = new AskedGroup();
+    group.checkpoints = { list: () => [], take: () => new Promise(() => {}) };
+    outcome = 'waiting';
+    served(group)
+      .take({ timeoutMs: 3_000 })
+      .catch((error: Error) => (outcome = error.message));
+  });
+
+  afterEach(() => vi.useRealTimers());
+
+  async function pass(seconds: number, each: (second: number) => void = () => {}): Promise<void> {
+    for (let second = 0; second < seconds; second++) {
+      each(second);
+      await new Promise((resolve) => setImmediate(resolve));
+      await vi.advanceTimersByTimeAsync(1_000);
+    }
+  }
+
+  it('lasts as long as this node writes, and ends when it stalls', async () => {
+    await pass(20, (bytes) => (group.kept = { open: { marker }, cutting: { marker, bytes } } as never));
+    expect(outcome).toBe('waiting');
+    await pass(4);
+    expect(outcome).toMatch(/no progress for 3000 ms/);
+  });
+
+  it('lasts while the other nodes write, and ends when the majority is lost', async () => {
+    group.kept = { open: { marker }, cutting: null } as never;
+    await pass(20);
+    expect(outcome).toBe('waiting');
+    group.held = true;
+    await pass(5);
+    expect(outcome).toMatch(/waiting for a majority/);
   });
 });

@@ -1,0 +1,158 @@
+import { constants, fstatSync, type Stats } from 'node:fs';
+import { type FileHandle, lstat, open, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import type { Writable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { syncFolder, UsageError } from '@smalti/node/internal';
+import { BackupFile, writeError } from './backup-file.ts';
+
+/** How long a named pipe may be without a reader, and how often that is checked. */
+const READER_WAIT_MS = 5_000;
+const READER_CHECK_MS = 50;
+
+/** The standard output of the process. */
+export type Stdout = Writable & { readonly fd?: number; readonly isTTY?: boolean };
+
+/** Where a backup goes. It is downloaded to `staged` and verified there, so the destination never receives a corrupt backup. */
+export interface Destination {
+  readonly staged: BackupFile;
+  /** True if the backup goes to standard output, which must then carry nothing else. */
+  readonly isStdout: boolean;
+  /** Delivers the staged backup. @throws SmaltiError `STORAGE_FULL`, `STORAGE_ACCESS`. */
+  deliver(progress: (done: number, all: number) => void): Promise<void>;
+  /** Removes what was staged. */
+  close(): Promise<void>;
+}
+
+/**
+ * Opens the destination that the user named. A file is replaced atomically, a link is followed, and a pipe or a device is written to.
+ *
+ * @throws UsageError if the destination must not be written; SmaltiError `STORAGE_ACCESS`.
+ */
+export async function openDestination(name: string, force: boolean, stdout: Stdout): Promise<Destination> {
+  const found = name === '-' ? null : await statOf(name);
+  if (name === '-' || (found !== null && isOpenAs(found, stdout))) {
+    if (stdout.isTTY === true)
+      throw new UsageError('FILE', name, 'is a terminal; redirect the output, or name a file');
+    const write = (bytes: Uint8Array): Promise<void> =>
+      new Promise((done, fail) => void stdout.write(bytes, (error) => (error ? fail(error) : done())));
+    return await streamDestination('standard output', true, { write, close: async () => {} });
+  }
+  if (found?.isDirectory()) throw new UsageError('FILE', name, 'is a directory; name a file in it');
+  if (found?.isBlockDevice() && !force)
+    throw new UsageError('FILE', name, 'is a block device; overwrite it with --force');
+  if (found === null || found.isFile()) return await fileDestination(name, force);
+  const handle = await (found.isFIFO() ? openPipe(name) : open(name, constants.O_WRONLY)).catch(
+    (error: unknown) => {
+      throw error instanceof UsageError ? error : writeError(name, error);
+    },
+  );
+  return await streamDestination(name, false, {
+    write: (bytes) => handle.writeFile(bytes),
+    close: () => handle.close(),
+  });
+}
+
+/** The backup is `NAME.part` until it is complete and on disk. */
+async function fileDestination(name: string, force: boolean): Promise<Destination> {
+  const file = await followLinks(name);
+  const part = `${file}.part`;
+  const checkFile = async (): Promise<void> => {
+    if ((await isRegularFile(file)) && !force) {
+      throw new UsageError('FILE', name, 'is there already; name another, or replace it with --force');
+    }
+  };
+  await checkFile();
+  // The file of an interrupted run would keep its permissions.
+  if (await isRegularFile(part)) await rm(part).catch(() => {});
+  const staged = await BackupFile.create(part);
+  return {
+    staged,
+    isStdout: false,
+    async deliver() {
+      await staged.sync();
+      await staged.close();
+      await checkFile();
+      try {
+        await rename(part, file);
+        await syncFolder(dirname(file));
+      } catch (error) {
+        throw writeError(file, error);
+      }
+    },
+    async close() {
+      await staged.close();
+      await rm(part).catch(() => {});
+    },
+  };
+}
+
+async function streamDestination(
+  name: string,
+  isStdout: boolean,
+  stream: { write(bytes: Uint8Array): Promise<void>; close(): Promise<void> },
+): Promise<Destination> {
+  const staged = await BackupFile.temporary('the downloaded backup').catch(async (error: unknown) => {
+    await stream.close();
+    throw error;
+  });
+  return {
+    staged,
+    isStdout,
+    async deliver(progress) {
+      let done = 0;
+      for await (const bytes of staged.pieces()) {
+        await stream.write(bytes).catch((error: unknown) => Promise.reject(writeError(name, error)));
+        done += bytes.length;
+        progress(done, staged.length);
+      }
+    },
+    async close() {
+      await staged.close();
+      await stream.close();
+    },
+  };
+}
+
+/** Opens a named pipe. A plain open would block forever if no reader comes. */
+async function openPipe(name: string): Promise<FileHandle> {
+  for (let waitedMs = 0; waitedMs < READER_WAIT_MS; waitedMs += READER_CHECK_MS) {
+    try {
+      const probe = await open(name, constants.O_WRONLY | constants.O_NONBLOCK);
+      return await open(name, constants.O_WRONLY).finally(() => probe.close());
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENXIO') throw error;
+    }
+    await sleep(READER_CHECK_MS);
+  }
+  throw new UsageError('FILE', name, 'is a pipe without a reader; start the reader first');
+}
+
+/** Returns the path that a chain of links ends at, even if nothing exists there yet. `statOf` has already refused a loop. */
+async function followLinks(name: string): Promise<string> {
+  const target = await readlink(name).catch(() => null);
+  return target === null ? name : await followLinks(resolve(await realpath(dirname(name)), target));
+}
+
+/** Returns false if nothing exists at the path. @throws UsageError if something other than a regular file does. */
+async function isRegularFile(path: string): Promise<boolean> {
+  const found = await lstat(path).catch(() => null);
+  if (found === null || found.isFile()) return found !== null;
+  throw new UsageError(
+    'FILE',
+    path,
+    'is not a regular file and is never replaced; remove it, or name another file',
+  );
+}
+
+function statOf(name: string): Promise<Stats | null> {
+  return stat(name).catch((error: NodeJS.ErrnoException) =>
+    error.code === 'ENOENT' ? null : Promise.reject(writeError(name, error)),
+  );
+}
+
+/** Recognizes other names of standard output, such as `/dev/stdout`. */
+function isOpenAs({ dev, ino }: Stats, { fd }: Stdout): boolean {
+  const opened = fd === undefined ? null : fstatSync(fd);
+  return opened !== null && ino !== 0 && opened.dev === dev && opened.ino === ino;
+}
