@@ -165,10 +165,10 @@ describe('smalti backup', () => {
     group.kept = { kept, open: null, cutting, waiting: null } as never;
     service.group = group;
     const lines: string[] = [];
-    const shown = Promise.withResolvers<void>();
-    checkpoints.taking = () => shown.promise;
+    let finish = (): void => {};
+    checkpoints.taking = () => new Promise((resolve) => (finish = resolve));
     // Five polls take longer than the client waits for a silent node.
-    const show = (line: string): void => void (lines.push(line) === 5 && shown.resolve());
+    const show = (line: string): void => void (lines.push(line) === 5 && finish());
     const output = { out: () => {}, error: () => {}, lastLine: { width: 100, show } as never };
     const settings = { file, http: [here], token, fresh: false, force: false, timeoutMs: 1, json: false };
     expect(await runBackup(settings, output)).toBe(0);
