@@ -1,8 +1,8 @@
 import { answerCost, type Cost, FREE } from './cost.ts';
 import type { Database } from './database.ts';
-import { textOf } from './item.ts';
+import { spentSince } from './ledger.ts';
 import type { AnyOperation } from './operation.ts';
-import { error, type KvError, OK } from './result.ts';
+import { error, type KvError } from './result.ts';
 import type { KvStep } from './types.ts';
 
 /**
@@ -30,26 +30,6 @@ export const TOO_MUCH_WORK = error(
   'ERR the command is too large: it would block the nodes for too long. Process fewer members at a time; DEL removes a key of any size',
 );
 
-/** The hash in the system database that counts the bytes drawn from allowances, modulo {@link SPENT_MODULUS}. */
-const LEDGER_KEY = '#allowances';
-const LEDGER_FIELD = 'spent';
-const SPENT_MODULUS = 2 ** 50;
-
-/** Returns the bytes that commands have drawn from their allowances so far. */
-export function spentBytes({ system }: Database): number {
-  const spent = system.read(LEDGER_KEY, 'hash', (ledger) => Number(textOf(ledger?.get(LEDGER_FIELD) ?? '0')));
-  return typeof spent === 'number' ? spent : 0;
-}
-
-/** Records that a step has made the state larger. */
-export function spend(database: Database, bytes: number): void {
-  const spent = (spentBytes(database) + bytes) % SPENT_MODULUS;
-  database.system.change(LEDGER_KEY, 'hash', (ledger) => {
-    ledger.set(LEDGER_FIELD, String(spent));
-    return OK;
-  });
-}
-
 /** What is left of a command's limits while its steps run. */
 export class Budget {
   readonly #spare: number;
@@ -59,9 +39,8 @@ export class Budget {
   #answerBytes = 0;
 
   constructor(database: Database, { work, allowance, spent, spare }: KvLimits) {
-    const drawn = (spentBytes(database) - (spent % SPENT_MODULUS) + SPENT_MODULUS) % SPENT_MODULUS;
     this.#work = work;
-    this.#bytes = Math.max(0, allowance - drawn);
+    this.#bytes = Math.max(0, allowance - spentSince(database, spent));
     this.#spare = spare;
   }
 
@@ -70,14 +49,10 @@ export class Budget {
     return Math.floor((this.#bytes + this.#spare) / 2);
   }
 
-  /** Charges a step before it runs. Returns the bytes by which it will grow the state, or the error that refuses it. */
-  charge(database: Database, operation: AnyOperation, step: KvStep): number | KvError {
-    const {
-      work,
-      temporaryBytes = 0,
-      answerBytes = 0,
-      retainedBytes = 0,
-    } = costOf(database, operation, step, this.#work);
+  /** Charges a step before it runs. Returns its cost, or the error that refuses it. */
+  charge(database: Database, operation: AnyOperation, step: KvStep): Cost | KvError {
+    const cost = costOf(database, operation, step, this.#work);
+    const { work, temporaryBytes = 0, answerBytes = 0, retainedBytes = 0 } = cost;
     if (work > this.#work) {
       // Computing the cost took time too. Halving bounds the sum of that over any number of refused steps.
       this.#work = Math.floor(this.#work / 2);
@@ -88,7 +63,7 @@ export class Budget {
     if (retainedBytes > this.#bytes || peak > this.#bytes + this.#spare) return OUT_OF_MEMORY;
     this.#bytes -= retainedBytes;
     this.#answerBytes += answerBytes;
-    return retainedBytes;
+    return cost;
   }
 }
 

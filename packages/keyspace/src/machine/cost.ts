@@ -19,6 +19,8 @@ export interface Cost {
   readonly answerBytes?: number;
   /** Memory by which the state grows. */
   readonly retainedBytes?: number;
+  /** Set if the cost arises only once for this key. `isPaidFor` then returns true for it, until other keys displace it. */
+  readonly paysFor?: string;
 }
 
 export const FREE: Cost = Object.freeze({ work: 0 });

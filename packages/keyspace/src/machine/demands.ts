@@ -24,11 +24,18 @@ export interface Demands {
   elements: number;
   /** True if the work or the memory also depends on the state, so that the command needs `limits`. */
   dependsOnState: boolean;
+  /** True if the command returns as much as its limits allow. */
+  shortens: boolean;
 }
 
 /** @throws RangeError if the machine has no such operation. */
 export function demandsOf(command: KvCommand): Demands {
-  const demands = { bytes: 0, elements: 0, dependsOnState: false };
+  if (command.op === 'set') {
+    // The most frequent command skips the walk over its fields.
+    const bytes = 2 * (command.key.length + command.value.length + ELEMENT_BYTES);
+    return { bytes, elements: 0, dependsOnState: false, shortens: false };
+  }
+  const demands = { bytes: 0, elements: 0, dependsOnState: false, shortens: false };
   if (command.op !== 'transaction') return addDemands(demands, command);
   demands.elements = command.conditions.length + command.steps.length;
   for (const step of command.steps) addDemands(demands, step);
@@ -46,6 +53,7 @@ function addDemands(demands: Demands, step: KvStep): Demands {
   // Characters count twice, because a sorted set stores them twice.
   if (canGrow(operation, step)) demands.bytes += 2 * size + ELEMENT_BYTES * (1 + elements);
   demands.elements += elements;
+  demands.shortens ||= operation.shortens === true;
   demands.dependsOnState ||= (operation.cost ?? operation.list ?? operation.shortens) !== undefined;
   return demands;
 }

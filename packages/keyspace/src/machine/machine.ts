@@ -9,10 +9,12 @@ import type { Changes } from '../changes/changes.ts';
 import { type KeyFilter, listKeys } from '../keys/list-keys.ts';
 import { KvStream, smallResult } from '../reads/stream.ts';
 import { KeyWatch } from '../watch/key-watch.ts';
-import { Budget, type KvLimits, spend, spentBytes } from './budget.ts';
+import { Budget, type KvLimits } from './budget.ts';
 import { KvCapture } from './capture.ts';
 import { kvCommands, kvQueries } from './codecs.ts';
 import { conditionOn, holds } from './condition.ts';
+import type { Cost } from './cost.ts';
+import { spend, spentBytes } from './ledger.ts';
 import { LiveDatabase } from './live-database.ts';
 import { isQueryNumber, operationOf } from './operations.ts';
 import { needsVersion } from './requirements.ts';
@@ -145,15 +147,15 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const operation = operationOf(step.op);
     if (!isQueryNumber(operation.number)) this.#moveTo(time, REMOVED_BY_COMMAND);
     if (budget === null) return operation.run(this.#database, step);
-    const growth = this.#charge(budget, step);
-    if (typeof growth !== 'number') return growth;
+    const cost = this.#charge(budget, step);
+    if ('kind' in cost) return cost;
     if (operation.shortens) this.#turn.shortenAnswer(budget.maxAnswerBytes);
     const result = operation.run(this.#database, step);
-    if (growth > 0 && result.kind !== 'error') spend(this.#database, growth);
+    if (result.kind !== 'error') spend(this.#database, cost);
     return result;
   }
 
-  #charge(budget: Budget, step: KvStep): number | KvError {
+  #charge(budget: Budget, step: KvStep): Cost | KvError {
     this.#costTurn.begin(this.#turn.index);
     return budget.charge(this.#costDatabase, operationOf(step.op), step);
   }
@@ -166,9 +168,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const budget = new Budget(this.#database, limits);
     let bytes = 0;
     for (const step of command.op === 'transaction' ? command.steps : [command]) {
-      const growth = this.#charge(budget, step);
-      if (typeof growth !== 'number') return growth;
-      bytes += growth;
+      const cost = this.#charge(budget, step);
+      if ('kind' in cost) return cost;
+      bytes += cost.retainedBytes ?? 0;
     }
     return bytes;
   }

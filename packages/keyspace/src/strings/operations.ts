@@ -6,6 +6,7 @@ import type { Database } from '../machine/database.ts';
 import { expiry, integer, list, natural, oneOf, optional, rest, text, tuple } from '../machine/fields.ts';
 import { addIntegers, parseInteger } from '../machine/integer.ts';
 import { expiryOf, isLive, type KvItem, textOf } from '../machine/item.ts';
+import { isPaidFor } from '../machine/ledger.ts';
 import { operation } from '../machine/operation.ts';
 import {
   type KvResult,
@@ -28,6 +29,8 @@ import { addDecimals, parseDecimal } from './decimal.ts';
 import { set, stringAt } from './set.ts';
 import { appendText, overwriteText } from './splice-text.ts';
 
+/** From this length on, the cost of `append` includes copying the string. */
+const LONG_STRING_BYTES = 1_000_000;
 /** Of a value that is copied, so many bytes count as an entry that is looked at. */
 const COPIED_BYTES = 1024;
 
@@ -70,7 +73,12 @@ const append = operation({
   since: 1,
   grows: true,
   fields: { key: text, value: rest },
-  cost: (database, { key }) => ({ work: 0, temporaryBytes: textOrNull(database.item(key))?.length ?? 0 }),
+  cost(database, { key }) {
+    const length = textOrNull(database.item(key))?.length ?? 0;
+    if (length < LONG_STRING_BYTES || isPaidFor(database, key)) return { work: 0, temporaryBytes: length };
+    // The first append copies a long string from outside the heap into it.
+    return { work: length / BYTES_PER_WORK, retainedBytes: length, paysFor: key };
+  },
   run(database, { key, value }) {
     return database.text(key, (item) => {
       const before = textOrNull(item) ?? '';

@@ -103,7 +103,8 @@ export const take = operation({
   run({ system, time }, { name, lease, attempts, count }) {
     return system.change(jobsKey(name), 'zset', (jobs) => {
       const { live, spent } = dueJobs(system, jobs, attempts, Math.min(count, MAX_JOBS_PER_ENTRY));
-      for (const job of spent) giveUp(system, name, jobs, job, '', '');
+      // Each job is read only when it is moved, so that its old copy can be collected before the next.
+      for (const id of spent) giveUp(system, name, jobs, jobIn(jobs, id) as KeptJob, '', '');
       if (live.length === 0) return nextDue(jobs, time);
       const token = newToken(system);
       const taken = live.map((job) => ({ ...job, token, attempt: job.attempt + 1 }));
@@ -238,13 +239,13 @@ function dueJobs(
   jobs: Draft,
   attempts: number,
   count: number,
-): { readonly live: readonly KeptJob[]; readonly spent: readonly KeptJob[] } {
-  const [live, spent]: [KeptJob[], KeptJob[]] = [[], []];
+): { readonly live: readonly KeptJob[]; readonly spent: readonly string[] } {
+  const [live, spent]: [KeptJob[], string[]] = [[], []];
   for (const [place] of jobs.order.walk()) {
     const job = jobIn(jobs, memberAt(place));
     if (job === null || job.due > database.time) break;
     if (live.length === count || spent.length === MAX_JOBS_PER_ENTRY) break;
-    if (job.attempt - job.lostLeases >= (job.terms.attempts || attempts)) spent.push(job);
+    if (job.attempt - job.lostLeases >= (job.terms.attempts || attempts)) spent.push(job.id);
     else if (database.mayAnswer(1, job.payload.length)) live.push(job);
     else break;
   }

@@ -179,6 +179,16 @@ describe('a command with limits', () => {
     expect(machine.spentBytes).toBe(20_480);
   });
 
+  it('pays once for each long string that an append moves into the heap', () => {
+    const machine = new KvMachine();
+    apply(machine, { op: 'mset', items: ['a', 'b', 'c'].map((key) => [key, 'v'.repeat(1_000_000)]) });
+    const appends = transaction(...[...'ababc'].map((key) => ({ op: 'append', key, value: 'v' }) as const));
+    const lengths = [1, 1, 2, 2].map((more) => ({ value: 1_000_000 + more }));
+    expect(apply(machine, appends, { allowance: 2_500_000, spare: 1_000_000 })).toMatchObject({
+      results: [...lengths, OUT_OF_MEMORY],
+    });
+  });
+
   it('bounds the work and the answers of all steps together', () => {
     const read = { op: 'lrange', key: 'list', from: 0, to: -1 } as const;
     const answered = [{ kind: 'values' }, { kind: 'values' }];

@@ -31,6 +31,9 @@ const LIMITS_SINCE = 4;
 /** The parts of a node that the gateway reads. */
 export type GatewayDeps = Pick<KvService, 'group' | 'machine' | 'memory' | 'metrics' | 'electionMinMs'>;
 
+/** Whether the memory of a command is known in advance, is drawn from an allowance, or is an answer that is shortened to fit. */
+type Kind = 'fixed' | 'allowance' | 'answer';
+
 /** A command that may be sent. Its sender must pass this to {@link Gateway.release} when the command has settled. */
 export interface Admitted {
   readonly refused: null;
@@ -38,8 +41,7 @@ export interface Admitted {
   readonly command: KvCommand;
   /** The memory that is reserved for the command. */
   readonly bytes: number;
-  /** True if the command may draw on an allowance. */
-  readonly hasAllowance: boolean;
+  readonly kind: Kind;
 }
 
 /** The reason why a command must not be sent. */
@@ -54,7 +56,7 @@ export class Gateway {
   readonly #deps: GatewayDeps;
   #version = 1;
   #reservedBytes = 0;
-  #allowancesInFlight = 0;
+  readonly #inFlight: Record<Kind, number> = { fixed: 0, allowance: 0, answer: 0 };
 
   constructor(deps: GatewayDeps) {
     this.#deps = deps;
@@ -76,45 +78,53 @@ export class Gateway {
       demands = demandsOf(command);
     } catch {
       // The codec cannot encode this command either, so the group rejects it with `ENCODING`.
-      return { refused: null, command, bytes: 0, hasAllowance: false };
+      return { refused: null, command, bytes: 0, kind: 'fixed' };
     }
     if (version > this.#version && version > this.version)
       return { refused: 'version', op: command.op, version };
-    const { bytes, elements, dependsOnState } = demands;
+    const { bytes, elements, dependsOnState, shortens } = demands;
     const work = this.#maxWork - elements * ELEMENT_WORK;
     if (work < 0) return { refused: 'work' };
     const free = this.#freeBytes();
     if (bytes > 0) {
-      const share = this.#allowancesInFlight > 0 && !dependsOnState ? 1 - ALLOWANCE_SHARE : 1;
+      const share = this.#inFlight.allowance > 0 && !dependsOnState ? 1 - ALLOWANCE_SHARE : 1;
       const left = free * share - this.#reservedBytes;
       if (left <= 0 || bytes > left + MAX_OVERSHOOT_BYTES) return { refused: 'memory' };
     } else if (elements > 0 && elements * DECODED_ELEMENT_BYTES > free + this.#spareBytes) {
       return { refused: 'memory' };
     }
-    if (!dependsOnState) return this.#reserve(command, bytes, false);
-    const limits = this.#limits(work, free - this.#reservedBytes - bytes);
-    if (this.version >= LIMITS_SINCE) return this.#reserve({ ...command, limits }, bytes, bytes > 0);
+    if (!dependsOnState) return this.#reserve(command, bytes, 'fixed');
+    // Answers in flight all wait in this node's memory. With these shares, their sum stays below twice the first.
+    const share = shortens ? 1 / (1 + this.#inFlight.answer) ** 2 : 1;
+    const limits = this.#limits(work, free - this.#reservedBytes - bytes, share);
+    const kind = shortens ? 'answer' : bytes > 0 ? 'allowance' : 'fixed';
+    if (this.version >= LIMITS_SINCE) return this.#reserve({ ...command, limits }, bytes, kind);
     // Older members cannot enforce limits, so the best that can be done is to check them on this node's state.
     const growth = this.#deps.machine.estimate(command, limits);
-    if (typeof growth === 'number') return this.#reserve(command, bytes + growth, false);
+    if (typeof growth === 'number') return this.#reserve(command, bytes + growth, 'fixed');
     return { refused: growth === TOO_MUCH_WORK ? 'work' : 'memory' };
   }
 
   /** Ends the reservation of a command that has settled, or that was not sent after all. */
-  release({ bytes, hasAllowance }: Admitted): void {
+  release({ bytes, kind }: Admitted): void {
     this.#reservedBytes -= bytes;
-    if (hasAllowance) this.#allowancesInFlight -= 1;
+    this.#inFlight[kind] -= 1;
   }
 
-  #reserve(command: KvCommand, bytes: number, hasAllowance: boolean): Admitted {
+  #reserve(command: KvCommand, bytes: number, kind: Kind): Admitted {
     this.#reservedBytes += bytes;
-    if (hasAllowance) this.#allowancesInFlight += 1;
-    return { refused: null, command, bytes, hasAllowance };
+    this.#inFlight[kind] += 1;
+    return { refused: null, command, bytes, kind };
   }
 
-  #limits(work: number, freeBytes: number): KvLimits {
-    const allowance = Math.floor(Math.min(Math.max(0, freeBytes) * ALLOWANCE_SHARE, UNLIMITED_BYTES));
-    return { work, allowance, spent: this.#deps.machine.spentBytes, spare: this.#spareBytes };
+  #limits(work: number, freeBytes: number, share: number): KvLimits {
+    const allowance = Math.floor(Math.min(Math.max(0, freeBytes) * ALLOWANCE_SHARE, UNLIMITED_BYTES) * share);
+    return {
+      work,
+      allowance,
+      spent: this.#deps.machine.spentBytes,
+      spare: Math.floor(this.#spareBytes * share),
+    };
   }
 
   get #maxWork(): number {

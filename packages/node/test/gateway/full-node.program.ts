@@ -36,6 +36,8 @@ const names = (from: number) => times(BATCH, (index) => memberName(from + index)
 const FILLERS = {
   strings: (from) => ({ op: 'mset', items: names(from).map((key) => [key, 'v'.repeat(300)]) }),
   string: () => ({ op: 'append', key: BIG, value: 'v'.repeat(300 * BATCH) }),
+  // Values of this size are outside the heap until something is appended to them.
+  blobs: (from) => ({ op: 'mset', items: [[memberName(from / BATCH), 'v'.repeat(1_500_000)]] }),
   hash: (from) => ({
     op: 'hset',
     key: BIG,
@@ -67,7 +69,14 @@ const FILLERS = {
 
 const plan = JSON.parse(process.argv[2] ?? '') as Plan;
 const { data, listen } = plan;
-const member = await openMember({ data, listen, key: 'the key of the full node', logger: silentLogger });
+const limit = plan.type === 'blobs' ? { maxMemoryBytes: 100_000_000 } : {};
+const member = await openMember({
+  ...limit,
+  data,
+  listen,
+  key: 'the key of the full node',
+  logger: silentLogger,
+});
 const { machine } = member;
 const group = guardedGroup(member.group, gatewayOf(member));
 let slowest = { op: '', ms: 0 };
@@ -183,6 +192,8 @@ if (plan.isRestart) {
   await fill();
   const filledShare = usedShare();
   measureEntries();
+  const appends = times(100, (index) => ({ op: 'append', key: memberName(index), value: 'v' }) as const);
+  await Promise.all(appends.map(send));
   for (const { step, isStep } of cases()) {
     if (isStep) await sendAndUndo(step, plan.isThorough ? repeats(step, 200) : 1);
   }

@@ -9,7 +9,7 @@ import type { DataType, Plan, Report } from './full-node.program.ts';
 
 const isThorough = process.env.SMALTI_THOROUGH !== undefined;
 const seed = Number(process.env.SMALTI_SEED ?? 1);
-const TYPES: readonly DataType[] = ['zset', 'set', 'list', 'hash', 'strings', 'string', 'jobs'];
+const TYPES: readonly DataType[] = ['zset', 'set', 'list', 'hash', 'strings', 'string', 'blobs', 'jobs'];
 /** The shortest election timeout. */
 const MAX_ENTRY_MS = 1_000;
 
@@ -62,7 +62,6 @@ it.each(RUNS)(
     onTestFinished(() => rmSync(home, { recursive: true, force: true }));
     const plan = { data: join(home, 'data'), listen: await freeAddress(), type, share, seed, isThorough };
     const [first] = await run({ ...plan, isRestart: false }, heapMiB, 1);
-    console.log(type, share, first);
     expect(first?.filledShare).toBeGreaterThan(type === 'string' ? 0.5 : share - 0.05);
     expect(first?.refused).toBeGreaterThan(0);
     expect(first?.slowest.ms, first?.slowest.op).toBeLessThan(MAX_ENTRY_MS);
