@@ -24,11 +24,17 @@ const entries = new Map(
   ),
 );
 
-const readme = readFileSync(join(repositoryRoot, 'README.md'), 'utf8');
-/** In the order in which the README has them. */
-const guides = globSync('docs/*.md', { cwd: repositoryRoot }).sort(
-  (a, b) => readme.lastIndexOf(a) - readme.lastIndexOf(b),
-);
+/** The pages that match `pattern`, in the order in which `index` links to them. Its links omit `folder`. */
+function pagesInOrder(pattern: string, index: string, folder = ''): string[] {
+  const text = readFileSync(join(repositoryRoot, index), 'utf8');
+  const position = (path: string): number => text.lastIndexOf(path.slice(folder.length));
+  return globSync(pattern, { cwd: repositoryRoot }).sort((a, b) => position(a) - position(b));
+}
+
+const guides = [
+  ...pagesInOrder('docs/*.md', 'README.md'),
+  ...pagesInOrder('docs/*/*.md', 'docs/architecture.md', 'docs/'),
+];
 const documents = ['README.md', ...guides];
 const pictures = globSync('docs/**/*.{svg,png}', { cwd: repositoryRoot });
 const places: Places = {
