@@ -30,16 +30,16 @@ import { checkVersions } from './machine/version-in-force.ts';
 import { DirectoryMarks } from './marks/directory-marks.ts';
 import { autopilot } from './members/policy.ts';
 
-/** How often a directory is marked while it is written, in milliseconds. */
+/** The default interval between rollback marks while the data directory is being written, in milliseconds. */
 const MARK_EVERY_MS = 60_000;
 
 const LOG_STAYS =
   'the log is not cut: it is on a disk, and its checkpoints are in memory, or in a store that has yet to show that it keeps them';
 
 /**
- * Makes a node of a store, a transport and a platform.
+ * Creates a node from a log store, a transport and a platform.
  *
- * @throws PluginMismatch `PLUGIN_MISMATCH` if one of them does not fit its place.
+ * @throws PluginMismatch `PLUGIN_MISMATCH` if the store or the transport is not a compatible plugin of that kind.
  */
 export function createNode(options: NodeOptions): SmaltiNode {
   checkDescriptor(options.store.descriptor, 'log-store');
@@ -61,9 +61,9 @@ class Node implements SmaltiNode {
   readonly #runtimes = new Set<{ fail(error: SmaltiError): void }>();
   readonly #clusters: StoredClusters;
   readonly #marks: DirectoryMarks;
-  /** This start is marked, or cannot be. */
+  /** Resolves when the rollback mark for this start is on disk, or could not be written. */
   #marked: Promise<void> | null = null;
-  /** Logs are opened and closed one after the other. */
+  /** Serializes the opening and closing of logs. */
   #line: Promise<unknown> = Promise.resolve();
 
   constructor(options: NodeOptions) {
@@ -100,7 +100,7 @@ class Node implements SmaltiNode {
     return groupsOf(join, this.#options.network, this.#options.platform.hasher);
   }
 
-  /** Of the ids that a group may have here, the one that its log is under, or will be. */
+  /** Returns the candidate group id under which the store has a log, or else the first one. */
   #slotOf(groups: readonly GroupId[]): GroupId {
     return groups.find((id) => this.#options.store.groups.includes(id)) ?? (groups[0] as GroupId);
   }
@@ -206,7 +206,7 @@ class Node implements SmaltiNode {
     return facade;
   }
 
-  /** What a group that is joined begins with. */
+  /** Loads the state from which a joined group starts. */
   async #restore(
     log: GroupLog,
     checkpoints: CheckedCheckpoints | null,
@@ -220,7 +220,7 @@ class Node implements SmaltiNode {
     return settled<Restored>((done) => restore(parts, done));
   }
 
-  /** A final fault of one part stops the whole node: its store and its name are shared. */
+  /** A fatal error in one group stops the whole node, because all groups share its store and identity. */
   #stop(error: SmaltiError): void {
     if (this.#fault !== null || this.#closing !== null) return;
     this.#fault = error;
@@ -234,7 +234,7 @@ class Node implements SmaltiNode {
     return this.#closing;
   }
 
-  /** All of it is closed, whatever fails: a store that stays open keeps the directory from the next node. */
+  /** Closes everything even if a step fails: a store left open would keep the directory locked for the next node. */
   async #close(): Promise<void> {
     const { store, transport } = this.#options;
     const failures: unknown[] = [];

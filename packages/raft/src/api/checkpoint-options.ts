@@ -16,7 +16,7 @@ import {
 
 const MIB = 1024 * 1024;
 
-/** Whose checkpoints a store is to keep. */
+/** Identifies the node and group whose checkpoints a store holds. */
 export interface CheckpointOwner {
   readonly node: PeerId;
   readonly incarnation: Incarnation;
@@ -24,54 +24,55 @@ export interface CheckpointOwner {
 }
 
 /**
- * Checkpoints of the state: what lets the log be cut, what a restart begins from, and what a node that lacks much can
- * fetch. They need a machine that is a `SnapshotStateMachine`. Nobody's identity: members may differ, and a member that
- * keeps none keeps its whole log, as does one whose log is on a disk and whose checkpoints are in memory.
+ * Options for checkpoints, which allow log compaction, fast restarts and catch-up by snapshot. They require a `SnapshotStateMachine`.
+ *
+ * These options do not affect the group id, so members may differ. A member keeps its whole log if it has no checkpoints, or if its log is
+ * on disk and its checkpoints are in memory.
  */
 export interface CheckpointOptions {
   /**
-   * Opened for this group on this node, which `SmaltiNode.ownerOf` names; the group closes it, but not if `join` rejects.
-   * Closing twice does no harm.
+   * The store, opened for the owner that `SmaltiNode.ownerOf` returns. The group closes it, unless `join` rejects. Closing it twice is
+   * harmless.
    */
   readonly store: SnapshotStore;
-  /** A checkpoint is due after so many bytes of log. 4 KiB or more. Default 64 MiB. */
+  /** A checkpoint is due after this many bytes of log. At least 4 KiB. Default 64 MiB. */
   readonly everyBytes?: number;
-  /** Or after so many entries. Default 1,000,000. */
+  /** A checkpoint is also due after this many entries. Default 1,000,000. */
   readonly everyEntries?: number;
-  /** Or after so many milliseconds, if anything but checkpoints was committed meanwhile. Default an hour. */
+  /** A checkpoint is also due after this many milliseconds, if the state may have changed since the last one. Default one hour. */
   readonly everyMs?: number;
   /**
-   * Bytes of log before the newest checkpoint that are kept for followers that are a little behind. The log goes back to
-   * the checkpoint before the newest one anyway, so that it makes up for a damaged one. Default 16 MiB.
+   * The bytes of log before the newest checkpoint that are kept for slightly lagging followers. The log is always kept back to the
+   * second-newest checkpoint, in case the newest is corrupt. Default 16 MiB.
    */
   readonly keepBytes?: number;
   /**
-   * Bytes of state a second that are cut into parts: what is cut faster is done sooner, and is felt by writes meanwhile.
-   * 64 KiB or more. Default 8 MiB.
+   * The rate at which the state is split into chunks, in bytes per second. A higher rate finishes sooner but slows concurrent writes. At
+   * least 64 KiB. Default 8 MiB.
    */
   readonly cutBytesPerSecond?: number;
   /**
-   * A checkpoint on which there is no agreement after so many milliseconds is given up. A majority has to have cut its
-   * states by then: with the default of `cutBytesPerSecond`, 4 GiB and a little more; of a leader whose state is needed for
-   * that because another member hangs, 3 GiB and a half. Default 10 minutes.
+   * A checkpoint is abandoned if it is not agreed within this many milliseconds, so a majority must finish chunking by then. At the default
+   * `cutBytesPerSecond` that allows a little over 4 GiB of state, or 3.5 GiB if a member hangs and the leader's own report is needed.
+   * Default 10 minutes.
    */
   readonly abandonMs?: number;
   /**
-   * A replica whose state is found to differ from the majority's is repaired; if that happens again within so many
-   * checkpoints, the node stops. Default 100.
+   * A replica whose state diverges from the majority's is repaired. If it diverges again within this many checkpoints, the node stops.
+   * Default 100.
    */
   readonly divergenceSpan?: number;
-  /** How states are cut. The leader's counts. Default `DEFAULT_CHECKPOINT_FORMAT`. */
+  /** The format and chunking parameters. The leader's setting applies. Default `DEFAULT_CHECKPOINT_FORMAT`. */
   readonly format?: CheckpointFormat;
 }
 
-/** Options with nothing left open. */
+/** Validated checkpoint options, with defaults filled in. */
 export interface CheckedCheckpoints extends Required<CheckpointOptions> {
-  /** False if the log would be there at the next start, and what it was cut for would not. */
+  /** Whether the log may be compacted. False if the log survives a restart and the checkpoints might not. */
   readonly cutsLog: boolean;
 }
 
-/** @throws PluginMismatch `PLUGIN_MISMATCH` if machine or store do not fit. */
+/** @throws PluginMismatch `PLUGIN_MISMATCH` if the machine does not support snapshots, or the store is not a snapshot store. */
 export function checkCheckpoints(machine: AnyStateMachine, { store }: CheckpointOptions): void {
   checkDescriptor(store.descriptor, 'snapshot-store');
   if (isSnapshotStateMachine(machine)) return;
@@ -83,8 +84,8 @@ export function checkCheckpoints(machine: AnyStateMachine, { store }: Checkpoint
 }
 
 /**
- * @param log the node's, which the checkpoints are to stand in for.
- * @throws SmaltiError `BAD_OPTION` that names the option, its value and the rule.
+ * @param log the node's log store, whose entries the checkpoints replace.
+ * @throws SmaltiError `BAD_OPTION`, naming the option, its value and the rule.
  */
 export function checkpointsOf(given: CheckpointOptions, log: Pick<LogStore, 'durable'>): CheckedCheckpoints {
   const { store } = given;

@@ -1,6 +1,6 @@
 import type { Cursor, Incarnation, Index, Manifest, PartName, PeerId } from '@smalti/core';
 
-/** A checkpoint that was taken: agreed on, and whole on this node's disk. */
+/** A checkpoint that is agreed and completely stored on this node. */
 export interface TakenCheckpoint {
   /** The entry at which the state was captured. */
   readonly marker: Cursor;
@@ -9,50 +9,49 @@ export interface TakenCheckpoint {
 
 /** The checkpoints of a group on this node. */
 export interface Checkpoints {
-  /** Those on this node's disk, oldest first; not all of them may be agreed on. Empty if none are kept. */
+  /** Returns the checkpoints on this node's disk, oldest first. Some may not be agreed yet. Empty if this node keeps none. */
   list(): readonly Manifest[];
   /**
-   * Has the group take one of all that is applied here now. Resolves when it is agreed on and whole on this node's disk, at
-   * once if there is one after which nothing has changed. Calls that come at about the same time, on whichever nodes,
-   * share one.
+   * Asks the group for a checkpoint that includes everything this node has applied. Resolves when it is agreed and completely stored on
+   * this node, or immediately if nothing has changed since the last one. Concurrent calls on any nodes share one checkpoint. The call waits
+   * while no majority that keeps checkpoints is available.
    *
-   * Rejects with `CHECKPOINT_FAILED` if there is no agreement on it, `DIVERGED` if this node's state is not the
-   * majority's, `BAD_OPTION` if this node keeps no checkpoints, `ABORTED`, and what ends all calls. Without a majority
-   * that keeps checkpoints it waits.
+   * Rejects with `CHECKPOINT_FAILED` if no agreement is reached, `DIVERGED` if this node's state differs from the majority's, `BAD_OPTION`
+   * if this node keeps no checkpoints, `ABORTED`, or the error that ended the group.
    */
   take(signal?: AbortSignal): Promise<TakenCheckpoint>;
 }
 
-/** What becomes of checkpoints. */
+/** The stages of a checkpoint, as reported in events. */
 export type CheckpointNews =
-  /** A majority has the same root. */
+  /** A majority computed the same root hash. */
   | { readonly stage: 'agreed'; readonly marker: Cursor; readonly root: PartName }
-  /** An alarm: no majority has the same root, or there were too few reports for too long. */
+  /** An alarm: no majority has the same root hash, or too few members reported in time. */
   | { readonly stage: 'disputed' | 'abandoned'; readonly marker: Cursor }
-  /** An alarm: this node's state is not the majority's. It answers nothing out of it until it is repaired. */
+  /** An alarm: this node's state differs from the majority's. The node rejects calls until it is repaired. */
   | { readonly stage: 'diverged'; readonly marker: Cursor; readonly root: PartName; readonly own: PartName }
-  /** This node's state is the majority's again. */
+  /** This node's state matches the majority's again. */
   | { readonly stage: 'repaired' };
 
-/** What an operator would ask of a group's checkpoints on a node. */
+/** The status of a group's checkpoints on one node. */
 export interface CheckpointStatus {
-  /** Those on this node's disk, oldest first. */
+  /** The checkpoints on this node's disk, oldest first. */
   readonly kept: readonly Manifest[];
-  /** The marker on which there is no agreement yet, and what this node has cut of it. */
+  /** The marker that awaits agreement, with this node's root hash once it is computed. */
   readonly open: { readonly marker: Cursor; readonly own: PartName | null } | null;
-  /** What is being cut, and bytes of the state that were. */
+  /** The checkpoint that is being chunked, and the bytes of state processed so far. */
   readonly cutting: { readonly marker: Cursor; readonly bytes: number } | null;
-  /** The marker whose captured state waits to be cut. */
+  /** The marker whose captured state is waiting to be chunked. */
   readonly waiting: Cursor | null;
-  /** Of the open marker, as far as this leader was told; empty on others. */
+  /** The root hashes that this leader has received for the open marker. Empty on other nodes. */
   readonly reports: readonly RootReport[];
   /** The log begins after this index. */
   readonly pruned: Index;
-  /** Why this node's state is not the majority's, while it is not. */
+  /** The reason why this node's state is quarantined, or null. */
   readonly diverged: string | null;
 }
 
-/** The root that a member has cut. */
+/** The root hash that a member computed. */
 export interface RootReport {
   readonly id: PeerId;
   readonly incarnation: Incarnation;

@@ -9,11 +9,11 @@ import type { Limits, ReadOptions, Timing } from './options.ts';
 
 const MIB = 1024 * 1024;
 
-/** How long a call waits if it does not say, in milliseconds. */
+/** The timeout of a call that sets none, in milliseconds. */
 export const DEFAULT_TIMEOUT_MS = 10_000;
-/** Entries in one proposal, at most. */
+/** The maximum number of entries in one proposal. */
 export const MAX_BATCH_ENTRIES = 16_384;
-/** Bytes of commands in one proposal or one forward, but for a single larger one. */
+/** The maximum bytes of commands in one proposal or forward. A single command may be larger. */
 export const MAX_BATCH_BYTES = 4 * MIB;
 
 function bad(option: string, value: unknown, rule: string): never {
@@ -22,7 +22,7 @@ function bad(option: string, value: unknown, rule: string): never {
   });
 }
 
-/** @throws SmaltiError `BAD_OPTION` that names the option, its value and the rule. */
+/** @throws SmaltiError `BAD_OPTION`, naming the option, its value and the rule. */
 export function timingOf(given: Partial<Timing> = {}): Timing {
   const heartbeatMs = given.heartbeatMs ?? 100;
   const electionMinMs = given.electionMinMs ?? 1_000;
@@ -37,7 +37,7 @@ export function timingOf(given: Partial<Timing> = {}): Timing {
   return { heartbeatMs, electionMinMs, electionMaxMs, diskStallMs };
 }
 
-/** How long a lease is, in milliseconds; 0 for none. @throws SmaltiError `BAD_OPTION`. */
+/** Returns the duration of a leader lease in milliseconds, or 0 if leases are off. @throws SmaltiError `BAD_OPTION`. */
 export function leaseOf(reads: ReadOptions = {}, { electionMinMs }: Timing): number {
   if (reads.lease === undefined) return 0;
   const { maxDriftRatio = 0.1 } = reads.lease;
@@ -46,26 +46,26 @@ export function leaseOf(reads: ReadOptions = {}, { electionMinMs }: Timing): num
   return electionMinMs * (1 - maxDriftRatio);
 }
 
-/** What of a message is left to what is around entries and commands, at most: a table of terms, most of all. */
+/** The maximum space in a message that is reserved for fields other than entries and commands, mainly the term table. */
 const MESSAGE_HEAD_BYTES = 128 * 1024;
-/** The same of short messages: no table is long enough there to need more. */
+/** The share that is reserved if the message limit is small. A term table in such a message never needs more. */
 const MESSAGE_HEAD_SHARE = 1 / 16;
-/** The part of the rest that entries may take by their frames: each has a tag and a length in the message besides. */
+/** The share of the remaining space that entry frames may fill. Each entry also needs a tag and a length. */
 const FRAMES_SHARE = 0.8;
 
-/** The bounds of a group, and what its transport carries. */
+/** A group's limits, including those derived from its transport. */
 export interface GroupLimits extends Limits {
-  /** Bytes of entries, or of commands in their envelopes, that have room in one message. */
+  /** The bytes of entries, or of commands with their envelopes, that fit into one message. */
   readonly carriedBytes: number;
   readonly maxUncommitted: number;
   readonly maxUncommittedBytes: number;
 }
 
 /**
- * What no message can carry must not be in the log: nothing after it would ever be committed.
+ * Validates the limits against the transport. An entry too large for any message would block every later commit.
  *
- * @param maxMessageBytes of the transport.
- * @throws SmaltiError `BAD_OPTION` that names the option, its value and the rule.
+ * @param maxMessageBytes the transport's message size limit.
+ * @throws SmaltiError `BAD_OPTION`, naming the option, its value and the rule.
  */
 export function limitsOf(
   given: Partial<Limits> = {},
@@ -99,14 +99,14 @@ export function limitsOf(
 }
 
 /**
- * How long a node listens before it founds a cluster, in milliseconds: as long as a member that knows its address may take to
- * reach it. Not at all if nobody can, and where a directory cannot be missing because there is none.
+ * Returns how long a node listens before it bootstraps, in milliseconds: the time that a member of an existing cluster may need to reach
+ * it. Returns 0 if the node cannot be dialled, or if its store is in memory and so cannot be a missing directory.
  */
 export function listenMsOf({ durable }: LogStore, { address, reachedWithinMs }: Transport): number {
   if (!durable) return 0;
-  // A transport that says how long may not know its address yet.
+  // Checked first, because such a transport may not know its address yet.
   if (reachedWithinMs !== undefined) return reachedWithinMs;
   const { handshakeMs, redialMaxMs } = DEFAULT_BOND_LIMITS;
-  // Whoever dials waits for an answer, pauses, dials again, and has to prove itself.
+  // A dialling peer waits for an answer, backs off, redials and then authenticates.
   return address === '' ? 0 : handshakeMs + redialMaxMs + 1_000;
 }

@@ -14,7 +14,7 @@ import {
   type Term,
 } from '@smalti/core';
 
-/** An error of a call on a group. */
+/** An error from a call on a group. */
 export class GroupError extends SmaltiError {
   static {
     brand(GroupError, 'GroupError');
@@ -36,7 +36,7 @@ export function callError(code: ErrorCode, message: string, outcome: Outcome, ca
   return new GroupError(code, message, { outcome, retryable: RETRYABLE.includes(code), cause });
 }
 
-/** An error of a command: if it may have been applied, `details.id` is what its outcome can be asked by. */
+/** Creates a command's error. If the command may have been applied, `details.id` identifies it for `Group.outcome`. */
 function commandError(
   code: ErrorCode,
   message: string,
@@ -49,11 +49,11 @@ function commandError(
 }
 
 /**
- * Why a node may hear no leader.
+ * Returns the likely reason why this node has no leader, or null.
  *
- * @param refusal the last bond that it did not get.
- * @param founding what it waits for to found a cluster.
- * @param absence that too few members are there for a leader.
+ * @param refusal the most recent refused connection.
+ * @param founding the condition that bootstrap is waiting for.
+ * @param absence a description of the missing voters, if too few are connected.
  */
 export function hindranceOf(
   refusal: Refusal | null,
@@ -69,7 +69,7 @@ export function hindranceOf(
   return new SmaltiError(code, state === null ? text : `${state}; ${text}`, facts);
 }
 
-/** With what may be the reason, as text and cause. */
+/** Creates an error, and adds `why` to its message and as its cause. */
 function because(code: ErrorCode, text: string, outcome: Outcome, why: SmaltiError | null): GroupError {
   return why === null
     ? callError(code, text, outcome)
@@ -101,13 +101,13 @@ export function overtaken(term: Term, at: Cursor): GroupError {
   return callError('OVERTAKEN', text, 'not-applied');
 }
 
-/** A read that was to be answered before a later command of its handle. */
+/** A checkpoint install skipped the state that this read needed, from before a later command of its handle. */
 export function readOvertaken(): GroupError {
   const text = 'a checkpoint took the place of the state that the read was to be answered from; ask again';
   return callError('OVERTAKEN', text, 'none');
 }
 
-/** Somebody asked for the outcome before the command came, and so settled it. */
+/** The command's outcome was requested before the command arrived, which consumed its sequence number. */
 export function filled(id: CommandId | null): GroupError {
   const text = `number ${id?.sequence} of the client session was used up without effect before this command came: it is not applied`;
   return commandError('OVERTAKEN', text, 'not-applied', id);
@@ -118,7 +118,7 @@ export function replyGone(id: CommandId | null): GroupError {
   return commandError('REPLY_GONE', text, 'unknown', id);
 }
 
-/** The command has taken effect: it is not to be sent again under another number. */
+/** The command has taken effect, so the caller must not resend it under a new sequence number. */
 export function unreadableResult(cause: unknown, id: CommandId | null): GroupError {
   const why = cause instanceof Error ? cause.message : String(cause);
   const text = `the command was applied, and the machine's codec of results refuses what it gave: ${why}`;
@@ -130,7 +130,7 @@ export function outOfOrder(next: number, outcome: Outcome, id: CommandId | null)
   return commandError('OUT_OF_ORDER', text, outcome, id);
 }
 
-/** Its outcome is asked, and the handle whose session it is has not given the number yet. */
+/** An outcome was requested for a sequence number that the session's handle has not assigned yet. */
 export function notGiven(last: number, id: CommandId): GroupError {
   const text = `no command has number ${id.sequence} of the client session: the last one has ${last}`;
   return commandError('OUT_OF_ORDER', text, 'unknown', id);
@@ -141,7 +141,7 @@ export function sessionUnknown(outcome: Outcome, id: CommandId | null): GroupErr
   return commandError('SESSION_UNKNOWN', text, outcome, id);
 }
 
-/** Of a run of which some parts were refused the others have taken effect: to send it again would do them twice. */
+/** If only some commands of a run were rejected, the others took effect, and a retry would apply them twice. */
 export function rejected(reason: RejectCommand, refused: readonly number[], of: number): GroupError {
   const whole = refused.length === of;
   const text = whole
@@ -152,31 +152,29 @@ export function rejected(reason: RejectCommand, refused: readonly number[], of: 
   return new GroupError(code, text, { outcome, cause: reason, details: { refused, of } });
 }
 
-/** Why a command is not skipped, in a word for programs. */
+/** The machine-readable reason why a skip was refused. */
 export type SkipRefusal =
-  /** The node does not lead. Give the address of the leader, which the message names. */
+  /** This node is not the leader. Use the address of the leader that the message names. */
   | 'not-leader'
   /**
-   * The state machine of the leader works, or has failed at another entry. Look at the status of all nodes: if the leader works, start the
-   * others with its program.
+   * The leader's state machine is working, or failed at another entry. Check the status of all nodes. If the leader works, run its program
+   * on the others.
    */
   | 'not-failed'
-  /** The entry holds no command, or the program is too old for it. Upgrade the program. */
+  /** The entry is not a command, or the program is too old to read it. Upgrade the program. */
   | 'not-a-command'
-  /** The members are being changed. Ask again. */
+  /** A membership change is in progress. Try again. */
   | 'changing'
-  /**
-   * A majority has applied the entry once: the log has an agreed checkpoint after it. Start the nodes with the program that they had then.
-   */
+  /** A majority has already applied the entry, as a later agreed checkpoint shows. Run the program that the nodes had then. */
   | 'applied'
   /**
-   * The named members may have applied the entry, or may yet. Start those that are down, and wait until they fail as well. Remove one that
-   * is gone for good. If one has applied the entry, start the others with its program.
+   * The listed members may have applied the entry, or may still do so. Start any that are down and wait until they fail too, or remove them
+   * if they are gone for good. If one has applied the entry, run its program on the others.
    */
   | 'not-all-failed'
-  /** Another leader was elected meanwhile. Ask again. */
+  /** Another leader was elected in the meantime. Try again. */
   | 'overtaken'
-  /** The node belongs to no cluster yet. */
+  /** The node does not belong to a cluster yet. */
   | 'blank';
 
 const PASSING: readonly SkipRefusal[] = ['not-leader', 'changing', 'not-all-failed', 'overtaken', 'blank'];
@@ -190,34 +188,34 @@ export function skipRefused(
   return new GroupError('SKIP_REFUSED', message, { retryable, details: { reason, ...details } });
 }
 
-/** What `retryAfterMs` lies between: sooner nothing has changed, and later things may have changed altogether. */
+/** The range of `retryAfterMs`. An earlier retry would find nothing changed, and a longer estimate would be unreliable. */
 const MIN_RETRY_MS = 10;
 const MAX_RETRY_MS = 5_000;
 
-/** What to tell who is to wait for so many milliseconds, as far as that can be known. */
+/** Clamps an estimated wait to the range of `retryAfterMs`. */
 export function retryAfter(waitMs: number): number {
   return Math.ceil(Math.min(Math.max(waitMs, MIN_RETRY_MS), MAX_RETRY_MS));
 }
 
-/** Which bound was reached, and when it is worth trying again. */
+/** Describes which limit was reached, and when to retry. */
 export interface OverloadFacts {
   /**
-   * The name of the limit: `maxPending`, `maxPendingBytes`, `maxHandlePending` or `maxHandleBytes`; or `maxUncommitted` or
-   * `maxUncommittedBytes`, if a majority stores less than clients write.
+   * The name of the limit: `maxPending`, `maxPendingBytes`, `maxHandlePending` or `maxHandleBytes`. It is `maxUncommitted` or
+   * `maxUncommittedBytes` if clients write faster than a majority can store.
    */
   readonly bound: string;
   /**
-   * How much of it this call could use, in calls or bytes: less than its value if its handle has calls waiting, or if that much
-   * would not be committed in time.
+   * The effective limit for this call, in calls or bytes. It is below the configured value if the handle already has pending calls, or if
+   * that much could not be committed in time.
    */
   readonly limit: number;
-  /** How much of it was in use. */
+  /** The amount that was in use. */
   readonly inUse: number;
-  /** Milliseconds after which there will be room, as fast as what waits has settled lately: 10 to 5,000. */
+  /** The estimated milliseconds until there is capacity, from the recent rate of completions: 10 to 5,000. */
   readonly retryAfterMs: number;
 }
 
-/** A call that was refused because too much waits already. Nothing of it was sent; `details` has the same facts. */
+/** A call was rejected because too many are pending. Nothing was sent. `details` repeats the fields of this error. */
 export class Overloaded extends GroupError implements OverloadFacts {
   static {
     brand(Overloaded, 'Overloaded');
@@ -245,15 +243,15 @@ export function machineFailed(cause: unknown, outcome: Outcome, id: CommandId | 
   return commandError('MACHINE_FAILED', text, outcome, outcome === 'unknown' ? id : null, cause);
 }
 
-/** Why the state of a node is not relied on. */
+/** The reason why a node's state is quarantined. */
 export interface Distrust {
-  /** The marker at which it was not the majority's; or the one of the checkpoint that it should begin from. */
+  /** The marker at which the state diverged, or the marker of the checkpoint that could not be loaded. */
   readonly at: Cursor;
-  /** Why that checkpoint cannot be read; null if the state has diverged. */
+  /** The error from reading that checkpoint, or null if the state diverged. */
   readonly damage: SmaltiError | null;
 }
 
-/** A call on a node whose state is not relied on: other nodes can answer. */
+/** The error for a call on a quarantined node. Other nodes can still answer. */
 export function distrusted(
   { at, damage }: Distrust,
   outcome: Outcome,
@@ -266,7 +264,7 @@ export function distrusted(
   return commandError('OFFLINE', text, outcome, outcome === 'unknown' ? id : null, damage);
 }
 
-/** The state of this node is not what a majority has. */
+/** This node's state differs from the majority's. */
 export function diverged(at: Cursor, outcome: Outcome, id: CommandId | null = null): GroupError {
   const text =
     `the state of this node at ${showCursor(at)} was not what a majority has, and it answers nothing out of it ` +
@@ -283,7 +281,7 @@ export function handleClosed(): GroupError {
   return callError('GROUP_CLOSED', 'the handle was closed', 'not-applied');
 }
 
-/** The group named this node, and does so no more. */
+/** This node has been removed from the group. */
 export function removed(at: Index): GroupError {
   const text =
     `this node was removed from the group by entry ${at}, and takes part no more: ` +
@@ -291,12 +289,12 @@ export function removed(at: Index): GroupError {
   return callError('REMOVED', text, 'none');
 }
 
-/** The same, for a call. */
+/** The error for a call on a node that has been removed. */
 export function wasRemoved(why: SmaltiError, outcome: Outcome, id: CommandId | null = null): GroupError {
   return commandError('REMOVED', why.message, outcome, outcome === 'unknown' ? id : null, why);
 }
 
-/** The state at an index is not here any more, or never was: a checkpoint took its place. */
+/** The state at the wanted index is unavailable: later entries were applied, or a checkpoint install skipped it. */
 export function indexPassed(wanted: Index, { index: applied }: Cursor): GroupError {
   const text = `index ${wanted} was passed: ${applied} is applied, and an older state is not kept`;
   return new GroupError('INDEX_PASSED', text, { details: { index: wanted, applied } });
@@ -312,12 +310,12 @@ export function stopped(cause: SmaltiError, outcome: Outcome, id: CommandId | nu
   return commandError('STOPPED', text, outcome, outcome === 'unknown' ? id : null, cause);
 }
 
-/** Somebody who waited for the group has given up. */
+/** The caller aborted a wait on the group. */
 export function gaveUp(why: SmaltiError | null): GroupError {
   return because('ABORTED', 'the wait was aborted by its caller', 'none', why);
 }
 
-/** A peer has seen this process and another one alive, and both have the same directory, or copies of one. */
+/** A peer sees two live processes with this node's data directory, or with copies of it. */
 export function startedTwice(peer: PeerId, detail: string): SmaltiError {
   const text =
     `${peer} goes on with another process that has the data directory of this node, or a copy of it, and this one takes ` +
@@ -325,7 +323,7 @@ export function startedTwice(peer: PeerId, detail: string): SmaltiError {
   return new SmaltiError('ALREADY_BONDED', text, { details: { peer } });
 }
 
-/** Without one of its strategies a node would not serve as its group expects. */
+/** A sync strategy failed to start. The node stops, because its peers expect it to serve every strategy. */
 export function cannotBegin(cause: unknown): SmaltiError {
   const why = cause instanceof Error ? cause.message : String(cause);
   const text = `a way of catching up cannot begin on this node: ${why}`;

@@ -13,40 +13,40 @@ import type { CheckpointNews } from './checkpoints.ts';
 import type { Role } from './options.ts';
 import type { SkippedCommand } from './skips.ts';
 
-/** What has become of catching up on this node. */
+/** The stages of catching up on this node, as reported in events. */
 export type CatchUpNews =
-  /** A way to catch up begins: this node lacks committed entries that its leader does not have at hand. */
+  /** A strategy has started, because this node lacks committed entries that the leader does not have in memory. */
   | {
       readonly stage: 'opened';
       readonly strategy: string;
       readonly position: Cursor;
       readonly ceiling: Index;
     }
-  /** What it reported last: once in a second at most. `remainingMs` is its estimate. */
+  /** The strategy's latest progress, at most once per second. `remainingMs` is its estimate. */
   | { readonly stage: 'progress'; readonly strategy: string; readonly progress: SyncProgress }
-  /** The gap is closed. `strategy` is null if it was too quick to be seen at work. */
+  /** The node has caught up. `strategy` is null if it finished before it was observed. */
   | { readonly stage: 'done'; readonly strategy: string | null }
-  /** It gave up; the next way is tried, or the same after a pause. `reason` is known once all have given up. */
+  /** The strategy failed. The next one is tried, or all again after a pause. `reason` is set once all have failed. */
   | { readonly stage: 'failed'; readonly strategy: string | null; readonly reason: string | null }
-  /** It is not needed any more: the leader sends what is missing, this node was elected, or its disk is full. */
+  /** The strategy was stopped: the leader is sending the missing entries, this node was elected, or its disk is full. */
   | { readonly stage: 'ended'; readonly strategy: string };
 
-/** Something that an operator may want to know of a group on this node. */
+/** An event of a group on this node that may interest an operator. */
 export type GroupNews =
-  /** This node has another role, or the same in another term. */
+  /** This node's role or term changed. */
   | { readonly type: 'role'; readonly role: Role; readonly term: Term }
-  /** Another node leads, or none, as far as this one knows. */
+  /** The leader known to this node changed, possibly to none. */
   | { readonly type: 'leader'; readonly leader: PeerId | null; readonly term: Term }
-  /** This node can be read and written, or not any more. */
+  /** This node became available for reads and writes, or stopped being available. */
   | { readonly type: 'online'; readonly online: boolean }
-  /** A member has connected and proven itself. */
+  /** A peer connected and authenticated. */
   | {
       readonly type: 'bonded';
       readonly peer: PeerId;
       readonly incarnation: Incarnation;
       readonly address: string;
     }
-  /** The connection with a member has ended. */
+  /** The connection to a peer ended. */
   | {
       readonly type: 'unbonded';
       readonly peer: PeerId;
@@ -54,46 +54,46 @@ export type GroupNews =
       readonly code: Refusal['code'];
       readonly reason: string;
     }
-  /** A connection was refused, by this node or by the other. */
+  /** This node or its peer refused a connection. */
   | { readonly type: 'refused'; readonly refusal: Refusal }
-  /** The members have changed. The change is in force, though it may not be committed yet. */
+  /** The membership changed. The change is in force, but may not be committed yet. */
   | {
       readonly type: 'configuration';
       readonly voters: readonly Member[];
       readonly learners: readonly Member[];
       readonly outgoing: readonly Member[];
     }
-  /** This node fetches entries or a checkpoint that it lacks; `stage` says how far it is. */
+  /** This node is fetching missing entries or a checkpoint; see `stage`. */
   | ({ readonly type: 'catch-up' } & CatchUpNews)
-  /** A checkpoint was agreed on, or was not; `stage` says which. */
+  /** A checkpoint was agreed or failed, or this node's state diverged or was repaired; see `stage`. */
   | ({ readonly type: 'checkpoint' } & CheckpointNews)
-  /** The state machine has failed: nothing more is applied on this node. */
+  /** The state machine failed, so this node applies no more entries. */
   | { readonly type: 'machine-failed'; readonly error: SmaltiError }
-  /** A command is skipped for good. Each node tells it once, and again after a restart. */
+  /** A command is skipped permanently. Each node emits this once, and again after a restart. */
   | ({ readonly type: 'skip' } & SkippedCommand)
-  /** The disk is full, or has room again. */
+  /** The disk became full, or has free space again. */
   | { readonly type: 'disk'; readonly full: boolean }
-  /** The node may have lost what it acknowledged, or is sure of its log again. Until then its vote counts only with everybody's. */
+  /** The node may have lost acknowledged entries, or has recovered them. While in doubt, its vote counts only in a unanimous election. */
   | { readonly type: 'doubt'; readonly doubt: boolean }
-  /** A line that is in the log of the process, too. */
+  /** A message that also goes to the process's log. */
   | { readonly type: 'note'; readonly level: 'info' | 'warn'; readonly text: string }
-  /** This node is no member of the group any more: the last event. */
+  /** This node was removed from the group. No events follow. */
   | { readonly type: 'removed'; readonly error: SmaltiError }
-  /** The node stopped because of a final fault: the last event. */
+  /** The node stopped because of a fatal error. No events follow. */
   | { readonly type: 'stopped'; readonly error: SmaltiError };
 
-/** What a reader of `group.events()` is told. */
+/** An event from `group.events()`. */
 export type GroupEvent =
   | (GroupNews & {
-      /** By the node's wall clock, in milliseconds since 1970. */
+      /** The time on the node's wall clock, in milliseconds since 1970. */
       readonly time: number;
     })
-  /** The reader was too slow: so many events, older than what follows, were dropped. */
+  /** The consumer was too slow, so the oldest `count` events were dropped. */
   | { readonly type: 'missed'; readonly count: number; readonly time: number };
 
-/** How events are read. */
+/** Options for `group.events()`. */
 export interface EventOptions {
   readonly signal?: AbortSignal;
-  /** Events that are kept for a reader that is busy; beyond them the oldest are dropped. From 2 on; default 1,024. */
+  /** The number of events buffered for a slow consumer before the oldest are dropped. At least 2. Default 1,024. */
   readonly buffer?: number;
 }

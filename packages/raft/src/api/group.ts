@@ -33,33 +33,33 @@ import type { SkipOptions, SkippedCommand } from './skips.ts';
 import type { GroupStatus } from './status.ts';
 import type { When } from './when.ts';
 
-/** A port to metrics that may also want to know of groups, whose status is better looked at than told. */
+/** A metrics port that can also observe groups, so that it can read their status on demand. */
 export interface GroupMeter extends Meter {
-  /** Optional. Called once for each group that this node joins, before the program has it. It must not throw. */
+  /** Called once for each group that this node joins, before `join` resolves. It must not throw. */
   joined?(group: MeasuredGroup): void;
 }
 
-/** The part of a group that a {@link GroupMeter} may look at. Its events end with the group. */
+/** The part of a group that a {@link GroupMeter} may use. Its events end when the group ends. */
 export type MeasuredGroup = Pick<Group<never, never, never>, 'status' | 'events' | 'when'>;
 
-/** What a node is made of. */
+/** Options for `createNode`. */
 export interface NodeOptions {
   readonly network: NetworkId;
   readonly platform: Platform & { readonly meter: GroupMeter };
-  /** Opened for this node; its identity is the node's. The node closes it. */
+  /** The open log store, which also provides the node's identity. The node closes it. */
   readonly store: LogStore;
-  /** The node closes it. */
+  /** The transport to the peers. The node closes it. */
   readonly transport: Transport;
-  /** A random name of this start of the process; the default is drawn from `platform.random`. */
+  /** A random id for this start of the process. By default it comes from `platform.random`. */
   readonly boot?: BootNonce;
   /**
-   * How often the data directory is marked while it is written, in milliseconds: more than 0, else `BAD_OPTION`. If it is
-   * ever put back from a copy, its peers know that by the marks which the copy lacks. Default 60,000.
+   * The interval at which a rollback mark is stored while the data directory is being written, in milliseconds. If the directory is
+   * restored from an older copy, peers detect it by the missing marks. It must be above 0, or `BAD_OPTION` is thrown. Default 60,000.
    */
   readonly markEveryMs?: number;
 }
 
-/** What the id of a group is made of, of the options that a node joins with. */
+/** The join options from which a group's id is derived. */
 export interface GroupNames {
   readonly keys: readonly Uint8Array[];
   readonly group?: GroupId;
@@ -68,199 +68,227 @@ export interface GroupNames {
   readonly validators?: readonly string[];
 }
 
-/** How a node joins a group. */
+/** Options for `SmaltiNode.join`. */
 export interface JoinOptions<Command, Query, Result> {
   /**
-   * Group keys, 16 bytes or longer: the first is used for the group's birth and preferred, the others are accepted
-   * too (for rotation). At most 8.
+   * Up to 8 group keys of at least 16 bytes each. The first is preferred, and is used at bootstrap. The others are also accepted, which
+   * allows key rotation.
    */
   readonly keys: readonly Uint8Array[];
   /**
-   * The group's id as `Group.id` tells it. Needed once the key that the group was born with, from which the id was
-   * derived, is not among `keys` any more: without it this node's log is not found.
+   * The group's id, from `Group.id`. The id is derived from the key used at bootstrap, so this option is required once that key has been
+   * removed from `keys`. Without it, the node cannot find its log.
    */
   readonly group?: GroupId;
   readonly machine: StateMachine<Command, Query, Result>;
   /**
-   * How a node that lacks committed entries catches up: at least one way. Every node of the group has all of them, and
-   * serves by each; the order says only which this node tries first. Their signatures are part of the group's identity.
+   * The strategies by which a lagging node catches up; at least one. Every node of the group must have all of them, and serves peers with
+   * each. The order only determines which this node tries first. Their signatures are part of the group id.
    */
   readonly sync: readonly AnyStateSync[];
-  /** Signatures of what decides who may join; part of the group's identity. */
+  /** The signatures of the validators that decide who may join. They are part of the group id. */
   readonly validators?: readonly string[];
   /**
-   * The members of a new cluster, this node among them, with the addresses they can be dialled at; later, further
-   * places to dial. Who counts is decided by the log alone. A node that joins a cluster needs none. Default none.
+   * The ids and addresses of a new cluster's members, including this node. After bootstrap these are only extra addresses to dial, and the
+   * log alone determines membership. A node that joins an existing cluster needs none. Default none.
    */
   readonly peers?: Readonly<Record<string, string>>;
   /**
-   * Addresses of members of a cluster that this node is to join: one that is reachable suffices. It becomes a learner,
-   * catches up, and votes when the group's policy makes it. Ignored once the cluster names this node.
+   * Addresses of members of an existing cluster to join; one reachable address is enough. The node becomes a learner, catches up, and votes
+   * once the group's policy promotes it. Ignored once the node is a member.
    */
   readonly join?: readonly string[];
-  /** What this node is meant for, by a committed entry. Default `normal`; an observer is not to bootstrap. */
+  /** The role that this node prefers, which is recorded in the configuration. An observer cannot bootstrap. Default `normal`. */
   readonly preference?: Preference;
   /**
-   * What this node does about the members by itself while it leads. Default `autopilot()`; null for nothing. Nodes should
-   * have the same.
+   * The policy by which this node changes the membership automatically while it leads, or null for none. All nodes should use the same one.
+   * Default `autopilot()`.
    */
   readonly policy?: MembershipPolicy | null;
   /**
-   * Told of each change of the members, of who leads, and each skip that was asked for on this node, and what has come of it; on the
-   * leader also of changes that its policy makes, and of nodes that ask for themselves, as those do that join. Called once for each,
-   * also when this node is no member any more by then; it must not throw. Default: nobody is told.
+   * An audit callback. It receives each membership change, leadership transfer and skip that was requested on this node, with its result.
+   * On the leader it also receives changes made by the policy, and those that nodes request for themselves, such as joining. It is called
+   * once per operation, even if this node has been removed by then, and must not throw.
    */
   readonly ordered?: (order: Order) => void;
   /**
-   * Has this node found a cluster with its `peers`, or by itself if it names nobody else. Without it those who name the same
-   * peers found one together. Means nothing once a cluster has this node as a member, whatever is left of its directory.
+   * Makes this node create a cluster with its `peers`, or alone if it lists no others. Without this option, nodes that list the same peers
+   * bootstrap together. It has no effect once a cluster has this node as a member, even if the node's directory is empty.
    */
   readonly bootstrap?: boolean;
   /**
-   * The cluster that this node is to belong to: 32 hex digits, as `status().cluster` says. A log of another cluster is
-   * refused with `STORAGE_FOREIGN`, a birth of another cluster is not believed, and nothing is founded. Default: the
-   * cluster of the log, or for a blank node whichever it is told of first.
+   * The id of the cluster that this node must belong to: 32 hex digits, from `status().cluster`. The node then rejects a log of another
+   * cluster with `STORAGE_FOREIGN`, ignores another cluster's genesis entry, and never bootstraps. Default: the cluster of its log, or the
+   * first one that an uninitialized node learns of.
    */
   readonly cluster?: string;
   readonly timing?: Partial<Timing>;
   readonly reads?: ReadOptions;
   readonly limits?: Partial<Limits>;
-  /** Checkpoints of the state. Default none: the whole log is kept, and applied again at each start. */
+  /** Enables checkpoints. By default there are none, so the whole log is kept and replayed at each start. */
   readonly checkpoints?: CheckpointOptions;
 }
 
-/** Options of a query without a promise. */
+/** Options for `ask`, the callback form of a query. */
 export interface AskOptions extends CallOptions {
   /** Default `strong`. */
   readonly consistency?: Consistency;
 }
 
-/** Options of a command. */
+/** Options for a command. */
 export interface CommandOptions extends CallOptions {
   /**
-   * The command's number in a session that the caller has opened (`Group.openSession`) and keeps itself, e.g. on behalf
-   * of a client of its own. Asked again with the same number, here or on another node, the same command takes effect
-   * once, and gives what it gave. A strong query that was asked on the handle before may see its effect, as nobody knows
-   * when it was sent first. Default: the next number of the handle's own session.
+   * The command's id in a session that the caller opened with `Group.openSession` and numbers itself, for example on behalf of its own
+   * client. A command resent under the same id, on any node, is applied once and returns the same result. An earlier strong query on this
+   * handle may see its effect, because the command may first have been sent long before. Default: the next sequence number of the handle's
+   * own session.
    */
   readonly as?: CommandId;
-  /** With `as`: results up to this number are no longer needed, and are dropped. Less than the number. Default 0. */
+  /** With `as`, allows the session to drop stored results up to this sequence number, which must be below the command's. Default 0. */
   readonly through?: number;
 }
 
 /**
- * What became of a command whose outcome was unknown. Its number is used up now: it is not applied later, either. A run
+ * The resolved outcome of a command. Its sequence number is now consumed, so a command that was not applied never will be. An atomic run
  * has several results.
  */
 export type CommandOutcome<Result> =
   | { readonly applied: false }
   | { readonly applied: true; readonly results: readonly Result[]; readonly at: Cursor };
 
-/** Options of waiting for room. */
+/** Options for `ready`. */
 export interface ReadyOptions {
   readonly signal?: AbortSignal;
-  /** How long to wait, in milliseconds: 0 or more, and finite, else `BAD_OPTION`. Default: until there is room. */
+  /** The timeout in milliseconds. It must be finite and at least 0, or the call fails with `BAD_OPTION`. Default: no timeout. */
   readonly timeoutMs?: number;
-  /** Bytes of the encoded command that there is to be room for: 0 or more, else `BAD_OPTION`. Default 0. */
+  /** The size of the encoded command, in bytes. It must be at least 0, or the call fails with `BAD_OPTION`. Default 0. */
   readonly bytes?: number;
 }
 
-/** What became of a command: it is committed, and applied on this node. */
+/** The result of a command that is committed, and applied on this node. */
 export interface Executed<Result> {
   readonly result: Result;
   readonly at: Cursor;
 }
 
-/** What became of an atomic run of commands. */
+/** The results of an atomic run of commands. */
 export interface ExecutedMany<Result> {
   readonly results: readonly Result[];
-  /** Indices are contiguous, `first` to `last`, of one term. */
+  /** The run occupies the indices `first` to `last`, all in one term. */
   readonly first: Index;
   readonly last: Index;
   readonly term: Term;
 }
 
-/** Places in the log that were assigned; nothing is said about their being committed. */
+/** The log positions assigned to fed commands. They may never be committed. */
 export interface Fed {
   readonly first: Index;
   readonly last: Index;
   readonly term: Term;
 }
 
-/** How old an answer may be: so many milliseconds, 0 or more. */
+/** The maximum staleness of an answer, in milliseconds; at least 0. */
 export interface MaxAge {
   readonly maxAgeMs: number;
 }
 
 /**
- * - `strong`: the answer sees every command that was acknowledged anywhere before the call.
- * - `weak`: what this node has, at once, however old it is.
- * - `{ maxAgeMs }`: what this node has if it is known to be no older than that; else as `strong`.
+ * The consistency of a query.
+ *
+ * - `strong`: linearizable. The answer reflects every command that was acknowledged anywhere before the call.
+ * - `weak`: reads this node's state immediately, however stale it is.
+ * - `{ maxAgeMs }`: reads this node's state if it is known to be no older than that, and otherwise behaves as `strong`.
  */
 export type Consistency = 'strong' | 'weak' | MaxAge;
 
-/** An answer and the position that it is of: the state after the entry at `at` was applied. */
+/** The result of a query on the state after the entry `at` was applied. */
 export interface Answer<Result> {
   readonly result: Result;
   readonly at: Cursor;
   /**
-   * How old the answer may be, in milliseconds: it sees every command that was acknowledged anywhere longer ago than
-   * that. Counted by the monotonic clock of this node, so it needs no clock of another; that clock must not stand still
-   * while others go on, as it may while a whole machine is suspended. Null if nothing is known: this node has not
-   * heard of a confirmed leader since it began, or has not applied what that one had committed.
+   * An upper bound on the answer's staleness, in milliseconds: it reflects every command acknowledged longer ago than that. It is measured
+   * by this node's monotonic clock alone, which must not pause, as it may while the host is suspended. Null if unknown: this node has not
+   * heard from a confirmed leader since it started, or has not yet applied that leader's commits.
    */
   readonly ageMs: number | null;
 }
 
-/** Called exactly once: with an error and null, or null and the value. */
+/** A callback that is called exactly once, with either an error or a value. The other argument is null. */
 export type Done<T> = (error: SmaltiError | null, value: T | null) => void;
 
 /**
- * A place to send commands and queries from. Commands of one handle take effect in the order of the calls, and a
- * strong query answers after the earlier commands of its handle. Handles are cheap: one for each connection, say.
+ * Sends commands and queries to a group. A handle's commands take effect in call order, and a strong query is answered after the handle's
+ * earlier commands. Handles are cheap, so a server can use one per connection.
  *
- * A handle has a client session, replicated with the state: a command that was sent to a leader that fell is sent to the
- * next one, as often as it takes, and counts once. A call ends with the result of its command, or at its deadline.
+ * Each handle has a replicated client session. If the leader fails, a command is resent to the next one as often as necessary, and is
+ * applied only once. A call ends with the command's result or at its timeout.
  *
- * Errors of commands: `outcome` tells whether the command is `not-applied` or `unknown`; if it is unknown,
- * `details.id` is what `Group.outcome` wants to know to find it out. Codes: `REJECTED` (the machine refused it; `cause`
- * is the `RejectCommand`), `COMMAND_SKIPPED` (see `Group.skip`), `OFFLINE`, `COMMAND_TOO_LARGE`, `ENCODING`, `OVERLOADED`, `MACHINE_FAILED`, `DIVERGED` (this
- * node's state is not the majority's: another can be asked), `GROUP_CLOSED`, `STOPPED`, `UNKNOWN_OUTCOME`,
- * `ABORTED`, `SESSION_UNKNOWN` (so many clients came that this one was forgotten, with its command under way), and
- * `OVERTAKEN` for what is fed; for commands with a number of the caller's also `OVERTAKEN` (its outcome was asked before
- * it came), `OUT_OF_ORDER`, `REPLY_GONE` and `BAD_OPTION`. Those of queries: `TIMEOUT`, `OVERLOADED`, `MACHINE_FAILED`,
- * `DIVERGED`, `GROUP_CLOSED`, `STOPPED`, `ABORTED`, and what the machine's `query` throws, as it is.
+ * A command's error has an `outcome` of `not-applied` or `unknown`. If it is unknown, pass `details.id` to `Group.outcome`. The codes are:
+ *
+ * - `REJECTED`: the state machine rejected the command; `cause` is the `RejectCommand`.
+ * - `COMMAND_SKIPPED`: see `Group.skip`.
+ * - `DIVERGED`: this node's state differs from the majority's; use another node.
+ * - `SESSION_UNKNOWN`: the session was evicted by other clients while the command was in flight.
+ * - `OVERTAKEN`: a fed command was lost with its leader, or the outcome of a command with `as` was requested before it arrived.
+ * - `OUT_OF_ORDER`, `REPLY_GONE` and `BAD_OPTION`, for commands with `as`.
+ * - `OFFLINE`, `COMMAND_TOO_LARGE`, `ENCODING`, `OVERLOADED`, `MACHINE_FAILED`, `GROUP_CLOSED`, `STOPPED`, `UNKNOWN_OUTCOME`, `ABORTED`.
+ *
+ * A query fails with `TIMEOUT`, `OVERLOADED`, `MACHINE_FAILED`, `DIVERGED`, `GROUP_CLOSED`, `STOPPED` or `ABORTED`. An error thrown by the
+ * state machine's `query` is passed on unchanged.
  */
 export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
-  /** Resolves when the command is committed and applied on this node, with what `apply` returned. */
+  /**
+   * Resolves with the result of `apply` once the command is committed and applied on this node.
+   *
+   * @example
+   * ```ts
+   * import type { GroupHandle } from '@smalti/raft';
+   *
+   * declare const handle: GroupHandle<string, string, string>;
+   * const { result, at } = await handle.execute('set a 1', { timeoutMs: 2_000 });
+   * console.log(result, at.index);
+   * ```
+   */
   execute(command: Command, options?: CommandOptions): Promise<Executed<Result>>;
   /**
-   * The same for an atomic run: all are applied, one after the other with nothing between them, or none. If the machine
-   * refuses some of them the call rejects with the first reason; `details.refused` names the parts, counted from 0, and
-   * the others have taken effect: `outcome` is `not-applied` only if all were refused.
+   * Executes an atomic run: either all commands are applied, consecutively, or none is. If the state machine rejects some, the others still
+   * take effect, and the call rejects with the first reason. `details.refused` then lists their zero-based positions, and `outcome` is
+   * `not-applied` only if all were rejected.
    */
   executeMany(commands: readonly Command[], options?: CommandOptions): Promise<ExecutedMany<Result>>;
   /**
-   * Resolves when a place in the log was assigned. What is fed is outside the session: it takes effect at most once, is
-   * not sent again when a leader falls, and keeps its place among the handle's commands if it takes effect.
+   * Resolves once the command has a position in the leader's log, without waiting for the commit. A fed command is outside the session: it
+   * is not resent if the leader fails, and takes effect at most once. If it does, it keeps its order among the handle's commands.
    */
   feed(command: Command, options?: CallOptions): Promise<Fed>;
   feedMany(commands: readonly Command[], options?: CallOptions): Promise<Fed>;
-  /** Asks the machine, as fresh as `consistency` wants it: `strong` if it is left out. `BAD_OPTION` if it is none. */
+  /**
+   * Queries the state machine. `consistency` defaults to `strong`; an invalid value rejects with `BAD_OPTION`.
+   *
+   * @example
+   * ```ts
+   * import type { GroupHandle } from '@smalti/raft';
+   *
+   * declare const handle: GroupHandle<string, string, string>;
+   * const linearizable = await handle.query('get a');
+   * const recent = await handle.query('get a', { maxAgeMs: 500 });
+   * console.log(linearizable.result, recent.ageMs);
+   * ```
+   */
   query(query: Query, consistency?: Consistency, options?: CallOptions): Promise<Answer<Result>>;
-  /** `execute` without a promise, for servers. `done` is never called within the call. */
+  /** The callback form of `execute`, for servers. `done` is never called synchronously. */
   submit(command: Command, done: Done<Executed<Result>>, options?: CommandOptions): void;
-  /** `query` without a promise, for servers; strong unless it says otherwise. `done` is never called within the call. */
+  /** The callback form of `query`, for servers. The default consistency is `strong`. `done` is never called synchronously. */
   ask(query: Query, done: Done<Answer<Result>>, options?: AskOptions): void;
   /**
-   * No more calls are made: they end with `GROUP_CLOSED`. Resolves when those under way have ended. The session is closed
-   * then, if a leader can be told; if not, it is forgotten when it was idle for an hour.
+   * Closes the handle, so that further calls fail with `GROUP_CLOSED`. Resolves when its pending commands have ended. The session is then
+   * closed if a leader is reachable, and otherwise expires after an idle hour.
    */
   close(): Promise<void>;
   /**
-   * Resolves when this handle has credit for one more command: at once, or when enough of what waits has settled. Who
-   * waited longest goes first. Another handle can still be faster: what is sent then can be `OVERLOADED` again. Rejects
-   * with `ABORTED`, `TIMEOUT`, `GROUP_CLOSED`, `MACHINE_FAILED` or `STOPPED`.
+   * Resolves when this handle has capacity for another command, for backpressure. Waiters are served in order. No capacity is reserved, so
+   * a command can still fail with `OVERLOADED` if another handle was faster. Rejects with `ABORTED`, `TIMEOUT`, `GROUP_CLOSED`,
+   * `MACHINE_FAILED` or `STOPPED`.
    */
   ready(options?: ReadyOptions): Promise<void>;
   /**
@@ -273,60 +301,62 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
   hasRoom?(bytes: number | null, timeoutMs?: number): boolean;
 }
 
-/** A group on this node. Joining the same group twice gives the same one. */
+/** A Raft group on this node. Joining the same group twice returns the same object. */
 export interface Group<Command, Query, Result> extends GroupHandle<Command, Query, Result> {
-  /** As derived, until the cluster is born; then as entry 1 says. */
+  /** The group id. It is derived from the join options until bootstrap, and comes from the genesis entry afterwards. */
   readonly id: GroupId;
   readonly when: When;
-  /** Who counts, and changes of it. */
+  /** Lists and changes the members. */
   readonly members: Members;
-  /** How much memory the members have, and which of them have none left. */
+  /** Tracks the members' memory use, and which of them have reached their limit. */
   readonly memory: GroupMemory;
-  /** What the programs of the members ask each other, beside the log. */
+  /** Exchanges application-defined requests between members, outside the log. */
   readonly questions: GroupQuestions;
-  /** Its checkpoints on this node, and taking one. */
+  /** Lists this node's checkpoints and takes new ones. */
   readonly checkpoints: Checkpoints;
   handle(): GroupHandle<Command, Query, Result>;
   /**
-   * Finds out what became of a command whose call ended with an unknown outcome, on whichever node it was made:
-   * `details.id` of its error names it. Asked once; what became of it may not be kept for longer.
+   * Resolves the unknown outcome of a command that was sent on any node. `id` is the `details.id` of its error. Ask only once, because the
+   * stored result may be dropped afterwards.
    *
-   * Rejects as the call would have if the machine refused the command; with `REPLY_GONE` or `SESSION_UNKNOWN` if nobody
-   * knows any more; with `OUT_OF_ORDER` if commands that were sent before it have not come yet, or there was no such
-   * command; with `UNKNOWN_OUTCOME` at its deadline, `ABORTED`, `OVERLOADED`, `BAD_OPTION` and what ends all calls: then
-   * it can be asked again. The `outcome` of these errors is the command's: it is `not-applied` only if that is certain.
+   * If the state machine rejected the command, this rejects as the original call would have. It rejects with `REPLY_GONE` or
+   * `SESSION_UNKNOWN` if the result is no longer stored, and with `OUT_OF_ORDER` if earlier commands have not arrived or no such command
+   * exists. It can be retried after `UNKNOWN_OUTCOME` (a timeout), `ABORTED`, `OVERLOADED`, `BAD_OPTION` or an error that ended the group.
+   * The `outcome` of these errors describes the command, and is `not-applied` only if that is certain.
    */
   outcome(id: CommandId, options?: CallOptions): Promise<CommandOutcome<Result>>;
   /**
-   * Opens a client session whose numbers the caller gives, from 1, with `CommandOptions.as`. It is known on every node,
-   * and forgotten when it was idle for an hour.
+   * Opens a client session whose commands the caller numbers from 1, with `CommandOptions.as`. The session works on every node, and expires
+   * after an idle hour.
    */
   openSession(options?: CallOptions): Promise<ClientSessionId>;
   /**
-   * Has all replicas pass over the command in the entry at `index`, at which every machine has failed: for good, without
-   * a change of state. Its client gets `COMMAND_SKIPPED`. Asked on the leader; resolves when it is committed, at once if
-   * it was. A node whose machine has failed goes on when it is started again, or joins again, with a machine that is new.
+   * Makes all replicas permanently skip the command at `index`, at which every state machine has failed. The state does not change, and the
+   * command's client gets `COMMAND_SKIPPED`. Call this on the leader. It resolves when the skip is committed, or immediately if it already
+   * is. A failed node continues once it restarts or rejoins with a new state machine instance.
    *
-   * Rejects with `SKIP_REFUSED`, and nothing is skipped; `details.reason` says why: `not-leader`, `not-failed` (the
-   * machine of this node has not, or elsewhere), `not-a-command`, `changing` (the members), `applied` (a majority once
-   * did), `not-all-failed` (`details.members` may have applied it, or may yet), `overtaken`, `blank`. Also `TIMEOUT` and
-   * `ABORTED` (it may still be committed), `BAD_OPTION`, `GROUP_CLOSED`, `STOPPED`, `REMOVED`.
+   * If it rejects with `SKIP_REFUSED`, nothing is skipped, and `details.reason` is one of:
+   *
+   * - `not-failed`: this node's state machine has not failed at that entry.
+   * - `changing`: a membership change is in progress.
+   * - `applied`: a majority has already applied the entry.
+   * - `not-all-failed`: `details.members` may have applied it, or may still do so.
+   * - `not-leader`, `not-a-command`, `overtaken` or `blank`.
+   *
+   * After `TIMEOUT` or `ABORTED` the skip may still be committed. Other errors are `BAD_OPTION`, `GROUP_CLOSED`, `STOPPED` and `REMOVED`.
    */
   skip(index: number, options: SkipOptions): Promise<SkippedCommand>;
   status(): GroupStatus;
   /**
-   * Group time now, in milliseconds since 1970: what the time of the next command will be, or a little more. Null while
-   * this node does not know it.
+   * The current group time, in milliseconds since 1970. A command sent now is stamped with about this time. Null while this node does not
+   * know it.
    */
   readonly time: number | null;
-  /**
-   * What happens from now on that an operator may want to know: from the first `next` on, until the group ends or the
-   * signal is aborted. Throws `BAD_OPTION`.
-   */
+  /** Streams operational events from the first `next` call until the group ends or the signal is aborted. Throws `BAD_OPTION`. */
   events(options?: EventOptions): AsyncIterable<GroupEvent>;
   /**
-   * Calls `look` with the machine when exactly `index` has been applied, before anything later is; at once if that
-   * is now. Rejects with `INDEX_PASSED` if it was passed already. `look` must not change the machine.
+   * Calls `look` with the state machine when exactly `index` has been applied, before any later entry; immediately if that is the current
+   * position. Rejects with `INDEX_PASSED` if a later entry has been applied. `look` must not modify the state machine.
    */
   at<T>(
     index: number,
@@ -334,35 +364,34 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
     options?: CallOptions,
   ): Promise<T>;
   /**
-   * Leaves the group on this node: waiting calls end with `GROUP_CLOSED`. The data stays, and so does its membership. A
-   * leader hands leadership over first, if another voter is ready, within the shortest election timeout.
+   * Closes the group on this node, and fails pending calls with `GROUP_CLOSED`. The node keeps its data and its membership. A leader first
+   * transfers leadership if another voter is ready, and waits at most `electionMinMs` for that.
    */
   close(): Promise<void>;
 }
 
-/** A process's part in a network: one store, one transport, many groups. */
+/** A node: one log store and one transport, shared by any number of groups. */
 export interface SmaltiNode extends AsyncDisposable {
   readonly id: PeerId;
   readonly incarnation: Incarnation;
   readonly boot: BootNonce;
   /**
-   * Whose the checkpoints of a group on this node are, as a store of them may want to know that is opened before the group is
-   * joined: `openChunks` does. Asked with the options that the node will join with.
+   * Returns the owner of a group's checkpoints on this node. A snapshot store such as `openChunks` needs it before the group is joined.
+   * Pass the same options as to `join`.
    *
    * @throws SmaltiError `BAD_OPTION`.
    */
   ownerOf(options: GroupNames): CheckpointOwner;
   /**
-   * Opens the group's log and takes part. Resolves when the log is open; the group may still be blank.
+   * Opens the group's log and starts taking part. Resolves once the log is open, possibly before the cluster is bootstrapped.
    *
-   * Rejects with `PLUGIN_MISMATCH`, `BAD_OPTION`, `STORAGE_*`, or `STORAGE_FOREIGN` if the log belongs to something
-   * else.
+   * Rejects with `PLUGIN_MISMATCH`, `BAD_OPTION` or a `STORAGE_*` code, such as `STORAGE_FOREIGN` if the log belongs to another cluster.
    */
   join<Command, Query, Result>(
     options: JoinOptions<Command, Query, Result>,
   ): Promise<Group<Command, Query, Result>>;
-  /** Resolves when the node stopped because of a final fault, with that fault; never if it is closed before. */
+  /** Resolves with the fatal error that stopped the node. It never resolves if the node is closed first. */
   readonly failed: Promise<SmaltiError>;
-  /** Leaves all groups, closes transport and store: all of them, even if some cannot. Rejects with what failed first. */
+  /** Closes all groups, the transport and the store, even if some of them fail to close. Rejects with the first error. */
   close(): Promise<void>;
 }

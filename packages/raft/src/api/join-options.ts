@@ -23,8 +23,8 @@ const FIRST_PRINTED = 0x20;
 const LAST_PRINTED = 0x7e;
 
 /**
- * The keys that are accepted. One that was read from a file as bytes has the end of its line, and others may have read the same file as
- * text: that is accepted as well. It comes last, as groups were born with such bytes, and are known by them.
+ * Returns the keys to accept. A key read from a file as bytes may end in a newline that other nodes have trimmed, so the trimmed form is
+ * accepted too. It comes last, because existing groups derived their id from the untrimmed bytes.
  */
 export function acceptedKeys(keys: readonly Uint8Array[]): readonly Uint8Array[] {
   const texts = keys.flatMap((key) => withoutLineEnd(key) ?? []);
@@ -32,7 +32,7 @@ export function acceptedKeys(keys: readonly Uint8Array[]): readonly Uint8Array[]
   return [...keys, ...more].slice(0, MAX_KEYS);
 }
 
-/** Null if it is no text with a line end, or too short without it. */
+/** Returns null unless the key is printable text with a trailing newline, and is long enough without it. */
 function withoutLineEnd(key: Uint8Array): Uint8Array | null {
   const length = key.findLastIndex((byte) => byte !== LF && byte !== CR) + 1;
   if (length === key.length || length < MIN_KEY_BYTES) return null;
@@ -40,7 +40,7 @@ function withoutLineEnd(key: Uint8Array): Uint8Array | null {
   return text.every((byte) => byte >= FIRST_PRINTED && byte <= LAST_PRINTED) ? text : null;
 }
 
-/** The ids that a group may be known by here: the one that was named, and those that its keys give, in their order. */
+/** Returns the ids that the group may have: the `group` option first, then those derived from the keys, in order. */
 export function groupsOf(join: GroupNames, network: NetworkId, hasher: Hasher): GroupId[] {
   const { keys, machine, sync, validators = [] } = join;
   const strategies = sync.map((strategy) => strategy.signature);
@@ -65,7 +65,7 @@ function namedGroup(group: GroupId): GroupId {
   }
 }
 
-/** @throws SmaltiError `BAD_OPTION` if it is not a cluster's name. */
+/** @throws SmaltiError `BAD_OPTION` if the text is not a cluster id. */
 export function clusterOf(text: string | undefined): ClusterId | null {
   if (text === undefined) return null;
   try {
@@ -75,7 +75,7 @@ export function clusterOf(text: string | undefined): ClusterId | null {
   }
 }
 
-/** @throws SmaltiError `BAD_OPTION` if an id or an address cannot be one. */
+/** @throws SmaltiError `BAD_OPTION` if an id or an address is invalid. */
 export function namedPeers(peers: Readonly<Record<string, string>>): Map<PeerId, string> {
   const named = new Map<PeerId, string>();
   for (const [id, address] of Object.entries(peers)) {
@@ -94,7 +94,7 @@ export function namedPeers(peers: Readonly<Record<string, string>>): Map<PeerId,
   return named;
 }
 
-/** Where members of a cluster to join can be dialled. @throws SmaltiError `BAD_OPTION`. */
+/** Returns the validated addresses of the `join` option. @throws SmaltiError `BAD_OPTION`. */
 export function contactsOf<C, Q, R>(
   join: Pick<JoinOptions<C, Q, R>, 'join' | 'bootstrap' | 'preference'>,
 ): readonly string[] {

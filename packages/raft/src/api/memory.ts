@@ -1,20 +1,20 @@
 import type { PeerId } from '@smalti/core';
 
-/** How much memory a node has for the group, in bytes. */
+/** A node's memory use and limit for the group, in bytes. */
 export interface MemoryUse {
   readonly used: number;
   /**
-   * From 1. Whoever uses as much is *full*: it goes on, and must not be given more to keep. It needs room above: what was
-   * accepted before still comes. With a ninth more it lets go of states that were captured to make checkpoints of them.
+   * The limit; at least 1. A node that reaches it is *full*: it keeps running, but the state must not grow. Leave headroom above it,
+   * because commands that were already accepted still arrive. At 10/9 of the limit the node releases the states that it captured for
+   * checkpoints.
    */
   readonly limit: number;
 }
 
 /**
- * Memory on all members. Each keeps the whole state, so the one that has the least decides how large it may be, and no
- * replica can refuse by itself what is committed. So a program tells how much its node uses, all members get to know it,
- * and whoever is asked for something that makes the state larger refuses that while a voter is full. Learners are not
- * waited for.
+ * Tracks memory across all members. Each member holds the whole state and cannot reject a committed entry, so the member with the least
+ * memory limits the state's size. The application reports its node's use, the reports reach all members, and the application rejects
+ * commands that would grow the state while any voter is full. Learners are ignored.
  *
  * @example
  * ```ts
@@ -31,15 +31,15 @@ export interface MemoryUse {
  */
 export interface GroupMemory {
   /**
-   * Tells how much this node uses. To be called again and again, several times a second while it changes: what is no news
-   * costs nothing. Without it nobody knows.
+   * Reports this node's memory use. Call it several times per second while the use changes; insignificant changes are not sent. Peers know
+   * nothing about a node that does not report.
    *
    * @throws SmaltiError `BAD_OPTION`.
    */
   report(use: MemoryUse): void;
   /**
-   * Voters that are full, this node among them if it is one, as far as they have told this node or one that it hears. One
-   * that is gone counts for ten minutes more: it is to find a state for which it has room when it was started again.
+   * The voters that are full, possibly including this node, as reported directly or through a connected peer. A disconnected voter still
+   * counts for ten minutes, so that the state fits into its memory when it restarts.
    */
   readonly full: readonly PeerId[];
   /** The voter with the least free memory, or null if no voter has reported. The object is replaced only when its figures change. */

@@ -1,6 +1,6 @@
 import type { Clock, Hasher, Logger, Meter, Random, Scheduler } from '@smalti/core';
 
-/** What a node gets from the machine that it runs on; `@smalti/platform-node` has those of Node.js. */
+/** The services that a node needs from its host. `@smalti/platform-node` implements them for Node.js. */
 export interface Platform {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -10,93 +10,94 @@ export interface Platform {
   readonly meter: Meter;
 }
 
-/** Times of consensus, in milliseconds. Nobody's identity: members may differ, and they can be changed at a restart. */
+/** Consensus timeouts, in milliseconds. They do not affect the group id, so members may differ and can change them at a restart. */
 export interface Timing {
-  /** How often a leader is heard when there is nothing else to say. Default 100. */
+  /** The interval between a leader's heartbeats. Default 100. */
   readonly heartbeatMs: number;
   /**
-   * A follower that hears no leader for a random time starts an election. This is the shortest of these times: at least three times
-   * `heartbeatMs`. Default 1,000.
+   * The minimum of the random election timeout, after which a follower without a leader campaigns. At least three times `heartbeatMs`.
+   * Default 1,000.
    */
   readonly electionMinMs: number;
-  /** The longest of these times. More than `electionMinMs`. Default twice that. */
+  /** The maximum election timeout. It must exceed `electionMinMs`. Default twice `electionMinMs`. */
   readonly electionMaxMs: number;
-  /** A leader whose disk has not completed a write for so long steps down. Default `electionMaxMs`. */
+  /** A leader steps down if a disk write has been pending for this long. Default `electionMaxMs`. */
   readonly diskStallMs: number;
 }
 
 /**
- * Lets a leader answer strong reads by itself while a quorum that it has heard keeps others from being elected. Off by
- * default, because it trusts clocks, and nothing else does: it is safe only while
- * - the monotonic clocks of the members run at rates that differ by no more than `maxDriftRatio`, over an election
- *   timeout, and never stand still, as they may when a whole machine is suspended and resumed;
+ * Options for leader leases, with which a leader answers strong reads without a heartbeat round while a quorum is bound not to elect
+ * another. Leases are off by default, because they make linearizability depend on clocks. They are safe only if:
+ *
+ * - the rates of the members' monotonic clocks differ by at most `maxDriftRatio` over an election timeout, and no clock pauses, as it may
+ *   while a host is suspended;
  * - every voter has leases on, and none has a lower `electionMinMs` than any leader.
  *
- * A node that restarts votes for nobody for `electionMinMs`.
+ * With leases on, a restarted node grants no vote for `electionMinMs`.
  */
 export interface LeaseOptions {
-  /** From 0, and less than 1. Default 0.1: a lease is `electionMinMs` less a tenth. */
+  /** At least 0 and below 1. Default 0.1, which makes a lease last 90% of `electionMinMs`. */
   readonly maxDriftRatio?: number;
 }
 
 /** How strong reads are confirmed. */
 export interface ReadOptions {
-  /** Default: no leases, a round of heartbeats for the reads that wait. */
+  /** Enables leader leases. By default, each batch of reads is confirmed by a heartbeat round. */
   readonly lease?: LeaseOptions;
 }
 
-/** Bounds of memory, and what happens at them. */
+/** Memory limits, and the behaviour when they are reached. */
 export interface Limits {
   /**
-   * The longest encoded command, in bytes; a longer one is refused with `COMMAND_TOO_LARGE`. Default 4 MiB, or less if the
-   * transport carries no message of that length: then more is refused with `BAD_OPTION` when the node joins. All nodes of
-   * a group have transports that carry the same.
+   * The maximum size of an encoded command, in bytes. A larger one fails with `COMMAND_TOO_LARGE`. Default 4 MiB, or less if the
+   * transport's messages are smaller. `join` rejects with `BAD_OPTION` if the transport cannot carry this size. All nodes of a group need
+   * the same transport limit.
    */
   readonly maxCommandBytes: number;
   /**
-   * Bytes of this group's commands that have not settled on this node; more are refused with `OVERLOADED`. The same
-   * again may wait here on behalf of followers, whose forwards are refused then, and come again. The last eighth is for
-   * handles that have nothing waiting. Default 64 MiB.
+   * The maximum bytes of this group's pending commands on this node. Further commands fail with `OVERLOADED`. A leader buffers up to the
+   * same amount for its followers, and then refuses their forwards, which are retried. The last eighth is reserved for handles with no
+   * pending calls. Default 64 MiB.
    */
   readonly maxPendingBytes: number;
   /**
-   * Commands of this group that have not settled on this node, and reads apart; more are refused. The last eighth is for
-   * handles that have nothing waiting. Default 100,000.
+   * The maximum number of this group's pending commands on this node, and separately of its reads. Further calls are rejected. The last
+   * eighth is reserved for handles with no pending calls. Default 100,000.
    */
   readonly maxPending: number;
-  /** Bytes of one handle's commands that have not settled: the share of a group that it can fill. Default 16 MiB. */
+  /** The maximum bytes of one handle's pending commands. Default 16 MiB. */
   readonly maxHandleBytes: number;
-  /** Commands and reads of one handle together that have not settled; more are refused. Default 1,024. */
+  /** The maximum number of one handle's pending commands and reads together. Further calls are rejected. Default 1,024. */
   readonly maxHandlePending: number;
   /**
-   * Bytes of entries in one message to a follower, but for a single larger entry. Default 1 MiB; less if the transport
-   * carries no message of that length.
+   * The maximum bytes of entries in one message to a follower. A single entry may be larger. Default 1 MiB, or less if the transport's
+   * messages are smaller.
    */
   readonly maxAppendBytes: number;
   /**
-   * Bytes sent to one follower and not acknowledged, 256 for each entry's own objects included; then sending pauses. As
-   * much is kept of what a leader sends to a node that catches up. Less than half of `windowBytes`, or a follower that
-   * is merely busy may have to fetch what it lacks. Default 8 MiB.
+   * The maximum unacknowledged bytes per follower, including 256 bytes of overhead per entry. Sending pauses at this limit. It also limits
+   * how much a node buffers from the leader while it catches up. Keep it below half of `windowBytes`, or a follower that is merely busy may
+   * need state sync. Default 8 MiB.
    */
   readonly maxInflightBytes: number;
   /** Bytes of recent entries kept in memory. Default 32 MiB. */
   readonly windowBytes: number;
   /**
-   * Entries by which a leader's log may be ahead of what is committed, but for those that come in one forward. Commands wait
-   * then, and are refused with `OVERLOADED` if more wait already than will be committed before their deadline. Fewer, but
-   * at least 256, where a majority takes longer than 5 seconds for as many. Default 16,384.
+   * The maximum number of uncommitted entries in a leader's log; one forward may exceed it. Further commands wait, and fail with
+   * `OVERLOADED` if the queue cannot be committed before their timeout. The limit shrinks, to no less than 256, if a majority needs more
+   * than 5 seconds for that many entries. Default 16,384.
    */
   readonly maxUncommitted?: number;
-  /** The same in bytes, 256 for each entry's own objects included. Default 16 MiB. */
+  /** The maximum bytes of uncommitted entries, including 256 bytes of overhead per entry. Default 16 MiB. */
   readonly maxUncommittedBytes?: number;
 }
 
-/** Options of a call that waits. */
+/** Options for a call that waits. */
 export interface CallOptions {
   readonly signal?: AbortSignal;
-  /** How long to wait, in milliseconds: 0 or more, and finite; else the call is refused with `BAD_OPTION`. Default 10,000. */
+  /** The timeout in milliseconds. It must be finite and at least 0, or the call fails with `BAD_OPTION`. Default 10,000. */
   readonly timeoutMs?: number;
 }
 
-/** What a node is in its group; `blank` while it belongs to no cluster. */
+/** A node's role in its group. It is `blank` until the node belongs to a cluster. */
 export type Role = 'blank' | 'follower' | 'pre-candidate' | 'candidate' | 'leader';

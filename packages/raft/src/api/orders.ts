@@ -1,19 +1,19 @@
 import type { SmaltiError } from '@smalti/core';
 import type { CallOptions } from './options.ts';
 
-/** Options of what changes a group for all of its members. */
+/** Options for an administrative operation, which affects all members. */
 export interface OrderOptions extends CallOptions {
-  /** Name of whoever asks for it, as `JoinOptions.ordered` is told. Default: the program. */
+  /** The name of the requester, which is passed to `JoinOptions.ordered`. Default: `the program`. */
   readonly by?: string;
 }
 
-/** Something that was asked for on this node and concerns all of the group, and what has come of it. */
+/** An administrative operation that was requested on this node, and its result. */
 export interface Order {
-  /** A change of the members, of who leads, or a command that is to be skipped. */
+  /** The kind of operation: a membership change, a leadership transfer or a skip. */
   readonly order: 'members' | 'transfer' | 'skip';
-  /** The order in words, such as `remove n3`. */
+  /** A description, such as `remove n3`. */
   readonly detail: string;
   readonly by: string;
-  /** Null if it is done. */
+  /** Null if the operation succeeded. */
   readonly error: SmaltiError | null;
 }

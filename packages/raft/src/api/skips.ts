@@ -1,29 +1,29 @@
 import type { Cursor, PeerId } from '@smalti/core';
 import type { OrderOptions } from './orders.ts';
 
-/** How a command is skipped. */
+/** Options for `Group.skip`. */
 export interface SkipOptions extends OrderOptions {
-  /** What an operator says about it: kept in the log and told on every node. 1 to 1,024 bytes of UTF-8. */
+  /** The operator's reason, which is stored in the log and reported on every node. 1 to 1,024 bytes of UTF-8. */
   readonly reason: string;
 }
 
 /** A command that no replica applies. */
 export interface SkippedCommand {
-  /** The entry with the command. If it is the last of an atomic run, then none of that run is applied. */
+  /** The entry that holds the command. If it is the last entry of an atomic run, the whole run is skipped. */
   readonly entry: Cursor;
-  /** The entry that says so. */
+  /** The entry that records the skip. */
   readonly at: Cursor;
-  /** The node that was told to. */
+  /** The node on which the skip was requested. */
   readonly by: PeerId;
   readonly reason: string;
 }
 
-/** Where the state machine of this node has failed. */
+/** Describes where this node's state machine failed. */
 export interface MachineFailureStatus {
-  /** The entry at which it did: nothing from there on is applied. */
+  /** The entry at which it failed. Neither this entry nor any later one is applied. */
   readonly at: Cursor;
-  /** True if it failed at a command, and not for want of a newer program: it can be skipped. */
+  /** True if it failed at a command, which can be skipped. False if, for example, it needs a newer program. */
   readonly skippable: boolean;
-  /** The committed entry that skips it; null if there is none. The node goes on when it is started again. */
+  /** The committed entry that skips the command, or null. Once it is set, the node continues after a restart. */
   readonly skippedBy: Cursor | null;
 }

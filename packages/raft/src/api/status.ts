@@ -16,23 +16,23 @@ import type { MemoryUse } from './memory.ts';
 import type { Role } from './options.ts';
 import type { MachineFailureStatus, SkippedCommand } from './skips.ts';
 
-/** What an operator would ask. A snapshot: it does not change afterwards. */
+/** A snapshot of a group's status on this node. It does not change after it is returned. */
 export interface GroupStatus {
-  /** The name of this node. */
+  /** The id of this node. */
   readonly id: PeerId;
-  /** The name of its data directory, which never changes. A node that comes back with an empty directory has another. */
+  /** The id of its data directory, which never changes. A node that returns with an empty directory has a new one. */
   readonly incarnation: Incarnation;
-  /** The name of this start of the process. */
+  /** The id of this start of the process. */
   readonly boot: BootNonce;
-  /** The id of the group, as `--group` takes it. */
+  /** The group id, in the form that `--group` accepts. */
   readonly group: GroupId;
-  /** The id of the cluster, as `--cluster` takes it; null while the node belongs to none. */
+  /** The cluster id, in the form that `--cluster` accepts; null until the node belongs to a cluster. */
   readonly cluster: ClusterId | null;
-  /** `leader`, `follower`, `candidate` or `pre-candidate`; `blank` while it belongs to no cluster. */
+  /** `leader`, `follower`, `candidate` or `pre-candidate`; `blank` until the node belongs to a cluster. */
   readonly role: Role;
-  /** Counts elections. */
+  /** The Raft term, which increases with each election. */
   readonly term: Term;
-  /** The name of the leader; null while this node hears none. */
+  /** The id of the leader; null while this node knows none. */
   readonly leader: PeerId | null;
   /** The last entry that this node knows to be committed. */
   readonly committed: Cursor;
@@ -40,77 +40,77 @@ export interface GroupStatus {
   readonly applied: Cursor;
   /** The entries on this node's disk: `first` and `last`, and their `bytes`. */
   readonly log: { readonly first: Index; readonly last: Index; readonly bytes: number };
-  /** The members, as this node's log has them. */
+  /** The members according to this node's log. */
   readonly members: readonly MemberStatus[];
-  /** Members that this node is connected to. */
+  /** The peers that this node is connected to. */
   readonly bonds: readonly BondStatus[];
-  /** What a node waits for that is to found a cluster (`why`), and which nodes are `missing`; null for others. */
+  /** While this node waits to bootstrap, the reason (`why`) and the `missing` nodes; otherwise null. */
   readonly founding: FoundingStatus | null;
   /**
-   * Whom this node refused lately, or who refused it, and why (`code`, `detail`); when that was last (`at`, in milliseconds since 1970),
-   * and how many times. It is forgotten when they are connected.
+   * Recently refused connections in either direction, with the reason (`code`, `detail`), the latest time (`at`, in milliseconds since
+   * 1970) and the count. An item is removed once the peer connects.
    */
   readonly refusals: readonly RefusalStatus[];
   /** True if this node votes. */
   readonly voter: boolean;
-  /** Why this node does less than it should, in words; null if it does all. */
+  /** A description of what impairs this node; null if it is healthy. */
   readonly trouble: string | null;
-  /** True while this node may have lost what it acknowledged: its vote then counts only together with everybody's. */
+  /** True while this node may have lost acknowledged entries. Its vote then counts only in a unanimous election. */
   readonly doubt: boolean;
-  /** How old the state of this node may be, in milliseconds; null if nothing is known. */
+  /** An upper bound on the staleness of this node's state, in milliseconds; null if unknown. */
   readonly ageMs: number | null;
-  /** What waits at this node: `commands`, their `commandBytes`, and `reads`. */
+  /** The calls pending on this node: `commands`, their `commandBytes`, and `reads`. */
   readonly pending: PendingStatus;
-  /** `groupTime`, and by how much this node's clock is ahead of it (`aheadMs`); null while that is not known. */
+  /** `groupTime`, and how far this node's clock is ahead of it (`aheadMs`); null while unknown. */
   readonly clock: ClockStatus;
-  /** How it catches up: the `session` that is under way, why the last one gave up (`failure`), and `totals` since the start. */
+  /** The state of catching up: the active `session`, the last `failure`, and `totals` since the start. */
   readonly sync: SyncStatus | null;
-  /** The checkpoints on this node, and the one that is being made; null if it keeps none. */
+  /** The checkpoints on this node and the one in progress; null if it keeps none. */
   readonly checkpoints: CheckpointStatus | null;
-  /** The version of the state machine that is `inForce`, and the `newest` that this program knows. */
+  /** The state machine version that is `inForce`, and the `newest` that this program supports. */
   readonly machineVersion: MachineVersionStatus;
-  /** The entry at which the state machine of this node has failed, and whether it can be skipped; null if it works. */
+  /** The entry at which this node's state machine failed, and whether it can be skipped; null if it works. */
   readonly machineFailure: MachineFailureStatus | null;
-  /** Commands that no node applies because an operator said so, oldest first. */
+  /** The commands that an operator has had all nodes skip, oldest first. */
   readonly skipped: readonly SkippedCommand[];
 }
 
-/** A connection that did not come to be. */
+/** A refused connection. */
 export interface RefusalStatus extends Refusal {
-  /** When it was refused last, by this node's clock, in milliseconds since 1970. */
+  /** The time of the latest refusal by this node's clock, in milliseconds since 1970. */
   readonly at: number;
-  /** How many times it was, in a row with the same reason. */
+  /** The number of consecutive refusals with the same reason. */
   readonly times: number;
 }
 
-/** Of a blank node that is to found a cluster, alone or with others. */
+/** The status of an uninitialized node that is waiting to bootstrap. */
 export interface FoundingStatus {
-  /** Whom it waits for, of those who were named; null if it founds nothing because a peer belongs to a cluster already. */
+  /** The listed peers that are not connected yet; null if bootstrap is off because a peer already belongs to a cluster. */
   readonly missing: readonly PeerId[] | null;
-  /** What it waits for, in words. */
+  /** A description of what the node is waiting for. */
   readonly why: string;
 }
 
-/** Of the state machine. */
+/** The versions of the state machine. */
 export interface MachineVersionStatus {
-  /** The version in force at what is applied here: what commands mean. */
+  /** The version in force at this node's applied index. It determines the meaning of commands. */
   readonly inForce: number;
-  /** The newest one that this node's program knows. It comes into force when every member knows it. */
+  /** The newest version that this node's program supports. It comes into force when every member supports it. */
   readonly newest: number;
 }
 
-/** How this node's wall clock stands to group time, by which state machines and sessions count. */
+/** Compares this node's wall clock with group time, which state machines and client sessions use. */
 export interface ClockStatus {
   /** Group time now, in milliseconds since 1970; null while this node does not know it. */
   readonly groupTime: number | null;
-  /** By how much this node's clock is ahead of it; less than 0 if it is behind. */
+  /** How far this node's clock is ahead of group time; negative if it is behind. */
   readonly aheadMs: number | null;
 }
 
-/** What waits at this node: it was asked here, and has not ended. */
+/** The calls that were made on this node and have not ended. */
 export interface PendingStatus {
   readonly commands: number;
-  /** Bytes of those, of which `maxPendingBytes` may be. */
+  /** The size of those commands, which `maxPendingBytes` limits. */
   readonly commandBytes: number;
   readonly reads: number;
 }
@@ -122,41 +122,41 @@ export interface BondStatus {
   readonly address: string;
 }
 
-/** How it stands with a member. What only a leader knows is null on the others, and of the leader itself. */
+/** The status of a member. Fields that only a leader knows are null on other nodes, and for the leader itself unless noted. */
 export interface MemberStatus {
-  /** The name of the member. */
+  /** The id of the member. */
   readonly id: PeerId;
-  /** The name of its data directory. */
+  /** The id of its data directory. */
   readonly incarnation: Incarnation;
-  /** Where the other members dial it. */
+  /** The address at which other members dial it. */
   readonly address: string;
-  /** What it was started as: `normal`, `reluctant` or `observer`. */
+  /** The preference that it was started with: `normal`, `reluctant` or `observer`. */
   readonly preference: Preference;
-  /** `voter`, `learner`, or `outgoing`: a voter that stops being one with the change that is under way. */
+  /** `voter`, `learner`, or `outgoing` for a voter that the change in progress removes or demotes. */
   readonly role: 'voter' | 'learner' | 'outgoing';
   /** True if this node is connected to it. */
   readonly bonded: boolean;
   /**
-   * True if it is there, as far as this node can tell: the leader has had an answer of it within the shortest election timeout, others
-   * are connected to it. True of this node itself.
+   * True if it appears to be alive. On the leader, it has answered within the minimum election timeout; on other nodes, it is connected.
+   * Always true for this node.
    */
   readonly heard: boolean;
-  /** On the leader, of itself too: the last index known to be on the member's disk. */
+  /** On the leader, including for itself: the last index known to be on the member's disk. */
   readonly match: Index | null;
-  /** On the leader, of itself too: entries of the leader's log that are not known to be on the member's disk. */
+  /** On the leader, including for itself: the number of its entries not known to be on the member's disk. */
   readonly lag: number | null;
   /**
-   * On the leader: whether it asks where the logs join (`probe`), sends entries as they come (`replicate`), or only those
-   * that are not committed, while the member fetches the others (`catch-up`).
+   * On the leader: whether it is searching for the point where the logs match (`probe`), streaming entries (`replicate`), or sending only
+   * new entries while the member fetches committed ones (`catch-up`).
    */
   readonly mode: 'probe' | 'replicate' | 'catch-up' | null;
-  /** On the leader: bytes of entries that were sent and not acknowledged, with what they cost in memory. */
+  /** On the leader: the bytes of unacknowledged entries, including their memory overhead. */
   readonly inflightBytes: number | null;
   /**
-   * Milliseconds since this node heard the member: on the leader of all others, on a follower of the leader alone. In a group at rest it is
-   * up to half of the shortest election timeout more.
+   * Milliseconds since this node heard from the member. The leader knows this for all others, and a follower only for the leader. In an
+   * idle group it may be too high by up to half the minimum election timeout.
    */
   readonly heardMs: number | null;
-  /** Its memory, `used` and `limit` in bytes; null if it has told nothing. */
+  /** Its memory, `used` and `limit` in bytes; null if it has not reported any. */
   readonly memory: MemoryUse | null;
 }

@@ -3,9 +3,9 @@ import { aborted } from './errors.ts';
 import type { CallOptions } from './options.ts';
 
 /**
- * Refuses a deadline that would never come, or is no time at all, before anything waits for it.
+ * Rejects an infinite, negative or non-numeric timeout before a call starts to wait.
  *
- * @param outcome what is known of the call's command, if it has one.
+ * @param outcome the outcome to report for the call's command, if it has one.
  * @throws SmaltiError `BAD_OPTION`.
  */
 export function checkTimeout(
@@ -20,21 +20,20 @@ export function checkTimeout(
   });
 }
 
-/** What a call that waits is told when nothing has come. */
+/** The errors with which a wait ends if no value arrives. */
 export interface WaitEnds {
-  /** Of an abort: what is known of the call's command then, if it has one. */
+  /** The outcome of the call's command after an abort, if it has one. */
   readonly outcome: Outcome;
-  /** When it is aborted, if there is more to say. */
+  /** Creates a more specific error for an abort. */
   gaveUp?(): SmaltiError;
-  /** At the deadline. */
+  /** Creates the error for a timeout. */
   late(): SmaltiError;
 }
 
 /**
- * A promise that ends by its signal or at its deadline, if nothing else has ended it.
+ * Returns a promise that also rejects on abort or timeout. It never throws: an invalid timeout rejects the promise too.
  *
- * @param begin begins to wait, and gives how to stop. What it throws rejects the promise.
- * @throws nothing: a deadline that cannot be rejects the promise as well.
+ * @param begin starts the wait and returns a function that cancels it. If it throws, the promise rejects.
  */
 export function waitFor<T>(
   clock: Pick<Clock, 'setTimer'>,
@@ -76,7 +75,7 @@ export function waitFor<T>(
 
 const nothing = (): void => {};
 
-/** What {@link waitFor} has nothing to stop for: the value is there. */
+/** Resolves a {@link waitFor} immediately, and returns a cancel function that does nothing. */
 export function atOnce<T>(resolve: (value: T) => void, value: T): () => void {
   resolve(value);
   return nothing;

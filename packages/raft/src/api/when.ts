@@ -1,54 +1,54 @@
 import type { Cursor, PeerId } from '@smalti/core';
 import type { CallOptions, Role } from './options.ts';
 
-/** The end of the log, of what is known here to be committed, or of what is applied here. */
+/** A position on this node: the end of its log, its commit index or its applied index. */
 export type Position = 'log' | 'committed' | 'applied';
 
-/** An index, or a run of them of which the last one counts: what `executeMany` and `feedMany` give is one. */
+/** An index, or a range whose last index counts. The results of `executeMany` and `feedMany` are such ranges. */
 export type Reached = number | { readonly first: number; readonly last: number };
 
 /**
- * Promises of what will be, and streams of what changes. Promises reject with `GROUP_CLOSED` or `STOPPED` when the group
- * ends on this node, with `ABORTED` by their signal, and with `TIMEOUT` if `timeoutMs` is given and has passed.
+ * Promises for conditions, and streams of changes. A promise rejects with `GROUP_CLOSED` or `STOPPED` when the group ends on this node,
+ * with `ABORTED` when its signal is aborted, and with `TIMEOUT` if `timeoutMs` is given and passes.
  *
- * Streams end with the group, and by their signal. They listen from the first `next` on and keep the newest value alone:
- * a slow reader skips the others. `timeoutMs` is for each `next`, which rejects with `TIMEOUT` then.
+ * A stream ends with the group or its signal. It starts listening at the first `next` and buffers only the newest value, so a slow consumer
+ * skips values. `timeoutMs` applies to each `next`, which then rejects with `TIMEOUT`.
  *
- * A `timeoutMs` that cannot be is `BAD_OPTION`: promises reject with it, and what gives a stream throws it.
+ * An invalid `timeoutMs` causes `BAD_OPTION`: promises reject with it, and stream methods throw it.
  */
 export interface When {
-  /** Any node leads. */
+  /** Resolves when any node is the leader. */
   leaderElected(options?: CallOptions): Promise<PeerId>;
-  /** The next change of leader (also to none, as null). */
+  /** Resolves at the next change of leader, with null if there is then none. */
   leaderChanged(options?: CallOptions): Promise<PeerId | null>;
   leaderIs(id: PeerId, options?: CallOptions): Promise<void>;
   isLeader(options?: CallOptions): Promise<void>;
   isFollower(options?: CallOptions): Promise<void>;
   /**
-   * This node leads or hears a leader, and has caught up: with all that was committed before that leader's term, and with what
-   * the leader had committed when it last spoke. It stays online until it knows no leader, even if it falls behind.
+   * Resolves when this node knows a leader and has caught up. It has then applied everything committed before that leader's term, and up to
+   * the leader's last announced commit index. The node stays online until it loses its leader, even if it falls behind.
    */
   online(options?: CallOptions): Promise<void>;
   offline(options?: CallOptions): Promise<void>;
-  /** The log's, the commit's or the applied position reaches an index, or the end of a run. */
+  /** Resolves when the position reaches an index, or the end of a range. */
   reaches(position: Position, index: Reached, options?: CallOptions): Promise<Cursor>;
-  /** The next change of a position. `log` alone can go back. */
+  /** Resolves at the next change of a position. Only `log` can move back. */
   changed(position: Position, options?: CallOptions): Promise<Cursor>;
-  /** The next change of a position that is an advance. */
+  /** Resolves the next time that a position advances. */
   advanced(position: Position, options?: CallOptions): Promise<Cursor>;
-  /** The next time that the log's end goes back. */
+  /** Resolves the next time that the log is truncated. */
   reverted(options?: CallOptions): Promise<Cursor>;
 
-  /** The leader, or null while none is known: the present one, and each that is another. */
+  /** Yields the current leader and then each change; null while none is known. */
   leaders(options?: CallOptions): AsyncIterable<PeerId | null>;
-  /** This node's role: the present one, and each that is another. */
+  /** Yields this node's current role and then each change. */
   roles(options?: CallOptions): AsyncIterable<Role>;
-  /** Whether this node is online, as {@link When.online} says: what it is now, and each change. */
+  /** Yields whether this node is online, as {@link When.online} defines it, and then each change. */
   onlineChanges(options?: CallOptions): AsyncIterable<boolean>;
-  /** Each change of a position. `log` alone can go back. */
+  /** Yields each change of a position. Only `log` can move back. */
   changes(position: Position, options?: CallOptions): AsyncIterable<Cursor>;
-  /** Each change of a position that is an advance. */
+  /** Yields each advance of a position. */
   advances(position: Position, options?: CallOptions): AsyncIterable<Cursor>;
-  /** Each time that the log's end goes back. */
+  /** Yields the new end of the log after each truncation. */
   reverts(options?: CallOptions): AsyncIterable<Cursor>;
 }

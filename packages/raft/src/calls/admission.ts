@@ -11,24 +11,24 @@ import type { Amount, HandleCalls } from './handle-calls.ts';
 type Unit = keyof Amount;
 type Bound = Extract<keyof Limits, 'maxPending' | 'maxPendingBytes' | 'maxHandlePending' | 'maxHandleBytes'>;
 
-/** This part of a group's bound is kept for handles that have nothing waiting. */
+/** The share of a group's limit that is reserved for handles with no pending calls. */
 const RESERVE = 1 / 8;
-/** Whoever was refused is to come back when this part of the bound has drained, or as much as its call needs. */
+/** A rejected caller should retry once this share of the limit has drained, or as much as its call needs if that is more. */
 const ROOM = 1 / 8;
 
-/** The bound that leaves no room for another call. */
+/** The limit that blocks a call. */
 interface FullBound {
   readonly unit: Unit;
   readonly bound: Bound;
   readonly limit: number;
   readonly inUse: number;
-  /** How much has to drain before there is room. */
+  /** The amount that must drain before the call fits. */
   readonly excess: number;
 }
 
 /**
- * How much may wait, of a handle or of a group. A call that is larger than the bound of bytes by itself is let in where nothing
- * else waits. Whoever has calls waiting already is `pressing` in its group: it does not get the last of it.
+ * The limits on the pending calls of a handle or a group. A call that exceeds the byte limit by itself is admitted if nothing else is
+ * pending. A handle that already has pending calls is `pressing`, and cannot use the group's reserve.
  */
 class Bounds {
   readonly #limits: Readonly<Record<'all' | 'pressing', Readonly<Amount>>>;
@@ -41,14 +41,14 @@ class Bounds {
     this.#limits = { all, pressing: { calls: less(all.calls), bytes: less(all.bytes) } };
   }
 
-  /** True if one more call of so many bytes may wait, besides those that do and so many others that are about to. */
+  /** Returns true if a call of `bytes` fits, in addition to the `waiting` calls and `others` that are about to be made. */
   hasRoom(waiting: Readonly<Amount>, bytes: number, pressing: boolean, others = NONE): boolean {
     const limit = pressing ? this.#limits.pressing : this.#limits.all;
     const sum = waiting.bytes + others.bytes;
     return waiting.calls + others.calls < limit.calls && (sum + bytes <= limit.bytes || sum === 0);
   }
 
-  /** What keeps a call out for which there is no room. */
+  /** Returns the limit that blocks a call which does not fit. */
   fullOf(waiting: Readonly<Amount>, bytes: number, pressing: boolean): FullBound {
     const limits = pressing ? this.#limits.pressing : this.#limits.all;
     const unit = waiting.calls >= limits.calls ? 'calls' : 'bytes';
@@ -61,7 +61,7 @@ class Bounds {
 
 const NONE: Readonly<Amount> = { calls: 0, bytes: 0 };
 
-/** What waits in a group, commands or reads, and how fast it drains: that is looked at once a turn. */
+/** Counts a group's pending commands or reads, and measures their drain rate once per turn. */
 class Waiting implements Amount {
   calls = 0;
   bytes = 0;
@@ -94,7 +94,7 @@ class Waiting implements Amount {
     this.#drained.bytes = 0;
   }
 
-  /** Milliseconds until so much will have drained. */
+  /** Estimates the milliseconds until `amount` has drained. */
   wait(unit: Unit, amount: number): number {
     this.look();
     return this.#rates[unit].wait(amount);
@@ -104,7 +104,7 @@ class Waiting implements Amount {
 const COMMANDS = 'what the commands of this group have waiting';
 const READS = 'what the reads of this group have waiting';
 
-/** Someone who waits for room. */
+/** A caller that waits for capacity. */
 interface Waiter {
   readonly share: Amount;
   readonly bytes: number;
@@ -112,13 +112,11 @@ interface Waiter {
 }
 
 /**
- * Bounds what waits in a group on this node: by handle and in all. The group's queue is first come, first served, so
- * that what a call waits for is bounded by what the handles before it may have waiting: a handle that floods its group
- * fills its own share and no more, and the calls of others wait for that share at most. Nor do many such handles keep
- * others out: the last of a group's bound is for those that have nothing waiting.
+ * Limits the pending calls of a group on this node, per handle and in total. The group's queue is first in, first out. A handle that floods
+ * it fills only its own share, so other calls wait for at most that share. Many such handles cannot lock others out either, because part of
+ * the group's limit is reserved for handles with no pending calls.
  *
- * Commands and reads of a handle share its bound. In all they are counted apart, so that commands that pile up keep
- * no read out.
+ * A handle's commands and reads share one limit. The group counts them separately, so that a backlog of commands does not block reads.
  */
 export class Admission {
   readonly #clock: Clock;
@@ -130,7 +128,7 @@ export class Admission {
   #lookDue = false;
   #over: SmaltiError | null = null;
   readonly #backlog: Pick<Backlog, 'isFull' | 'refusal' | 'late'>;
-  /** As it was at the end of the last turn. */
+  /** The backlog's state at the end of the last turn. */
   #isFull = false;
 
   constructor(clock: Clock, limits: Limits, backlog: Pick<Backlog, 'isFull' | 'refusal' | 'late'>) {
@@ -142,18 +140,18 @@ export class Admission {
     this.#reads = new Waiting(clock);
   }
 
-  /** Bytes of commands that wait. */
+  /** The bytes of pending commands. */
   get bytes(): number {
     return this.#commands.bytes;
   }
 
   /**
-   * A command waits, if it may.
+   * Admits a command and counts it as pending.
    *
-   * @param share of the handle; null for what no handle waits for, which is counted in all alone: of the command that it
-   *   asks about nothing is known then.
-   * @param timeoutMs within which it has to be committed; null if that is not asked for.
-   * @throws Overloaded if it may not: nothing is counted then.
+   * @param share the handle's counters, or null for a request without a handle, such as an outcome query. A rejection then has the outcome
+   * `unknown`.
+   * @param timeoutMs the time within which it must be committed, or null to skip that check.
+   * @throws Overloaded if it does not fit. Nothing is counted then.
    */
   admit(share: Amount | null, bytes: number, timeoutMs: number | null): void {
     const waiting = this.#commands;
@@ -185,34 +183,34 @@ export class Admission {
     return this.#ofHandle.hasRoom(share, 0, false) && this.#ofGroup.hasRoom(this.#reads, 0, share.calls > 0);
   }
 
-  /** A command waits that nobody refuses, and no handle waits for. */
+  /** Counts an internal command, which has no handle and is never rejected. */
   take(bytes: number): void {
     this.#commands.take(bytes);
   }
 
-  /** Why commands that wait are not committed, if it is because there are too many; or null. */
+  /** Returns an overload error if a full backlog is holding back the pending commands, or null. */
   overload(): SmaltiError | null {
     return this.#backlog.late(this.#commands.calls);
   }
 
-  /** The last of so many more would be refused for what waits already. */
+  /** Returns true if the backlog would reject the last of `more` additional commands. */
   #isBacklogged(more: number): boolean {
     return this.#backlog.refusal(this.#commands.calls + more, DEFAULT_TIMEOUT_MS) !== null;
   }
 
-  /** A command has settled. */
+  /** Releases the capacity of a settled command. */
   give(share: Amount | null, bytes: number): void {
     this.#give(share, this.#commands, bytes);
   }
 
-  /** A command still waits, and takes so many bytes less. */
+  /** Releases `bytes` of a command that is still pending. */
   shrink(share: Amount | null, bytes: number): void {
     if (share !== null) share.bytes -= bytes;
     this.#commands.bytes -= bytes;
     this.changed();
   }
 
-  /** A read waits. @throws Overloaded if it may not. */
+  /** Admits a read. @throws Overloaded if it does not fit. */
   takeRead(share: Amount): void {
     const waiting = this.#reads;
     if (!this.#ofHandle.hasRoom(share, 0, false)) throw this.#handleRefusal(share, 0);
@@ -222,12 +220,12 @@ export class Admission {
     this.#take(share, waiting, 0);
   }
 
-  /** A read has ended. */
+  /** Releases the capacity of a finished read. */
   giveRead(share: Amount): void {
     this.#give(share, this.#reads, 0);
   }
 
-  /** At the end of a turn. */
+  /** Called at the end of a turn. */
   turn(): void {
     this.#commands.look();
     this.#reads.look();
@@ -251,7 +249,7 @@ export class Admission {
     if (this.#waiters.size > 0) this.changed();
   }
 
-  /** Of what drains in the group a handle has its part. */
+  /** Creates the error for a full handle. The retry estimate assumes that the handle gets its share of the group's drain rate. */
   #handleRefusal(share: Amount, bytes: number): Overloaded {
     const full = this.#ofHandle.fullOf(share, bytes, false);
     const waiting = this.#commands[full.unit] > 0 ? this.#commands : this.#reads;
@@ -271,7 +269,7 @@ export class Admission {
     return new Overloaded(what, { bound, limit, inUse, retryAfterMs }, outcome);
   }
 
-  /** Resolves when a command of that handle may wait. Who waited longest goes first. */
+  /** Resolves when the handle has capacity for a command. Waiters are served in order. */
   ready({ share }: HandleCalls, options: ReadyOptions): Promise<void> {
     const { timeoutMs, bytes = 0 } = options;
     const late = (): SmaltiError =>
@@ -297,19 +295,19 @@ export class Admission {
       this.changed();
       return () => {
         this.#waiters.delete(waiter);
-        // Those behind it may have waited for it alone.
+        // This waiter may have been blocking those behind it.
         if (!isLetIn) this.changed();
       };
     });
   }
 
-  /** The group is over on this node: who waits is told why, and nobody waits any more. */
+  /** Rejects all current and future waiters, because the group has ended. */
   close(why: SmaltiError): void {
     this.#over ??= why;
     for (const waiter of [...this.#waiters]) waiter.settle(this.#over);
   }
 
-  /** There may be room. Looks once for all that settles together. */
+  /** Schedules one check of the waiters for all calls that settle together. */
   changed(): void {
     if (this.#lookDue || this.#waiters.size === 0) return;
     this.#lookDue = true;
@@ -319,7 +317,7 @@ export class Admission {
     });
   }
 
-  /** Lets in no more than there is room for: the others would come in vain. */
+  /** Wakes only as many waiters as there is capacity for, since the others would be rejected. */
   #look(): void {
     const promised = new Map<Amount, Amount>();
     const promisedTo = (waiting: Amount): Amount => promised.get(waiting) ?? NONE;
@@ -335,7 +333,7 @@ export class Admission {
       const mine = promisedTo(share);
       if (!this.#ofHandle.hasRoom(share, bytes, false, mine)) continue;
       const pressing = share.calls + mine.calls > 0;
-      // Nobody is overtaken by a smaller call: it might never find its room.
+      // A smaller call must not overtake a larger one, which could otherwise starve.
       if (pressing && full) continue;
       if (!this.#ofGroup.hasRoom(this.#commands, bytes, pressing, promisedTo(this.#commands))) {
         if (!pressing) return;
@@ -350,7 +348,7 @@ export class Admission {
   }
 }
 
-/** Nothing would ever have room for what is no number. @throws SmaltiError `BAD_OPTION`. */
+/** Rejects an invalid size, for which there would never be capacity. @throws SmaltiError `BAD_OPTION`. */
 function checkBytes(bytes: number): void {
   if (Number.isFinite(bytes) && bytes >= 0) return;
   const text = `option bytes is ${String(bytes)}, and must be a finite number of at least 0`;

@@ -4,37 +4,37 @@ import { Overloaded, retryAfter } from '../api/errors.ts';
 import { bytesOf } from '../engine/entry-window.ts';
 import { DrainRate } from './drain-rate.ts';
 
-/** What is proposed is to be committed within this time, in milliseconds: later its callers may have given up. */
+/** A proposal should commit within this many milliseconds, or its callers may have timed out. */
 const AHEAD_MS = DEFAULT_TIMEOUT_MS / 2;
-/** So many entries may be ahead however slowly they are committed: they may be written and sent as one. */
+/** This many uncommitted entries are always allowed, because they can be written and sent as one batch. */
 const ALWAYS = 256;
 
-/** As fast as in this time, in milliseconds: a disk or a leader may stand still for a while, and then take much. */
+/** The window for measuring rates, in milliseconds. A disk or a leader may stall briefly and then process a lot at once. */
 const RATE_MS = 2_000;
-/** Nothing is refused before commands have waited for so long, one after the other: until then it is a burst. */
+/** A backlog that has lasted for less than this is a burst, and causes no rejections. */
 const BURST_MS = 1_000;
-/** What has its place has to be committed yet, and places may come slower than lately. */
+/** Only this share of a timeout is budgeted for queueing: the entry must still commit, and the rate may drop. */
 const SHARE_OF_DEADLINE = 3 / 4;
 
-/** How much may be proposed now. None if either is 0 or less. */
+/** The capacity for new proposals. There is none if either value is 0 or less. */
 export interface Room {
   readonly entries: number;
   readonly bytes: number;
 }
 
 /**
- * What a leader's log is ahead of what is committed. Where the disks of a majority, or the lines to it, are slower than the
- * clients, it would grow for as long as they ask, and what is committed in the end would be of callers who gave up long ago.
+ * Limits a leader's uncommitted entries. If a majority's disks or links are slower than the clients, the backlog would otherwise grow
+ * without bound, and the group would commit commands whose callers timed out long ago.
  *
- * What waits for room in it, on the leader or on a follower, bounds what is taken of callers there.
+ * On both the leader and followers, the queue of commands that wait for log capacity determines whether new calls are admitted.
  */
 export class Backlog {
   readonly #clock: Clock;
   readonly #limits: Pick<GroupLimits, 'maxUncommitted' | 'maxUncommittedBytes'>;
-  /** Of what is committed, and of calls of this node that get their places in a leader's log. */
+  /** The rate of commits, and the rate at which this node's calls are appended to a leader's log. */
   readonly #commits: DrainRate;
   readonly #places: DrainRate;
-  /** Since when there are always calls of this node that wait for room in the log; null if there are none. */
+  /** Since when this node's calls have continuously been waiting for log capacity; null if none is. */
   #fullSince: number | null = null;
   #batches: { readonly last: Index; readonly bytes: number }[] = [];
   #bytes = 0;
@@ -53,7 +53,7 @@ export class Backlog {
     return this.#commit === null ? 0 : this.#last - this.#commit;
   }
 
-  /** Called once a turn as long as this node leads. */
+  /** Called once per turn while this node leads. */
   look(last: Index, commit: Index): void {
     if (this.#entries === 0) this.#commits.began();
     else if (this.#commit !== null && commit > this.#commit) this.#commits.drained(commit - this.#commit);
@@ -68,7 +68,7 @@ export class Backlog {
     if (settled > 0) this.#batches.splice(0, settled);
   }
 
-  /** This node does not lead. */
+  /** Resets the backlog after this node has stopped leading. */
   forget(): void {
     if (this.#commit === null) return;
     this.#commit = null;
@@ -77,7 +77,7 @@ export class Backlog {
     this.#bytes = 0;
   }
 
-  /** These were proposed. */
+  /** Records proposed entries. */
   proposed(entries: readonly Entry[]): void {
     const last = entries.at(-1);
     if (last === undefined) return;
@@ -88,7 +88,7 @@ export class Backlog {
     this.#last = last.index;
   }
 
-  /** Whether commands of this node wait that were not proposed, or that their leader has refused for want of room. */
+  /** Sets whether this node has commands that wait for log capacity, either locally or because the leader refused them. */
   setFull(isFull: boolean): void {
     if (!isFull) this.#fullSince = null;
     else if (this.#fullSince === null) {
@@ -97,12 +97,12 @@ export class Backlog {
     }
   }
 
-  /** So many calls of this node have their places in the log. */
+  /** Records that `calls` of this node's calls were appended to the log. */
   placed(calls: number): void {
     this.#places.drained(calls);
   }
 
-  /** True while calls of this node wait for room in the log, be it for a moment: only then any is refused. */
+  /** True while this node's calls wait for log capacity, however briefly. Calls are rejected only then. */
   get isFull(): boolean {
     return this.#fullSince !== null;
   }
@@ -112,22 +112,21 @@ export class Backlog {
   }
 
   /**
-   * Why another call is not taken, or null: others have waited for a while before they are proposed, and those that wait already
-   * are more than will be committed until its deadline.
+   * Returns an error if the backlog is more than a burst and the pending calls cannot all be committed within `timeoutMs`; otherwise null.
    *
-   * @param waiting calls that have not settled.
+   * @param waiting the number of pending calls.
    */
   refusal(waiting: number, timeoutMs: number): Overloaded | null {
     const isBurst = this.#fullSince === null || this.#clock.now() - this.#fullSince < BURST_MS;
     return isBurst || waiting <= this.#placedIn(timeoutMs) ? null : this.#overloaded(waiting, timeoutMs);
   }
 
-  /** Why a call has found no room until its deadline; null if that is not why it was not proposed. */
+  /** Returns the error for a call that timed out waiting for log capacity, or null if the log is not full. */
   late(waiting: number): Overloaded | null {
     return this.isFull ? this.#overloaded(waiting, DEFAULT_TIMEOUT_MS) : null;
   }
 
-  /** Calls that will be committed in so many milliseconds, if places come as lately; infinity if that is not known. */
+  /** Estimates how many calls can be committed within `timeoutMs` at the recent rate; infinity if the rate is unknown. */
   #placedIn(timeoutMs: number): number {
     return this.#places.within(timeoutMs * SHARE_OF_DEADLINE);
   }
@@ -135,7 +134,7 @@ export class Backlog {
   #overloaded(waiting: number, timeoutMs: number): Overloaded {
     const retryAfterMs = retryAfter(this.#places.wait(waiting / 2));
     if (this.#commit === null) {
-      // What the leader has yet to commit is not known here, but how much of what waits it takes.
+      // A follower does not know the leader's backlog, only the rate at which its forwards are accepted.
       const taken = this.#placedIn(timeoutMs);
       const limit = Number.isFinite(taken) ? Math.floor(taken) : 0;
       const facts = { bound: 'maxUncommitted', limit, inUse: waiting, retryAfterMs };
@@ -148,7 +147,7 @@ export class Backlog {
     return new Overloaded('what a majority has yet to store', { ...facts, retryAfterMs });
   }
 
-  /** Entries that may be ahead, as fast as they are committed. */
+  /** The limit on uncommitted entries at the current commit rate. */
   get #most(): number {
     return Math.min(
       this.#limits.maxUncommitted,

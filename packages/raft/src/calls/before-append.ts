@@ -1,15 +1,17 @@
 import { decodeEnvelope, type MemberKey, SmaltiError, type StateMachine } from '@smalti/core';
 
 /**
- * The place before the append: a leader looks at each command that it is about to log, in the order of the log.
+ * A hook that a leader calls for each command just before it is appended, in log order.
  *
- * @param from the follower that has forwarded it; null if it is this node's own.
- * @returns what is logged in its place: itself, or something else that does as much.
- * @throws SmaltiError why it is not logged.
+ * @param from the follower that forwarded the command, or null if it is this node's own.
+ * @returns the envelope to append: the same one, or an equivalent.
+ * @throws SmaltiError to reject the command.
  */
 export type BeforeAppend = (envelope: Uint8Array, from: MemberKey | null) => Uint8Array;
 
-/** Refuses what would fail on every replica. What is sent on this node was read when it was sent. */
+/**
+ * Rejects forwarded commands that cannot be decoded, since they would fail every replica. Local commands were checked when they were sent.
+ */
 export function onlyReadable({
   commands,
 }: Pick<StateMachine<unknown, unknown, unknown>, 'commands'>): BeforeAppend {

@@ -8,32 +8,32 @@ import {
 } from '@smalti/core';
 import { notGiven } from '../api/errors.ts';
 
-/** The reply to a command of unknown outcome is kept until so many later ones were sent, if nobody asks for it. */
+/** The result of a command with an unknown outcome is kept until it is requested, or this many later commands have been sent. */
 export const KEPT_FOR = 1_024;
 
-/** Whoever waits for a number of a session. */
+/** A request that waits for a sequence number of a session. */
 export interface Waiter {
-  /** Another one for the same number. */
+  /** The next waiter for the same sequence number. */
   twin: Waiter | null;
 }
 
-/** Who waits on this node for what becomes of the numbers of one client session. */
+/** The requests on this node that wait for the sequence numbers of one client session. */
 export class ClientSession {
   readonly key: SessionKey;
-  /** By number. Others under the same number hang on the first one. */
+  /** Keyed by sequence number. Further waiters for the same number are linked through `twin`. */
   readonly waiting = new Map<number, Waiter>();
 
   constructor(key: SessionKey) {
     this.key = key;
   }
 
-  /** Several may wait for one number: a client that asks again, while its first request is under way. */
+  /** Adds a waiter. One number can have several if a client retries while its first request is in flight. */
   wait(waiter: Waiter, sequence: number): void {
     waiter.twin = this.waiting.get(sequence) ?? null;
     this.waiting.set(sequence, waiter);
   }
 
-  /** All that wait for a number, and do not any more. */
+  /** Removes and returns all waiters for a sequence number. */
   take(sequence: number): Waiter[] {
     const first = this.waiting.get(sequence);
     if (first === undefined) return [];
@@ -49,41 +49,41 @@ export class ClientSession {
   }
 }
 
-/** A session of a handle of this node, which gives the numbers. */
+/** The session of a handle on this node, which assigns the sequence numbers. */
 export class OwnSession extends ClientSession {
-  /** The table does not know it: nothing more is sent in it. */
+  /** True if the session table does not have this session. Nothing more is sent in it. */
   over = false;
-  /** It was not in the table of a checkpoint that was installed: it may have begun and ended before. */
+  /** True if an installed checkpoint lacked this session, which may have begun and expired before it. */
   uncertain = false;
-  /** Its handle was closed: it ends when nothing of it waits. */
+  /** True if its handle was closed. The session ends when nothing is pending. */
   released = false;
   readonly #opening: Index;
   #last = 0;
   #applied = 0;
   readonly #kept = new Set<number>();
 
-  /** @param applied what this node has applied now. */
+  /** @param applied this node's current applied index. */
   constructor(key: SessionKey, applied: Index) {
     super(key);
     this.#opening = applied;
   }
 
-  /** The last number that it gave; 0 for none. */
+  /** The last sequence number assigned, or 0. */
   get last(): number {
     return this.#last;
   }
 
-  /** True if the table knows of it, or may. */
+  /** True if the session table has this session, or may have it. */
   get mayBeOpen(): boolean {
     return this.#last > 0 && !this.over;
   }
 
-  /** True if this node has seen that the table knows of it. */
+  /** True if this node has applied a command of this session. */
   get hasBegun(): boolean {
     return this.#applied > 0;
   }
 
-  /** The next number, and what is said with it. */
+  /** Assigns the next sequence number, and returns the session fields of its envelope. */
   next(): SessionPlace {
     this.#last += 1;
     const sequence = this.#last;
@@ -95,23 +95,23 @@ export class OwnSession extends ClientSession {
     };
   }
 
-  /** The place of a number that was given. */
+  /** Returns the session fields for a number that was already assigned. */
   placeOf(sequence: number): SessionPlace {
     const opening = sequence === 1 ? this.#opening : null;
     return { session: this.key, sequence, through: Math.min(this.#through(), sequence - 1), opening };
   }
 
-  /** A number was used up, seen on this node. */
+  /** Records that this node has applied a sequence number. */
   applied(sequence: number): void {
     if (sequence > this.#applied) this.#applied = sequence;
   }
 
-  /** The caller was told that the outcome is unknown, and may ask for it. */
+  /** Keeps the result of a command whose caller got an unknown outcome, and may request it. */
   keep(sequence: number): void {
     this.#kept.add(sequence);
   }
 
-  /** It was asked. */
+  /** Allows the result to be dropped, because its outcome has been requested. */
   asked(sequence: number): void {
     this.#kept.delete(sequence);
   }
@@ -127,14 +127,14 @@ export class OwnSession extends ClientSession {
 }
 
 /**
- * The session that the commands of one handle are in: it begins with the first, and another one takes its place, with
- * nothing under way, if it was idle for so long that it may be forgotten soon, or was forgotten.
+ * Holds a handle's current session, which starts with its first command. The session is replaced if it has expired, or if it has nothing
+ * pending and has been idle for so long that it may expire soon.
  */
 export class HandleSession {
   #current: OwnSession | null = null;
   #usedAt = 0;
 
-  /** The session of the next command, which is sent at `now`, in milliseconds of the clock. */
+  /** Returns the session for a command sent at `now`, in monotonic milliseconds. */
   at(now: number, begin: (instead: OwnSession | null) => OwnSession): OwnSession {
     let session = this.#current;
     const idle = session?.waiting.size === 0 && now - this.#usedAt > SESSION_IDLE_MS / 2;
@@ -149,7 +149,7 @@ export class HandleSession {
   }
 }
 
-/** The client sessions that this node knows: those of its handles, and those in which something waits here. */
+/** The client sessions that this node tracks: those of its handles, and others with requests pending here. */
 export class OpenSessions {
   readonly #sessions = new Map<SessionKey, ClientSession>();
 
@@ -157,14 +157,14 @@ export class OpenSessions {
     return this.#sessions.get(key);
   }
 
-  /** A session of somebody else's. */
+  /** Returns the session with this key, and starts tracking it if necessary. */
   of(key: SessionKey): ClientSession {
     const known = this.#sessions.get(key) ?? new ClientSession(key);
     this.#sessions.set(key, known);
     return known;
   }
 
-  /** A new session of a handle, in the place of one that is not used any more. */
+  /** Starts a new session for a handle, replacing `instead`. */
   begin(key: SessionKey, applied: Index, instead: OwnSession | null): OwnSession {
     if (instead !== null) this.#sessions.delete(instead.key);
     const own = new OwnSession(key, applied);
@@ -173,8 +173,8 @@ export class OpenSessions {
   }
 
   /**
-   * The outcome of a command is to be asked. A handle of this node knows which numbers of its session it gave: a higher
-   * one is of a command that is still to come, and a question that used it up would keep that command from being applied.
+   * Validates an outcome request for a session of this node's handles. A number that has not been assigned belongs to a future command, and
+   * consuming it would prevent that command from being applied.
    *
    * @throws SmaltiError `OUT_OF_ORDER`.
    */
@@ -188,9 +188,9 @@ export class OpenSessions {
   }
 
   /**
-   * Of sessions of others nothing is known but who waits; a handle's own ends with its handle, once nothing waits.
+   * Stops tracking a session that has no waiters. A handle's own session stays until the handle is closed too.
    *
-   * @returns true if it is over.
+   * @returns true if the session was dropped.
    */
   sweep(session: ClientSession): boolean {
     if (session.waiting.size > 0) return false;

@@ -12,13 +12,13 @@ import { filled, outOfOrder, rejected, replyGone, unreadableResult } from '../ap
 import { repliedResults } from '../machine/handed-out.ts';
 import { type CommandResult, idOf, type Request, type Settlement } from './request.ts';
 
-/** How a request ends: with an error, or with what became of it. */
+/** The end of a request: an error or a settlement. */
 export interface RequestEnd {
   readonly error: SmaltiError | null;
   readonly settlement: Settlement | null;
 }
 
-/** What a request's result is to whoever waits for it. */
+/** Converts a command's result into the request's error or settlement. */
 export function endOf(request: Request, result: CommandResult): RequestEnd {
   switch (result.type) {
     case 'applied':
@@ -26,12 +26,12 @@ export function endOf(request: Request, result: CommandResult): RequestEnd {
     case 'unreadable':
       return { error: unreadableResult(result.cause, idOf(request)), settlement: null };
     case 'filled':
-      // Whoever asks for the outcome learns that there is none.
+      // For an outcome request this is a success: the command was not applied.
       return { error: request.kind.type === 'fill' ? null : filled(idOf(request)), settlement: null };
     case 'gone':
       return { error: replyGone(idOf(request)), settlement: null };
     case 'out-of-order': {
-      // Whose outcome is asked may be applied once those before it have come.
+      // Another copy, or the command whose outcome is requested, may still be applied once its predecessors arrive.
       const mayCome = request.copies || request.kind.type === 'fill';
       const outcome = mayCome ? 'unknown' : 'not-applied';
       return { error: outOfOrder(result.next, outcome, idOf(request)), settlement: null };
@@ -49,7 +49,7 @@ function endOfApplied(at: Cursor, results: readonly unknown[]): RequestEnd {
   return { error: rejected(reason, refused, results.length), settlement: null };
 }
 
-/** What became of a number, by the table alone: null if nothing has, and undefined if there is no such session. */
+/** Looks up a sequence number's result in the session table. Returns null if it is unused, and undefined if the session is unknown. */
 export function resultIn(
   sessions: SessionTable,
   key: SessionKey,
@@ -61,7 +61,7 @@ export function resultIn(
   return verdict.type === 'out-of-order' ? null : resultBy(verdict, results);
 }
 
-/** The same, of a session that there is. */
+/** Converts the session table's verdict for a known session into a result. */
 export function resultBy(
   verdict: Exclude<SessionVerdict, { type: 'unknown' }>,
   codec: Codec<unknown>,

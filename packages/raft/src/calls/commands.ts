@@ -36,25 +36,25 @@ import {
   sizeOf,
 } from './request.ts';
 
-/** So many may have settled before the queue is swept. */
+/** The number of settled requests that may accumulate before the queue is swept. */
 const SWEEP = 1024;
 
-/** Memory is got for so many bytes of envelopes at once. */
+/** The size of the buffers from which envelopes are allocated. */
 const ENVELOPES_BYTES = 16 * 1024;
 
-/** What a caller is told, by what is known of its command. */
+/** Creates a caller's error from its command's outcome and id. */
 export type Explain = (outcome: Outcome, id: CommandId | null) => SmaltiError;
 
 /**
- * All requests of this node that have not settled, from the call to its answer; nobody else changes one. They wait in the
- * order in which they came, and are taken in it to be proposed or forwarded.
+ * Owns this node's pending requests from call to result; no other class modifies them. They are queued in call order, and are proposed or
+ * forwarded in that order.
  *
- * A request of a session is sent again, under its number, after every change of leader, until its number was used up, as
- * this node sees when it applies: whichever copy of it is first. If its caller gives up before, a fill takes its place, so
- * that later numbers can be applied. What is fed is outside any session: it is never sent again once it may have arrived.
+ * A session request is resent under the same sequence number after every change of leader, until this node applies any copy of it. If its
+ * caller gives up first, a no-op (a fill) replaces it, so that later numbers can still be applied. A fed command has no session, and is
+ * never resent once it may have arrived.
  */
 export class Commands {
-  /** Names this life of this process in every envelope outside a session. */
+  /** Identifies this run of the process in envelopes that have no session. */
   readonly origin: string;
   readonly #context: Pick<GroupContext, 'platform' | 'limits' | 'applied' | 'hindrance' | 'wake'>;
   readonly #admission: Admission;
@@ -64,13 +64,13 @@ export class Commands {
   readonly #sessions = new OpenSessions();
   readonly #closing = new Map<SessionKey, Request>();
   readonly #deadlines: Deadlines<Request>;
-  /** Of the last entry that was applied. */
+  /** The term of the last applied entry. */
   term = 0 as Term;
   #numbers = 0;
   readonly #envelopes = new ByteWriter(ENVELOPES_BYTES);
-  /** Something was sent in this turn. */
+  /** True if a command was sent in this turn. */
   #isAwake = false;
-  /** The deadline of what is sent in this turn without one of its own. */
+  /** The deadline for this turn's commands that have no timeout of their own. */
   #usual = 0;
 
   constructor(
@@ -93,21 +93,21 @@ export class Commands {
     return this.#open.size;
   }
 
-  /** Bytes of those that have not settled. */
+  /** The bytes of the pending requests. */
   get bytes(): number {
     return this.#admission.bytes;
   }
 
-  /** Those that wait to be taken, for tests of the bound. */
+  /** The length of the queue. */
   get queued(): number {
     return this.#queue.length;
   }
 
-  // What callers ask
+  // Calls
 
   /**
-   * @param calls of the handle whose command it is; null for what no handle sends.
-   * @throws SmaltiError `NO_COMMANDS`, `COMMAND_TOO_LARGE`, `OVERLOADED`, `ABORTED`, `OUT_OF_ORDER`: nothing was sent.
+   * @param calls the state of the sending handle, or null if there is none.
+   * @throws SmaltiError `NO_COMMANDS`, `COMMAND_TOO_LARGE`, `OVERLOADED`, `ABORTED` or `OUT_OF_ORDER`. Nothing was sent.
    */
   send(
     commands: readonly Uint8Array[],
@@ -139,7 +139,7 @@ export class Commands {
     this.#context.wake();
   }
 
-  /** At the end of a turn. */
+  /** Called at the end of a turn. */
   turn(): void {
     this.#isAwake = false;
   }
@@ -162,35 +162,35 @@ export class Commands {
     return request;
   }
 
-  /** The envelope of a command that nobody waits for. */
+  /** Returns an envelope for a command that has no caller. */
   stray(command: Uint8Array): Uint8Array {
     this.#numbers += 1;
     return plainOf(this.origin, this.#numbers, [command])[0] as Uint8Array;
   }
 
-  /** A name that no session has had. */
+  /** Returns a new random session key. */
   drawKey(): SessionKey {
     return sessionKeyAt(this.#context.platform.random.bytes(16), 0);
   }
 
-  /** The outcome of a command of a handle of this node is asked: nobody else will. */
+  /** Allows a local handle's session to drop a result, once its outcome has been requested. */
   asked(id: CommandId): void {
     const session = this.#sessions.get(sessionKeyOf(id.session));
     if (session instanceof OwnSession) session.asked(id.sequence);
   }
 
-  /** The handle is not used any more. */
+  /** Ends a closed handle's session as soon as nothing is pending. */
   release({ session: { current } }: HandleCalls): void {
     if (current === null) return;
     current.released = true;
     this.#sweep(current);
   }
 
-  // On their way into the log
+  // Proposing and forwarding
 
   /**
-   * The next ones in their order, within bounds but at least one, numbered and in their envelopes. What is not said to be
-   * {@link sent} or {@link placed} has to be put {@link back}.
+   * Dequeues the next requests, up to the limits but at least one, with sequence numbers and envelopes. The caller must pass each to
+   * {@link sent}, {@link placed} or {@link back}.
    */
   take(maxEntries: number, maxBytes: number): readonly Request[] {
     const requests: Request[] = [];
@@ -221,7 +221,7 @@ export class Commands {
     this.#queue = [...requests, ...this.#queue].sort((a, b) => a.number - b.number);
   }
 
-  /** They are on their way to the leader of that term. */
+  /** Marks requests as sent to the leader of `term`. */
   sent(requests: readonly Request[], term: Term): void {
     for (const request of requests) {
       request.state = 'sent';
@@ -229,7 +229,7 @@ export class Commands {
     }
   }
 
-  /** Their entries begin at that index of that term, in the leader's log. @returns what comes after them. */
+  /** Marks requests as appended to the leader's log, starting at `first`. @returns the index after their last entry. */
   placed(requests: readonly Request[], first: Index, term: Term): Index {
     let index = first;
     for (const request of requests) {
@@ -246,14 +246,14 @@ export class Commands {
     return index;
   }
 
-  /** It was taken, and is not to be logged. What is left in its envelopes is: a number is used up all the same. */
+  /** Rejects a dequeued request. Any envelope left in it must still be appended, to consume its sequence number. */
   refuse(request: Request, error: SmaltiError): void {
     request.envelopes = [];
     this.#giveUp(request, error);
     request.span = request.envelopes.length;
   }
 
-  /** A leader was lost: what may be nowhere any more, of what has to be applied, is to be sent again in its order. */
+  /** Requeues, in order, the requests that were sent to a lost leader. Fed commands are not resent. */
   recall(): void {
     const lost: Request[] = [];
     for (const request of this.#open.values()) {
@@ -264,7 +264,7 @@ export class Commands {
     this.back(lost);
   }
 
-  /** The first time that it is taken it gets its number. @returns the payloads of its entries. */
+  /** Assigns a request's sequence number when it is first dequeued. @returns the payloads of its entries. */
   #number(request: Request): readonly Uint8Array[] {
     const { kind, commands, calls } = request;
     if (kind.type === 'feed') return plainOf(this.origin, request.number, commands);
@@ -285,7 +285,7 @@ export class Commands {
     return numberedOf(place, commands, this.#envelopes);
   }
 
-  /** Another session of a handle, in the place of one. */
+  /** Starts a new session for a handle, replacing `instead`. */
   readonly #begin = (instead: OwnSession | null): OwnSession =>
     this.#sessions.begin(this.drawKey(), this.#context.applied().index, instead);
 
@@ -295,29 +295,29 @@ export class Commands {
     session.wait(request, sequence);
   }
 
-  // What applying tells
+  // Notifications from the applier
 
-  /** What was fed under that number, and waits for its place. */
+  /** Returns the pending fed request with this number. */
   fed(number: number): Request | undefined {
     return this.#open.get(number);
   }
 
-  /** What of a handle waits for that number of a session. */
+  /** Returns the request that waits for this sequence number of a session. */
   find(key: SessionKey, sequence: number): Request | undefined {
     return this.#sessions.get(key)?.waiting.get(sequence) as Request | undefined;
   }
 
-  /** All parts of what was fed have been applied here, the last one at `at`, before its place was told. */
+  /** Settles a fed request that was applied here, ending at `at`, before the leader's reply arrived. */
   appliedFed(request: Request, at: Cursor): void {
     const first = (at.index - request.span + 1) as Index;
     this.#finish(request, null, { results: [], first, last: at.index, term: at.term });
   }
 
-  /** A number of a session was used up, or cannot be: seen on this node, at its place in the log. */
+  /** Settles the requests for a sequence number, when this node applies an entry with that number. */
   settled(key: SessionKey, sequence: number, result: CommandResult): void {
     const session = this.#sessions.get(key);
     if (session === undefined) return;
-    // A copy of ours is out of order only if others are under way: those before it, and it after them.
+    // One of our own commands is out of order only while its predecessors are being resent, and it is resent after them.
     if (result.type === 'out-of-order' && session instanceof OwnSession) return;
     if (session instanceof OwnSession) session.applied(sequence);
     for (const request of this.#takeWaiting(session, sequence)) {
@@ -328,8 +328,8 @@ export class Commands {
   }
 
   /**
-   * The table knows no session that this place is in. If it is our own, and cannot begin any more, then nothing of it
-   * that waits was applied, and nothing ever will be. Until it has begun that is said to those who ask too early, too.
+   * Handles an entry whose session is not in the table. If the session is ours and can no longer begin, none of its pending commands was or
+   * will be applied. Before it has begun, only requests that came too early from other callers fail.
    */
   unknown({ session: key, sequence, opening }: SessionPlace): void {
     const session = this.#sessions.get(key);
@@ -345,7 +345,7 @@ export class Commands {
     this.#sweep(session);
   }
 
-  /** All that wait for that number, and do not any more: nobody but requests does. */
+  /** Removes and returns the waiters for a sequence number, which are always requests. */
   #takeWaiting(session: ClientSession, sequence: number): readonly Request[] {
     return session.take(sequence) as Request[];
   }
@@ -356,7 +356,7 @@ export class Commands {
     }
   }
 
-  /** A session was closed. */
+  /** Settles the request that closed a session. */
   closed(key: SessionKey): void {
     const request = this.#closing.get(key);
     if (request === undefined) return;
@@ -365,10 +365,10 @@ export class Commands {
   }
 
   /**
-   * A checkpoint took the place of the state: entries of what waits here may have been passed over. What its sessions
-   * know settles, what is not known any more ends as unknown, and the rest is to be sent again.
+   * Handles an installed checkpoint, which may have skipped the entries of pending requests. Requests settle from its session table where
+   * possible, and end as unknown if their result is gone. The rest must be resent.
    *
-   * @param resultOf what became of a number: null if nothing has, undefined if there is no such session.
+   * @param resultOf returns a sequence number's result: null if it is unused, and undefined if the session is unknown.
    */
   skipped(
     at: Cursor,
@@ -393,7 +393,7 @@ export class Commands {
     }
   }
 
-  /** It never began, or it began and is over: among what was passed over, or before. */
+  /** Handles a session that an installed checkpoint lacks. It either never began, or has expired. */
   #forgotten(session: ClientSession): void {
     if (!(session instanceof OwnSession)) return;
     session.uncertain = true;
@@ -406,7 +406,7 @@ export class Commands {
     this.#sessions.delete(own.key);
   }
 
-  /** The first entry of a term was applied: what was fed in an earlier one, and was not applied before, never will be. */
+  /** Called when the first entry of a term is applied. Fed commands of earlier terms that are still pending will never be applied. */
   passed(at: Cursor): void {
     this.term = at.term;
     for (const request of [...this.#open.values()]) {
@@ -415,15 +415,15 @@ export class Commands {
     }
   }
 
-  /** The fed run that began there will never be whole: it has no effect. */
+  /** Fails a fed run that was interrupted in the log, and so has no effect. */
   interrupted(number: number, at: Cursor): void {
     const request = this.#open.get(number);
     if (request !== undefined) this.fail(request, overtaken(request.term, at));
   }
 
-  // How they end
+  // Ending requests
 
-  /** Settles it with an error, if it has not settled. */
+  /** Settles a request with an error, unless it has already settled. */
   fail(request: Request, error: SmaltiError): void {
     const { session, sequence } = request;
     if (session !== null && request.state !== 'done') {
@@ -437,7 +437,7 @@ export class Commands {
     for (const each of [...this.#open.values()]) this.fail(each, explain(outcomeOf(each), idOf(each)));
   }
 
-  /** The callers are told, and their numbers are used up all the same: others can be sent after them. */
+  /** Fails all callers, but still consumes their sequence numbers, so that later commands can follow. */
   giveUpAll(explain: Explain): void {
     for (const each of [...this.#open.values()]) this.#giveUp(each, explain(outcomeOf(each), idOf(each)));
   }
@@ -455,7 +455,7 @@ export class Commands {
     this.#giveUp(request, why);
   }
 
-  /** The caller is told. A number that was given is used up all the same, without effect if nothing else did. */
+  /** Fails the caller. An assigned sequence number must still be consumed, so the command is replaced with a fill. */
   #giveUp(request: Request, error: SmaltiError): void {
     const { session, sequence } = request;
     if (request.kind.type !== 'session' || !(session instanceof OwnSession) || request.state === 'done') {
@@ -470,7 +470,7 @@ export class Commands {
     this.#tell(request, error, null);
   }
 
-  /** A session in which nothing waits may be over; one that the group knows is closed there. */
+  /** Drops a finished session, and sends a close request if the group may have it. */
   #sweep(session: ClientSession): void {
     if (!this.#sessions.sweep(session) || !(session instanceof OwnSession) || !session.mayBeOpen) return;
     const { key } = session;

@@ -1,33 +1,33 @@
 import type { Clock, Timer } from '@smalti/core';
 
-/** Milliseconds between looks: deadlines are kept to this exactness, on the late side. */
+/** The granularity of deadlines, in milliseconds. They are rounded up. */
 const GRAIN_MS = 25;
 
-/** What ends at a time, in milliseconds of the clock. */
+/** An item with a deadline, in monotonic milliseconds. */
 export interface Due {
   readonly deadline: number;
 }
 
 /**
- * Things that end at a time, with one timer for all of them. Almost all have ended before, so nothing is kept of each: when the
- * first deadline has come all that are open are looked through.
+ * Expires items with a single timer. Almost all finish in time, so nothing is stored per item: when the earliest deadline passes, all open
+ * items are scanned.
  */
 export class Deadlines<T extends Due> {
   readonly #clock: Clock;
   readonly #open: () => Iterable<T>;
   readonly #expire: (item: T) => void;
   #timer: Timer | null = null;
-  /** When they are looked through: no later than the first deadline of any. */
+  /** The time of the next scan, which is no later than any deadline. */
   #next = Number.POSITIVE_INFINITY;
 
-  /** @param open gives those that have not ended. */
+  /** @param open returns the items that have not finished. */
   constructor(clock: Clock, open: () => Iterable<T>, expire: (item: T) => void) {
     this.#clock = clock;
     this.#open = open;
     this.#expire = expire;
   }
 
-  /** The deadline of something that is open from now on. */
+  /** Returns the deadline for a new item, and ensures that the timer covers it. */
   in(delayMs: number): number {
     const deadline = Math.ceil((this.#clock.now() + delayMs) / GRAIN_MS) * GRAIN_MS;
     if (deadline < this.#next) this.#arm(deadline);

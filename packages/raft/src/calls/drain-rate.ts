@@ -1,9 +1,9 @@
 import type { Clock } from '@smalti/core';
 
-/** Milliseconds of one window, if nothing else is said. A rate is of the last one or two. */
+/** The default window, in milliseconds. A rate is computed from the current and the previous window. */
 const WINDOW_MS = 500;
 
-/** How fast a queue drains, as it was measured lately. */
+/** Measures the recent rate at which a queue drains. */
 export class DrainRate {
   readonly #clock: Clock;
   readonly #windowMs: number;
@@ -18,21 +18,20 @@ export class DrainRate {
     this.#drainedAt = clock.now();
   }
 
-  /** So much has left the queue. */
+  /** Records that `amount` has left the queue. */
   drained(amount: number): void {
     this.#roll();
     this.#now += amount;
     this.#drainedAt = this.#clock.now();
   }
 
-  /** Something came into the queue, which was empty: until now it could not drain. */
+  /** Records that an empty queue received an item. The time before this is not a stall. */
   began(): void {
     this.#drainedAt = this.#clock.now();
   }
 
   /**
-   * Milliseconds until so much will have drained, if it goes on as lately. If nothing has drained lately it is as
-   * long again as that has lasted.
+   * Estimates the milliseconds until `amount` has drained at the recent rate. During a stall, the estimate is the stall's duration so far.
    */
   wait(amount: number): number {
     const drained = this.#lately();
@@ -40,8 +39,8 @@ export class DrainRate {
   }
 
   /**
-   * How much will drain within so many milliseconds, if it goes on as lately. If nothing has drained lately that is not known:
-   * then it is anything, or nothing once that has lasted for as long.
+   * Estimates how much drains within `ms` at the recent rate. During a stall, it returns infinity until the stall has lasted for `ms`, and
+   * then 0.
    */
   within(ms: number): number {
     const drained = this.#lately();
@@ -49,11 +48,11 @@ export class DrainRate {
     return this.#clock.now() - this.#drainedAt < ms ? Number.POSITIVE_INFINITY : 0;
   }
 
-  /** What has drained in one window's time. */
+  /** Returns the amount that drained within the last `windowMs`. */
   #lately(): number {
     this.#roll();
     const into = this.#clock.now() - this.#window * this.#windowMs;
-    // Of the window before, the part that still lies within one window's length.
+    // Add the share of the previous window that lies within the last `windowMs`.
     return this.#now + (this.#before * Math.max(0, this.#windowMs - into)) / this.#windowMs;
   }
 

@@ -1,11 +1,11 @@
 import { SmaltiError } from '@smalti/core';
 import type { GroupContext } from '../group/context.ts';
 
-/** What the meter is told of one kind of calls: how many have ended how, and how long they took. */
+/** The metric names for one kind of call: its count by outcome, and its duration. */
 interface Names {
   readonly count: string;
   readonly ms: string;
-  /** What has become of those that did not fail. */
+  /** The labels for successful calls. */
   readonly well: Readonly<Record<string, string>>;
 }
 
@@ -14,15 +14,15 @@ const READS: Names = { count: 'group.reads', ms: 'group.read_ms', well: { outcom
 
 type Context = Pick<GroupContext, 'platform' | 'wake'>;
 
-/** Calls of one kind. Those that have begun in one turn mostly end in one, and have then taken as long. */
+/** The metrics for one kind of call. Calls that start in the same turn usually end together, so they are recorded with one duration. */
 class Kind {
   readonly #platform: Context['platform'];
   readonly #names: Names;
-  /** Of the last ones that have ended: when they had begun, how long they took, and how many they are. */
+  /** The start time, duration and count of the current batch of finished calls. */
   #since = 0;
   #ms = 0;
   #alike = 0;
-  /** Others that are not told yet. */
+  /** The successful calls that have not been added to the counter yet. */
   #ended = 0;
 
   constructor({ platform }: Context, names: Names) {
@@ -30,7 +30,7 @@ class Kind {
     this.#names = names;
   }
 
-  /** One has ended. @param since when it had begun. */
+  /** Records a finished call. @param since its start time. */
   ended(since: number, error: SmaltiError | null): void {
     if (error !== null) {
       this.#failed(error);
@@ -61,12 +61,12 @@ class Kind {
   #failed(error: SmaltiError): void {
     const { meter } = this.#platform;
     meter.count(this.#names.count, 1, { outcome: outcomeOf(error) });
-    // A machine may throw anything at a query.
+    // A state machine's query may throw any value.
     meter.count('group.errors', 1, { code: error instanceof SmaltiError ? error.code : 'MACHINE_FAILED' });
   }
 }
 
-/** What becomes of the calls of a group on this node. The meter is told once a turn: each call that ends well costs an addition. */
+/** Records the metrics of a group's calls. The meter is updated once per turn, so a successful call costs only an addition. */
 export class EndedCalls {
   readonly commands: Kind;
   readonly reads: Kind;
@@ -79,7 +79,7 @@ export class EndedCalls {
     this.reads = new Kind(context, READS);
   }
 
-  /** When the calls of this turn have begun. */
+  /** The start time for all calls in this turn. */
   get now(): number {
     if (this.#now === null) {
       this.#now = this.#context.platform.clock.now();
@@ -88,12 +88,12 @@ export class EndedCalls {
     return this.#now;
   }
 
-  /** At the end of a turn. */
+  /** Called at the end of a turn. */
   turn(): void {
     this.#now = null;
   }
 
-  /** Once in each turn, when there is nothing more urgent. */
+  /** Updates the meter. Called once per turn, after the urgent work. */
   tell(): void {
     this.commands.tell();
     this.reads.tell();

@@ -1,29 +1,29 @@
 import type { Index, MemberKey, Term } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 
-/** What a follower is to be told of one forward. `first` is 0 if nothing was done with it. */
+/** The reply to one forward. `first` is 0 if it was refused. */
 interface Reply {
   readonly term: Term;
   readonly id: number;
   readonly first: Index;
-  /** There was no room for it. */
+  /** True if it was refused for lack of capacity. */
   readonly full?: boolean;
 }
 
-/** What a follower was not told yet. */
+/** The replies that have not been sent to a follower yet. */
 interface Debt {
-  /** The last forward that was placed: that says enough of those before it. */
+  /** The last accepted forward, which implies that earlier ones were accepted. */
   placed: Reply | null;
-  /** The first forward that was refused: so was all that came after it. */
+  /** The first refused forward, which implies that later ones were refused. */
   refused: Reply | null;
 }
 
-/** False if there is no room: then nothing was sent. */
+/** Returns false, without sending, if the send buffer is full. */
 type Send = (to: MemberKey, body: GroupMessage) => boolean;
 
 /**
- * A leader's answers to forwards. One that finds no room on its way is owed until it does: a follower that never hears of
- * a refusal waits for its commands as long as this leader leads, and so does everything of their sessions after them.
+ * Sends a leader's replies to forwards, and retries them while the send buffer is full. If a refusal were lost, the follower's commands,
+ * and all later ones in their sessions, would wait for as long as this node leads.
  */
 export class ForwardReplies {
   readonly #send: Send;
@@ -33,7 +33,7 @@ export class ForwardReplies {
     this.#send = send;
   }
 
-  /** True if that follower does not know of a refusal yet: nothing of it may be taken before. */
+  /** Returns true if a refusal has not been sent to this follower yet. None of its forwards may be accepted until then. */
   owesRefusal(to: MemberKey): boolean {
     return (this.#debts.get(to)?.refused ?? null) !== null;
   }
@@ -48,12 +48,12 @@ export class ForwardReplies {
     this.#pay(to, debt);
   }
 
-  /** There may be room now. Called at the end of each turn. */
+  /** Retries the unsent replies. Called at the end of each turn. */
   pay(): void {
     for (const [to, debt] of this.#debts) this.#pay(to, debt);
   }
 
-  /** The follower waits for no answer any more. */
+  /** Drops the unsent replies to a follower that no longer waits for them. */
   forget(to: MemberKey): void {
     this.#debts.delete(to);
   }

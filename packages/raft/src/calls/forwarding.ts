@@ -13,19 +13,18 @@ interface Forward {
   readonly requests: readonly Request[];
 }
 
-/** Short commands are counted for no less than this part of what they take in a message. */
+/** A short command's counted size is at least this share of its size in a message. */
 const COUNTED_SHARE = 0.4;
 
 /**
- * What is refused is sent again, and may be refused again. So after a refusal forwards are no longer than this, and one is under way
- * at a time; of each that the leader takes come two, until there are so many that it has room for all.
+ * Slow start. After a refusal, forwards are limited to this size and only one is in flight, because a retry may be refused again. Each
+ * accepted forward doubles the number in flight, and the limits are lifted at `forwards`.
  */
 const TRIED = Object.freeze({ entries: 256, bytes: 64 * 1024, forwards: 64 });
 
 /**
- * The commands of a follower on their way to its leader, those of one turn together. Forwards are counted: a leader that
- * refuses one refuses all that follow it, so that what is sent later never overtakes it, until a number is left out. That
- * tells it that this node begins anew.
+ * Forwards a follower's commands to the leader, batched per turn. Forwards are numbered. After refusing one, the leader refuses all that
+ * follow, so that later commands cannot overtake it. The follower skips a number to signal that it is starting over.
  */
 export class Forwarding {
   readonly #context: Pick<GroupContext, 'consensus' | 'send'>;
@@ -35,9 +34,9 @@ export class Forwarding {
   readonly #maxBytes: number;
   readonly #sent = new Map<number, Forward>();
   #forwards = 0;
-  /** Something was refused: nothing is sent until {@link release}. */
+  /** True after a refusal. Nothing is sent until {@link release}. */
   #held = false;
-  /** Forwards that may be under way. */
+  /** The maximum number of forwards in flight. */
   #atOnce = Number.POSITIVE_INFINITY;
 
   constructor(
@@ -53,16 +52,16 @@ export class Forwarding {
     this.#maxBytes = Math.min(MAX_BATCH_BYTES, Math.floor(context.limits.carriedBytes * COUNTED_SHARE));
   }
 
-  /** Forwards that are kept until they are answered, for tests of the bound. */
+  /** The number of unanswered forwards, for tests of the limit. */
   get unanswered(): number {
     return this.#sent.size;
   }
 
-  /** At the end of a turn. */
+  /** Called at the end of a turn. */
   turn(): void {
     const { leads, leader, term } = this.#context.consensus;
     if (leads) return;
-    // What waits now waits for a leader, and not for room.
+    // Commands now wait for a leader, and not for log capacity.
     if (leader === null) this.#backlog.setFull(false);
     if (leader === null || this.#held) return;
     while (this.#sent.size < this.#atOnce) {
@@ -70,7 +69,7 @@ export class Forwarding {
         ? this.#commands.take(TRIED.entries, Math.min(TRIED.bytes, this.#maxBytes))
         : this.#commands.take(MAX_BATCH_ENTRIES, this.#maxBytes);
       if (requests.length === 0) {
-        // All that was refused has its place since, or nobody waits for it any more; or the leader takes whatever comes again.
+        // The refused commands have since been accepted or abandoned, or slow start has ended.
         if (this.#sent.size === 0 || !Number.isFinite(this.#atOnce)) this.#backlog.setFull(false);
         return;
       }
@@ -86,10 +85,7 @@ export class Forwarding {
     }
   }
 
-  /**
-   * The leader has answered: the commands have their places, or (`first` is 0) nothing was done with them. `full`: for want of
-   * room.
-   */
+  /** Handles the leader's reply. `first` is the index of the first command, or 0 for a refusal. `full` means that it lacked capacity. */
   answered(from: MemberKey, term: Term, id: number, first: Index, full = false): void {
     const forward = this.#sent.get(id);
     if (forward === undefined || forward.to !== from || forward.term !== term) return;
@@ -99,7 +95,7 @@ export class Forwarding {
       return;
     }
     this.#atOnce = 2 * this.#atOnce < TRIED.forwards ? 2 * this.#atOnce : Number.POSITIVE_INFINITY;
-    // Those before it were placed before it, whether that was told or not.
+    // Earlier forwards were accepted before this one, even if their replies were coalesced.
     for (const [earlier, { requests }] of this.#sent) {
       if (earlier > id) continue;
       this.#sent.delete(earlier);
@@ -108,7 +104,7 @@ export class Forwarding {
     this.#commands.placed(forward.requests, first, term);
   }
 
-  /** It is surely nowhere, and neither is what was forwarded after it. */
+  /** Requeues a refused forward and all later ones, none of which can be in the log. */
   #refused(id: number): void {
     const back: Request[] = [];
     for (const [later, { requests }] of this.#sent) {
@@ -123,7 +119,7 @@ export class Forwarding {
     this.#retry.later();
   }
 
-  /** What was sent to the leader before may or may not have arrived: what takes effect once goes to the next one. */
+  /** Requeues session commands for the next leader, since the previous one may or may not have received them. */
   leaderLost(): void {
     this.#sent.clear();
     this.#commands.recall();
@@ -132,7 +128,7 @@ export class Forwarding {
     this.#atOnce = Number.POSITIVE_INFINITY;
   }
 
-  /** Some time has passed, or something has changed: what was refused may be sent again. */
+  /** Allows refused commands to be resent, after a delay or a change of state. */
   release(): void {
     this.#held = false;
   }

@@ -2,62 +2,61 @@ import type { SmaltiError } from '@smalti/core';
 import { readOvertaken } from '../api/errors.ts';
 import { HandleSession } from './client-sessions.ts';
 
-/** A strong read that has not been answered, as far as its place among the calls goes. */
+/** A pending strong read, with the fields that order it among its handle's calls. */
 export interface OrderedRead {
-  /** Its place among the reads of its handle, and the commands of its handle before it: kept by {@link HandleCalls}. */
+  /** Its position among the handle's reads, and the number of commands sent before it. {@link HandleCalls} sets both. */
   number: number;
   writesBefore: number;
-  /** This node has applied all that was committed when the read was asked. */
+  /** True once this node has applied everything that was committed when the read was requested. */
   confirmed: boolean;
   done: boolean;
-  /** Asks the machine and tells the caller. */
+  /** Queries the state machine and passes the result to the caller. */
   readonly answer: () => void;
   readonly fail: (error: SmaltiError) => void;
 }
 
-/** Calls, and bytes of their commands. */
+/** A number of calls, and the bytes of their commands. */
 export interface Amount {
   calls: number;
   bytes: number;
 }
 
 /**
- * The calls of one handle: the client session of its commands, its share of what may wait, and the order of its calls.
- * Commands take effect in that order by themselves, since they are queued, forwarded and appended in it. What is kept
- * here is the place of its strong reads among them:
- * - a read is answered after the earlier commands of its handle have settled;
- * - it is answered before a later command of its handle is applied on this node. That needs no confirmation by the
- *   leader: whatever was acknowledged anywhere before the read was asked is in the log before that later command. Of a
- *   command whose number the caller gave nobody knows that: another may have sent it long before, and it may be applied
- *   here only now.
+ * The state of one handle: its client session, its share of the pending calls, and their order. Commands keep their order without help,
+ * because they are queued, forwarded and appended in it. This class orders the strong reads among them:
+ *
+ * - A read is answered after the handle's earlier commands have settled.
+ * - A read is answered before a later command of the handle is applied on this node. That needs no confirmation from the leader, because
+ *   every write acknowledged before the read precedes that command in the log. This does not hold for a command that the caller numbered:
+ *   another node may have sent it long before.
  */
 export class HandleCalls {
   readonly session = new HandleSession();
-  /** What waits of them: counted by `Admission`. */
+  /** The handle's pending calls, as counted by `Admission`. */
   readonly share: Amount = { calls: 0, bytes: 0 };
   #writes = 0;
-  /** All writes up to this one have settled; those in the set have too. */
+  /** All writes up to this number have settled, as have those in `#settledLater`. */
   #settled = 0;
   readonly #settledLater = new Set<number>();
   #reads: OrderedRead[] = [];
   #head = 0;
-  /** Strong reads that were asked. */
+  /** The number of strong reads so far. */
   readsAsked = 0;
-  /** Called when no command is under way. */
+  /** Callbacks that wait until no command is pending. */
   #idle: (() => void)[] = [];
 
-  /** True while commands have not settled. */
+  /** True while any command is pending. */
   get isWriting(): boolean {
     return this.#settled < this.#writes;
   }
 
-  /** A command is sent. @returns which one it is, from 1. */
+  /** Registers a command. @returns its number, from 1. */
   write(): number {
     this.#writes += 1;
     return this.#writes;
   }
 
-  /** A command has settled, in whatever way. */
+  /** Records that a command has settled, successfully or not. */
   settle(number: number): void {
     if (number !== this.#settled + 1) {
       this.#settledLater.add(number);
@@ -69,13 +68,13 @@ export class HandleCalls {
     if (this.#idle.length > 0 && !this.isWriting) for (const idle of this.#idle.splice(0)) idle();
   }
 
-  /** Once, when all commands have settled: at once if they have. */
+  /** Calls `idle` once all commands have settled, immediately if none is pending. */
   whenIdle(idle: () => void): void {
     if (this.isWriting) this.#idle.push(idle);
     else idle();
   }
 
-  /** A read is asked. */
+  /** Registers a strong read. */
   ask(read: OrderedRead): void {
     this.readsAsked += 1;
     read.number = this.readsAsked;
@@ -91,14 +90,14 @@ export class HandleCalls {
     }
   }
 
-  /** A command of this handle is about to be applied: the reads that were asked before it are answered now. */
+  /** Answers the reads that were requested before a command of this handle, just before it is applied. */
   runBefore(readsBefore: number): void {
     for (let read = this.#front(); read !== undefined && read.number <= readsBefore; read = this.#front()) {
       read.answer();
     }
   }
 
-  /** A command of this handle was applied, and the state before it was never here. */
+  /** Fails the reads that were requested before a command of this handle, because a checkpoint install skipped the state before it. */
   overtake(readsBefore: number): void {
     for (let read = this.#front(); read !== undefined && read.number <= readsBefore; read = this.#front()) {
       read.fail(readOvertaken());

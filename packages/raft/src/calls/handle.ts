@@ -24,7 +24,7 @@ import { HandleCalls } from './handle-calls.ts';
 import type { Reads } from './reads.ts';
 import { checkedId, ENVELOPE_BYTES, type RequestKind, type Settle, type Settlement } from './request.ts';
 
-/** What handles need of their group. */
+/** A handle's interface to its group. */
 export interface HandlePort<Command, Query, Result> {
   readonly machine: StateMachine<Command, Query, Result>;
   readonly commands: Commands;
@@ -33,13 +33,13 @@ export interface HandlePort<Command, Query, Result> {
   readonly ended: EndedCalls;
   readonly platform: Pick<Platform, 'scheduler'>;
   applied(): Cursor;
-  /** How old what is applied may be, in milliseconds; null if it is not known. */
+  /** Returns an upper bound on the staleness of the applied state, in milliseconds, or null if unknown. */
   ageMs(): number | null;
-  /** Whether anything can be done here, and why not. */
+  /** Determines whether calls are accepted, and the error if not. */
   readonly health: Pick<Health, 'takesCalls' | 'refusal'>;
 }
 
-/** A place to send commands and queries from, with an order of its own. */
+/** Sends commands and queries to a group, and keeps them in order. */
 export class Handle<Command, Query, Result> implements GroupHandle<Command, Query, Result> {
   readonly #port: HandlePort<Command, Query, Result>;
   readonly #calls = new HandleCalls();
@@ -52,7 +52,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   execute(command: Command, options: CommandOptions = {}): Promise<Executed<Result>> {
     const { ended } = this.#port;
     const since = ended.now;
-    // One promise, and nothing that waits for another: most programs call nothing else as often.
+    // This is the hottest call, so it creates a single promise and awaits nothing.
     return new Promise((resolve, reject) => {
       this.#start([command], false, options, (error, settlement) => {
         ended.commands.ended(since, error);
@@ -164,13 +164,13 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
       : admission.hasRoomForCommand(share, bytes + ENVELOPE_BYTES, timeoutMs);
   }
 
-  /** Why nothing can be done on this node any more, or null. */
+  /** Returns why this node rejects calls, or null. */
   #refusal(outcome: Outcome): SmaltiError | null {
     const { health } = this.#port;
     return health.takesCalls ? null : health.refusal(outcome);
   }
 
-  /** What a caller's callback throws is its own: it surfaces as uncaught, and never within consensus. */
+  /** Calls a user's callback. If it throws, the error is rethrown in a later turn, so that it cannot disrupt consensus. */
   #tell<T>(done: Done<T>, error: SmaltiError | null, value: T | null): void {
     try {
       done(error, value);
@@ -187,7 +187,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     return { result: answerFor(port.machine, answer), at: port.applied(), ageMs: port.ageMs() };
   }
 
-  /** True if what this node has is fresh enough. @throws SmaltiError `BAD_OPTION`. */
+  /** Returns true if the local state is fresh enough. @throws SmaltiError `BAD_OPTION`. */
   #isAtHand(consistency: Consistency): boolean {
     if (consistency === 'weak') return true;
     if (consistency === 'strong') return false;
@@ -224,7 +224,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     const since = ended.now;
     return new Promise((resolve, reject) => {
       this.#start(commands, feed, options, (error, settlement) => {
-        // What is fed has a place, and nobody waits for more.
+        // A fed command is not counted, because its outcome is not awaited.
         if (!feed) ended.commands.ended(since, error);
         if (settlement === null) reject(error);
         else resolve(settlement);
@@ -255,12 +255,12 @@ function executedOf<Result>({ results, last, term }: Settlement): Executed<Resul
 const SESSION: RequestKind = { type: 'session' };
 const FEED: RequestKind = { type: 'feed' };
 
-/** Of the handle's own session, or under the number that the caller names. */
+/** Returns the request kind: the handle's own session, or the id that the caller gave. */
 function kindOf({ as, through = 0 }: CommandOptions): RequestKind {
   return as === undefined ? SESSION : { type: 'given', id: checkedId(as, through), through };
 }
 
-/** Encodes on the caller's node, and sees that it can be read again: what is committed must be. */
+/** Encodes a command on the caller's node and checks that it decodes, because every committed command must. */
 function encode<Command>(codec: Codec<Command>, command: Command): Uint8Array {
   try {
     const bytes = codec.encode(command);

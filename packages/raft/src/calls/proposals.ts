@@ -16,7 +16,7 @@ import { ForwardReplies } from './forward-replies.ts';
 
 /** Commands that a follower has forwarded, and that wait to be proposed. */
 interface Foreign {
-  /** Null if whoever sent it does not wait for the answer any more. */
+  /** Null if the sender no longer waits for the reply. */
   from: MemberKey | null;
   readonly id: number;
   readonly term: Term;
@@ -24,15 +24,15 @@ interface Foreign {
   readonly bytes: number;
 }
 
-/** What an envelope costs in memory besides its bytes. */
+/** The memory that an envelope needs in addition to its bytes. */
 const OVERHEAD_BYTES = 256;
 
 /**
- * On the leader: the commands of this node and of its followers on their way into the log. Those of one turn are proposed
- * together, when the batch before them is on this node's disk: while a write is under way the next batch grows.
+ * Batches a leader's own and forwarded commands into proposals. A batch is proposed at the end of a turn once the previous one is on this
+ * node's disk, so batches grow while a write is in flight.
  *
- * Once a forward was refused, all that follow it are, so that what is sent later never overtakes it; until its sender
- * leaves out a number, which tells that it knows.
+ * After one forward is refused, all that follow are refused too, so that later commands cannot overtake it. The sender ends this by
+ * skipping a number.
  */
 export class Proposals {
   readonly #context: Pick<GroupContext, 'consensus' | 'limits' | 'propose' | 'note'>;
@@ -42,7 +42,7 @@ export class Proposals {
   readonly #replies: ForwardReplies;
   #foreign: Foreign[] = [];
   #foreignBytes = 0;
-  /** The last forward that was refused, by who sent it. */
+  /** The last refused forward of each sender. */
   readonly #refused = new Map<MemberKey, { readonly term: Term; readonly id: number }>();
 
   constructor(
@@ -58,7 +58,7 @@ export class Proposals {
     this.#replies = new ForwardReplies((to, body) => context.send(to, body));
   }
 
-  /** A follower forwards commands to us. */
+  /** Queues or refuses a follower's forward. */
   receive(from: MemberKey, term: Term, id: number, envelopes: readonly Uint8Array[]): void {
     const { consensus, limits } = this.#context;
     const refused = this.#refused.get(from);
@@ -68,7 +68,7 @@ export class Proposals {
       consensus.leads &&
       consensus.term === term &&
       envelopes.length > 0;
-    // The last one may go beyond it.
+    // The last accepted forward may exceed the limit.
     const full =
       this.#foreignBytes >= limits.maxPendingBytes ||
       (this.#foreign.length > 0 && !hasRoom(this.#backlog.room));
@@ -83,14 +83,14 @@ export class Proposals {
     this.#foreignBytes += bytes;
   }
 
-  /** A bond to a follower began or has ended: it counts its forwards anew, or does not wait for what it sent before. */
+  /** Resets a follower's state when its bond starts or ends. It restarts its numbering, or no longer waits for earlier replies. */
   forget(peer: MemberKey): void {
     this.#refused.delete(peer);
     this.#replies.forget(peer);
     for (const foreign of this.#foreign) if (foreign.from === peer) foreign.from = null;
   }
 
-  /** Another leads, or this node in another term: what followers have sent to it is nowhere. */
+  /** Refuses the queued forwards after a change of leader or term. */
   leaderLost(): void {
     for (const foreign of this.#foreign.splice(0)) this.#refuse(foreign);
     this.#foreignBytes = 0;
@@ -98,7 +98,7 @@ export class Proposals {
     this.#replies.forgetAll();
   }
 
-  /** At the end of a turn. `busy`: a batch is being written to our disk. */
+  /** Called at the end of a turn. `busy` is true while a batch is being written to our disk. */
   turn(busy: boolean): void {
     this.#replies.pay();
     if (this.#context.consensus.leads && !busy) this.#propose();
@@ -111,7 +111,7 @@ export class Proposals {
       return;
     }
     const drafts: EntryDraft[] = [];
-    // Those of followers get their part of it.
+    // Leave half of the capacity for forwarded commands.
     const share = this.#foreign.length > 0 ? Math.ceil(room.entries / 2) : room.entries;
     const own = this.#commands.take(
       Math.min(MAX_BATCH_ENTRIES, share),
@@ -122,7 +122,7 @@ export class Proposals {
       const refusal = this.#draft(drafts, request.envelopes, null);
       if (refusal === null) continue;
       this.#commands.refuse(request, refusal);
-      // Its number is used up all the same.
+      // Its sequence number must still be consumed.
       for (const payload of request.envelopes) drafts.push({ kind: EntryKind.command, payload });
     }
     const foreign = this.#takeForeign(drafts, room.entries);
@@ -132,7 +132,7 @@ export class Proposals {
     const head = entries?.[0];
     if (head === undefined) {
       this.#commands.back(own);
-      // A leader that hands over takes nothing: what was forwarded to it waits for what comes of that.
+      // A leader refuses proposals during a leadership transfer, so keep the forwards until it has ended.
       if (this.#context.consensus.leads) this.#keep(foreign);
       else for (const item of foreign) this.#refuse(item);
       return;
@@ -146,7 +146,7 @@ export class Proposals {
     }
   }
 
-  /** Adds what is logged in the place of those commands, or none of it. @returns why not. */
+  /** Adds drafts for all of the envelopes, or for none. @returns the error if they were rejected. */
   #draft(drafts: EntryDraft[], envelopes: readonly Uint8Array[], from: MemberKey | null): SmaltiError | null {
     const { length } = drafts;
     try {
@@ -159,7 +159,7 @@ export class Proposals {
     }
   }
 
-  /** At least one, if there is one: it may be larger than all the room there ever is. */
+  /** Takes at least one queued forward, because it may be larger than the whole capacity. */
   #takeForeign(drafts: EntryDraft[], room: number): Foreign[] {
     const { term } = this.#context.consensus;
     const taken: Foreign[] = [];
@@ -192,7 +192,7 @@ export class Proposals {
     for (const { bytes } of foreign) this.#foreignBytes += bytes;
   }
 
-  /** @param full there is no room for it now. */
+  /** @param full true if the reason is lack of capacity. */
   #refuse({ from, term, id }: Pick<Foreign, 'from' | 'term' | 'id'>, full = false): void {
     if (from === null) return;
     this.#refused.set(from, { term, id });

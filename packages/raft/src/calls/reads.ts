@@ -14,7 +14,7 @@ interface Read extends OrderedRead {
   unlisten: (() => void) | null;
 }
 
-/** So many may have ended before what holds them is swept. */
+/** The number of finished reads that may accumulate before a list is swept. */
 const SWEEP = 1024;
 
 function isOpen(read: Read): boolean {
@@ -22,23 +22,23 @@ function isOpen(read: Read): boolean {
 }
 
 /**
- * The strong reads of this node. All that come in one turn share one question; what fails (no leader, a change of
- * leader) is asked again until its deadline: reads change nothing, so that is safe.
+ * This node's strong reads. Those of one turn share one ReadIndex request. A request that fails, for example without a leader, is retried
+ * until each read's deadline, which is safe because reads change nothing.
  */
 export class Reads {
   readonly #context: Pick<GroupContext, 'platform' | 'applied' | 'hindrance' | 'wake'>;
-  /** Starts a round for everything that waits, under that id. */
+  /** Sends a ReadIndex request with this id. */
   readonly #ask: (id: number) => void;
   readonly #admission: Admission;
   readonly #deadlines: Deadlines<Read>;
   #waiting: Read[] = [];
   readonly #asked = new Map<number, Read[]>();
-  /** Confirmed at an index that is not applied yet, by index. */
+  /** Reads whose confirmed index has not been applied yet. */
   #ahead: { index: Index; reads: Read[] }[] = [];
   #sweepAt = SWEEP;
   #ids = 0;
   readonly #open = new Set<Read>();
-  /** Asking is useless until something changes. */
+  /** True after a failure, until `release` allows a retry. */
   #held = false;
 
   constructor(
@@ -56,7 +56,7 @@ export class Reads {
     );
   }
 
-  /** Those that have not been answered. */
+  /** The number of unanswered reads. */
   get size(): number {
     return this.#open.size;
   }
@@ -66,9 +66,9 @@ export class Reads {
   }
 
   /**
-   * Adds a read. `answer` is called once, when it may be answered, or `fail` once.
+   * Adds a read. Exactly one of `answer` and `fail` is called, once.
    *
-   * @throws SmaltiError `OVERLOADED`, `ABORTED`.
+   * @throws SmaltiError `OVERLOADED` or `ABORTED`.
    */
   open(
     calls: HandleCalls,
@@ -98,7 +98,7 @@ export class Reads {
       fail: (error) => {
         if (!finish(read)) return;
         fail(error);
-        // Those of its handle that were asked after it waited for it.
+        // Later reads of the same handle were waiting for this one.
         calls.run();
       },
       deadline: this.#deadlines.in(options.timeoutMs ?? DEFAULT_TIMEOUT_MS),
@@ -112,13 +112,13 @@ export class Reads {
       read.unlisten = () => signal.removeEventListener('abort', onAbort);
     }
     calls.ask(read);
-    // While nothing can be asked, those that have ended meanwhile must not pile up.
+    // While no request can be sent, finished reads must not accumulate.
     if (this.#waiting.length >= 2 * this.#open.size + SWEEP) this.#waiting = this.#waiting.filter(isOpen);
     this.#waiting.push(read);
     this.#context.wake();
   }
 
-  /** At the end of a turn: one question for all reads that wait. */
+  /** Sends one ReadIndex request for all waiting reads. Called at the end of a turn. */
   flush(): void {
     if (!this.waiting) return;
     this.#ids += 1;
@@ -142,7 +142,7 @@ export class Reads {
     }
   }
 
-  /** Not confirmed: it is asked again after `release`. */
+  /** Requeues reads that were not confirmed. They are retried after `release`. */
   failed(id: number): void {
     const reads = this.#asked.get(id);
     if (reads === undefined) return;
@@ -151,12 +151,12 @@ export class Reads {
     this.#held = true;
   }
 
-  /** Something has changed (a leader, a bond, some time): what failed may be asked again. */
+  /** Allows failed reads to be retried, after a delay or a new leader or bond. */
   release(): void {
     this.#held = false;
   }
 
-  /** More has been applied. */
+  /** Confirms the reads whose index has now been applied. */
   applied(index: Index): void {
     if (this.#ahead.length === 0) return;
     const due = this.#ahead.filter((batch) => batch.index <= index);

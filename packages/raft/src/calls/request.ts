@@ -17,7 +17,7 @@ import { callError } from '../api/errors.ts';
 import { type ClientSession, OwnSession, type Waiter } from './client-sessions.ts';
 import type { HandleCalls } from './handle-calls.ts';
 
-/** What became of a request: the results of its commands, and where they are. */
+/** The results of a request's commands, and their position in the log. */
 export interface Settlement {
   readonly results: readonly unknown[];
   readonly first: Index;
@@ -25,59 +25,58 @@ export interface Settlement {
   readonly term: Term;
 }
 
-/** Called exactly once. Both are null for a number that was used up without effect, or that only opens a session. */
+/** Called exactly once. Both arguments are null for a sequence number that was consumed without effect, or that only opened a session. */
 export type Settle = (error: SmaltiError | null, settlement: Settlement | null) => void;
 
-/** What a request is. */
 export type RequestKind =
-  /** Of a handle's own session, which gives it its number when it is sent. */
+  /** A command in the handle's own session, which assigns its sequence number when it is sent. */
   | { readonly type: 'session' }
-  /** Settles when it has a place, without waiting for the commit. In no session. */
+  /** A command without a session. It settles once it is appended, without waiting for the commit. */
   | { readonly type: 'feed' }
-  /** Under a number that somebody else gave. */
+  /** A command with an id that the caller assigned. */
   | { readonly type: 'given'; readonly id: CommandId; readonly through: number }
-  /** Uses up a number without effect, or opens a session, with number 0. */
+  /** Consumes a sequence number without effect. Number 0 opens a session. */
   | { readonly type: 'fill'; readonly id: CommandId; readonly opening: Index | null }
-  /** The end of a session. */
+  /** Closes a session. */
   | { readonly type: 'close'; readonly session: SessionKey };
 
 const NO_ENVELOPES: readonly Uint8Array[] = [];
-/** Commands up to this length share memory with others. */
+/** Commands up to this size are encoded into a shared buffer. */
 const SMALL_BYTES = 1024;
 
-/** Commands that were sent from this node and have not settled: changed by `Commands` alone. */
+/** A pending request from this node. Only `Commands` modifies it. */
 export class Request implements Waiter {
   /** Requests are sent in this order. */
   readonly number: number;
   readonly kind: RequestKind;
-  /** None are left when its caller has given up: then it only fills its number. */
+  /** Emptied when the caller gives up. The request then only consumes its sequence number. */
   commands: readonly Uint8Array[];
-  /** Of its handle; null if no handle has sent it. */
+  /** The state of the sending handle, or null if there is none. */
   readonly calls: HandleCalls | null;
-  /** About what it takes on its way. */
+  /** Its approximate size, including envelopes. */
   bytes: number;
   readonly settle: Settle;
-  /** Which command of its handle it is, and how many reads of the handle have to be answered before it is applied. */
+  /** Its number among the handle's commands, and how many of the handle's reads must be answered before it is applied. */
   readonly place: number;
   readonly readsBefore: number;
-  /** `queued`: waits here. `sent`: it may have arrived at a leader. `placed`: it has an index in a leader's log. */
+  /** `queued`: waiting on this node. `sent`: may have reached a leader. `placed`: has an index in a leader's log. */
   state: 'queued' | 'sent' | 'placed' | 'done' = 'queued';
-  /** What is sent; nothing until it is taken for the first time. */
+  /** The encoded payloads; empty until the request is first dequeued. */
   envelopes = NO_ENVELOPES;
-  /** Entries of what was sent last. */
+  /** The number of entries in the last attempt. */
   span = 0;
-  /** Null until it has a number. */
+  /** Null until it has a sequence number. */
   session: ClientSession | null = null;
   sequence = 0;
-  /** While it is queued: a copy of it may be under way nevertheless. */
+  /** True if an earlier copy may be in flight even though the request is queued. */
   copies = false;
-  /** Its caller knows, whatever becomes of it. */
+  /** True once the caller has received a result or an error. */
   told = false;
-  /** In which it was sent or placed. */
+  /** The term in which it was sent or placed. */
   term = 0 as Term;
   deadline = Number.POSITIVE_INFINITY;
   unlisten: (() => void) | null = null;
-  /** Another request under the same number. */
+  /** The next request that waits for the same sequence number. */
   twin: Request | null = null;
 
   constructor(
@@ -95,46 +94,49 @@ export class Request implements Waiter {
     this.bytes = bytes;
     this.settle = settle;
     this.place = calls?.write() ?? 0;
-    // One under a number that its caller gave may be in the log already.
+    // A command that the caller numbered may already be in the log, before those reads.
     this.readsBefore = kind.type === 'given' ? 0 : (calls?.readsAsked ?? 0);
   }
 }
 
-/** What became of a number of a session, as this node saw it applied. */
+/** The result of a sequence number, as this node applied it. */
 export type CommandResult =
   | { readonly type: 'applied'; readonly at: Cursor; readonly results: readonly unknown[] }
-  /** Applied, and the codec of results has thrown at what it gave. */
+  /** The command was applied, but the result codec threw. */
   | { readonly type: 'unreadable'; readonly cause: unknown }
-  /** Used up without effect. */
+  /** The number was consumed without effect. */
   | { readonly type: 'filled' }
   | { readonly type: 'gone' }
   | { readonly type: 'out-of-order'; readonly next: number };
 
-/** What is known of a request that has not settled. */
+/** Returns the outcome of a request that has not settled. */
 export function outcomeOf(request: Request): 'not-applied' | 'unknown' {
   if (request.kind.type === 'fill') return 'unknown';
   return request.state === 'queued' && !request.copies ? 'not-applied' : 'unknown';
 }
 
-/** The same, if there is no such session: a handle knows what was sent in its own, unless it may have ended unseen. */
+/**
+ * Returns the outcome if the session is unknown. A handle knows that its own commands were not applied, unless a checkpoint install may
+ * have hidden the session's end.
+ */
 export function outcomeOfUnknown({ kind, session }: Request): 'not-applied' | 'unknown' {
   const isOwn = kind.type === 'session' && session instanceof OwnSession;
   return isOwn && !session.uncertain ? 'not-applied' : 'unknown';
 }
 
-/** What its outcome can be asked by, if it has a number. */
+/** Returns the id for `Group.outcome`, if the request has a sequence number. */
 export function idOf(request: Request): CommandId | null {
   const { session, sequence } = request;
   if (session === null || sequence === 0) return null;
   return { session: sessionIdOf(session.key), sequence };
 }
 
-/** What an envelope adds to its command, about. */
+/** The approximate overhead of an envelope. */
 export const ENVELOPE_BYTES = 24;
-/** What it adds in a message, at most. */
+/** The maximum overhead of an envelope in a message. */
 const CARRIED_ENVELOPE_BYTES = 64;
 
-/** Commands outside any session, a run of one origin and number. */
+/** Encodes a run of commands without a session, identified by origin and request number. */
 export function plainOf(origin: string, request: number, commands: readonly Uint8Array[]): Uint8Array[] {
   const of = commands.length;
   return commands.map((command, part) =>
@@ -143,9 +145,9 @@ export function plainOf(origin: string, request: number, commands: readonly Uint
 }
 
 /**
- * Commands of a session, a run under one number.
+ * Encodes a run of session commands under one sequence number.
  *
- * @param writer of what is small: it is written next to what is sent beside it.
+ * @param writer the shared buffer for small commands.
  */
 export function numberedOf(
   { session, sequence, through, opening }: SessionPlace,
@@ -162,9 +164,9 @@ export function numberedOf(
 }
 
 /**
- * The bytes that commands take while they wait.
+ * Validates commands against the size limits, and returns the bytes to count while they are pending.
  *
- * @throws SmaltiError `NO_COMMANDS`, `COMMAND_TOO_LARGE`.
+ * @throws SmaltiError `NO_COMMANDS` or `COMMAND_TOO_LARGE`.
  */
 export function sizeOf(
   commands: readonly Uint8Array[],
@@ -184,7 +186,7 @@ export function sizeOf(
     const text = `${bytes} bytes of commands in one call, at most ${most} are allowed (maxCommandBytes)`;
     throw callError('COMMAND_TOO_LARGE', text, 'not-applied');
   }
-  // Commands of one call travel together.
+  // The commands of one call must fit into one message.
   if (commands.length > 1 && bytes + CARRIED_ENVELOPE_BYTES * commands.length > limits.carriedBytes) {
     const text = `${commands.length} commands of ${bytes} bytes in one run are more than a message of the transport carries: send several runs`;
     throw callError('COMMAND_TOO_LARGE', text, 'not-applied');
@@ -192,7 +194,7 @@ export function sizeOf(
   return bytes + ENVELOPE_BYTES * Math.max(1, commands.length);
 }
 
-/** @throws SmaltiError `BAD_OPTION` if there can be no such command. */
+/** @throws SmaltiError `BAD_OPTION` if the id or `through` is invalid. */
 export function checkedId({ session, sequence }: CommandId, through = 0): CommandId {
   const bad = (text: string): SmaltiError =>
     new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { session, sequence, through } });

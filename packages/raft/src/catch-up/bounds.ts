@@ -1,40 +1,43 @@
-/** What a strategy may cost its node. What happens at a bound is said where it is kept. */
+/** The resource limits of a sync strategy. The code that enforces a limit documents what happens when it is reached. */
 
-/** Milliseconds that one provider or session may run in a turn, looked at between its calls. */
+/** The milliseconds that one provider or session may run per turn, checked between its calls. */
 export const TURN_MS = 4;
-/** Polls of one provider or session in a turn. */
+/** The maximum polls of one provider or session per turn. */
 export const TURN_POLLS = 16;
-/** Promises of one companion that have not settled, or whose settlement was not told yet. */
+/** The maximum promises per provider or session that are pending, or whose result has not been delivered. */
 export const MAX_STARTED = 64;
-/** Reads of the log by one companion that were not answered yet. */
+/** The maximum pending log reads per provider or session. */
 export const MAX_READS = 64;
-/** Bytes of entries that one read of the log may ask for. */
+/** The maximum bytes of one log read. */
 export const MAX_READ_BYTES = 32 * 1024 * 1024;
-/** Bytes of messages that wait for one companion's turn, and what each counts besides its bytes. */
+/** The maximum bytes of queued messages per provider or session, and the overhead counted per message. */
 export const MAX_INBOX_BYTES = 64 * 1024 * 1024;
 export const MESSAGE_OVERHEAD_BYTES = 256;
-/** Appends of one session that were not answered yet, and bytes of those that are being written. */
+/** The maximum pending appends per session, and the maximum bytes being written. */
 export const MAX_APPENDS = 1024;
 export const MAX_APPEND_BYTES = 64 * 1024 * 1024;
-/** Reads of parts by one companion that were not answered yet: as many as one answer to a peer has, and more. */
+/** The maximum pending part reads per provider or session. It exceeds the number of parts in one reply to a peer. */
 export const MAX_PART_READS = 256;
-/** Puts of parts by one session that were not answered yet. */
+/** The maximum pending puts of parts per session. */
 export const MAX_PUTS = 64;
-/** Bytes of parts of one session that are being put. */
+/** The maximum bytes of those puts. */
 export const MAX_PUT_BYTES = 16 * 1024 * 1024;
-/** Leases of one companion on checkpoints, and how far ahead the end of one may lie, in milliseconds. */
+/** The maximum checkpoint leases per provider or session, and their maximum duration in milliseconds. */
 export const MAX_LEASES = 16;
 export const MAX_LEASE_MS = 120_000;
 /** Bytes that a provider may feed in one entry. */
 export const MAX_FED_BYTES = 64 * 1024;
-/** The longest delay of a timer, in milliseconds: hosts count them in 31 bits. */
+/** The longest timer delay in milliseconds, because JavaScript runtimes store it in 31 bits. */
 export const MAX_TIMER_MS = 0x7fff_ffff;
-/** Strategies of one group, and versions that one of them speaks. */
+/** The maximum strategies per group, and wire versions per strategy. */
 export const MAX_STRATEGIES = 16;
 export const MAX_VERSIONS = 64;
-/** Peers that one report names. */
+/** The maximum peers in one progress report. */
 export const MAX_REPORTED_PEERS = 1024;
-/** The longest pause before a session that every strategy has failed is tried again, in milliseconds. */
+/** The longest backoff after all strategies have failed, in milliseconds. */
 export const MAX_PAUSE_MS = 30_000;
-/** So many times as long as without progress, a session may go on by its own reports without anything missing that became durable. An install may take as long. */
+/**
+ * A session that reports progress without storing any missing data may run for this multiple of the stall timeout. An install may take as
+ * long.
+ */
 export const CREDIT = 20;

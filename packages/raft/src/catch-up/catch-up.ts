@@ -15,24 +15,24 @@ import { HostedSession, type SessionEnding } from './hosted-session.ts';
 import type { EngineSession } from './port.ts';
 import type { SyncCounters, SyncStatus } from './sync-status.ts';
 
-/** A strategy that sessions are made of. */
+/** A sync strategy with its codecs. */
 export interface Way {
   readonly strategy: AnyStateSync;
   readonly dialect: Dialect;
 }
 
-/** One time that this node lacks what its leader does not have at hand. */
+/** One period during which this node lacks entries that the leader does not have in memory. */
 interface Episode {
   readonly engineSession: EngineSession;
-  /** As the leader opened it: what it sent begins right after that. */
+  /** The position when the leader opened the episode. `entries` start right after it. */
   readonly position: Cursor;
   readonly leaderCommit: Index;
   entries: readonly Entry[];
 }
 
 /**
- * Catching up on this node: one episode at a time, and in it one session at a time, of the strategies in their order.
- * When all have failed there is a pause, which doubles until something is verified, and they are tried again.
+ * Runs catch-up on this node: one episode at a time, in which the strategies are tried in order, one session at a time. If all fail, they
+ * are retried after a backoff that doubles until there is verified progress.
  */
 export class CatchUp {
   readonly #host: HostContext;
@@ -41,7 +41,7 @@ export class CatchUp {
   readonly #counters: SyncCounters;
   #episode: Episode | null = null;
   #session: HostedSession | null = null;
-  /** Which strategy is next, and whether it is its time. */
+  /** The next strategy to try, and whether it is due. */
   #next = 0;
   #due = false;
   #pauseMs: number;
@@ -73,7 +73,7 @@ export class CatchUp {
     this.#begin();
   }
 
-  /** The engine says that it is over. */
+  /** Ends the episode because the engine has ended its session. */
   over(epoch: number, why: SessionEnd): void {
     if (this.#episode?.engineSession.epoch !== epoch) return;
     const { logger } = this.#host.port.platform;
@@ -112,12 +112,12 @@ export class CatchUp {
     this.#session?.buffered(position, count, bytes);
   }
 
-  /** Tells the session what has become durable. */
+  /** Notifies the session of appends that have become durable. */
   settle(): void {
     this.#session?.settle();
   }
 
-  /** Runs the session. If it fails the next strategy's begins at once. */
+  /** Runs the session. If it fails, the next strategy starts immediately. */
   turn(): void {
     for (let tries = 0; tries <= this.#ways.length; tries++) {
       if (this.#session === null && this.#mayBegin) this.#attempt();
@@ -131,7 +131,7 @@ export class CatchUp {
     }
   }
 
-  /** Sessions are promised a leader, and one that is to repair the state may be opened before any was heard. */
+  /** The contract guarantees sessions a leader, but a repair may be opened before one is known. */
   get #mayBegin(): boolean {
     return this.#due && this.#heardLeader() !== null;
   }
@@ -216,7 +216,7 @@ export class CatchUp {
     });
   }
 
-  /** The last one; null before the first. */
+  /** Returns the last known leader, or null if there has been none. */
   #heardLeader(): PeerId | null {
     this.#leader = this.#host.port.leader() ?? this.#leader;
     return this.#leader;

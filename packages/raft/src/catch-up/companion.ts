@@ -11,22 +11,21 @@ import { refused, revoked } from './errors.ts';
 import type { HostContext } from './host-context.ts';
 import { WorkSignal } from './work-signal.ts';
 
-/** What a companion asks of the provider or session that it stands for. None of these throws. */
+/** The calls that a companion makes to its provider or session. None of them throws. */
 export interface CompanionHooks {
-  /** True to be polled again. */
+  /** Returns true to be polled again. */
   poll(): boolean;
   completed(tag: string, outcome: Settled): void;
-  /** A method, or a callback, of the strategy threw. */
+  /** Called when a method or callback of the strategy has thrown. */
   threw(method: string, error: unknown): void;
 }
 
-/** The answer of a call that threw. */
+/** The result of a call that threw. */
 export const THREW: unique symbol = Symbol('threw');
 
 /**
- * A strategy's companion of this node, one provider or one session, as far as its life goes: what waits to be told to it,
- * what it has started, when it wants to be polled, and that all of this ends with it. Everything is told in the host's
- * turns, in the order in which it came.
+ * Manages the lifetime of one strategy instance, which is a provider or a session: its queued callbacks, the promises that it started and
+ * its poll timer. All of these end with it. Callbacks are delivered during the host's turns, in arrival order.
  */
 export class Companion {
   readonly strategy: string;
@@ -60,10 +59,9 @@ export class Companion {
   }
 
   /**
-   * An object with these members, for as long as it lives: every use of one after that is refused with `CONTEXT_REVOKED`, by
-   * name.
+   * Wraps `members` in a revocable object. After the instance has ended, every use throws `CONTEXT_REVOKED` with the member's name.
    *
-   * @param name of all of them, if they are a part of something else.
+   * @param name the name to report for all members, if they belong to a nested object.
    */
   shown<T extends object>(members: T, name: string | null = null): T {
     const { gate } = this.#host;
@@ -86,7 +84,7 @@ export class Companion {
     return shown as T;
   }
 
-  /** Calls a method or a callback of the strategy: what it throws goes to the hooks. */
+  /** Calls a method or callback of the strategy, and passes any error to the hooks. */
   call<T>(method: string, work: () => T): T | typeof THREW {
     try {
       const answer = this.#host.gate.call(work);
@@ -100,12 +98,12 @@ export class Companion {
     }
   }
 
-  /** Tells something in a turn. It comes only if the companion lives then. */
+  /** Queues a callback for the host's turn. It is dropped if the instance ends first. */
   post(tell: () => void): void {
     this.#put(tell, 0);
   }
 
-  /** As `post`, for a message of that many bytes. False, and it is dropped, if too many bytes wait already. */
+  /** Like `post`, for a message of `bytes`. Returns false and drops the message if the queue is full. */
   postMessage(tell: () => void, bytes: number): boolean {
     const cost = bytes + MESSAGE_OVERHEAD_BYTES;
     if (this.#inboxBytes + cost > MAX_INBOX_BYTES) return false;
@@ -113,7 +111,7 @@ export class Companion {
     return true;
   }
 
-  /** Asks for a poll. */
+  /** Requests a poll. */
   poke(): void {
     if (this.#over || this.#due) return;
     this.#due = true;
@@ -158,11 +156,11 @@ export class Companion {
     });
   }
 
-  /** Tells what waits, and polls, within the bounds of a turn. What is left waits for the next one. */
+  /** Runs queued callbacks and polls, within the limits of one turn. The rest waits for the next turn. */
   run(): void {
     const { clock } = this.#host.port.platform;
     const until = clock.now() + TURN_MS;
-    // What is told may cause more to be told: that is for the next turn.
+    // Callbacks that are queued during this loop wait for the next turn.
     for (let left = this.#inbox.length; left > 0 && !this.#over; left--) {
       const next = this.#inbox.shift();
       if (next === undefined) break;
@@ -178,7 +176,7 @@ export class Companion {
     }
   }
 
-  /** The context is dead from here on, and nothing more is told. */
+  /** Revokes the context and drops all queued callbacks. */
   end(): void {
     if (this.#over) return;
     this.#over = true;
@@ -186,7 +184,7 @@ export class Companion {
     this.#timer = null;
     this.#inbox = [];
     this.#inboxBytes = 0;
-    // Its listeners are the strategy's code.
+    // The signal's listeners are strategy code, so they must go through the gate.
     this.#host.gate.whenFree(() => {
       this.#host.gate.call(() => this.#signal.abort(revoked(this.strategy, this.role, 'signal')));
     });
@@ -202,7 +200,7 @@ export class Companion {
 
 const nothing = (): void => {};
 
-/** True for a promise where none belongs. Nobody waits for it, and its rejection must not end the process. */
+/** Returns true for an unexpected promise, and suppresses its rejection so that it cannot crash the process. */
 export function isPromise(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false;
   if (typeof (value as { then?: unknown }).then !== 'function') return false;

@@ -6,10 +6,10 @@ import { refused } from './errors.ts';
 import type { HostContext } from './host-context.ts';
 
 /**
- * What a strategy's companion can reach: what every one has, and its own members.
+ * Builds the context of a provider or session from the common members and `own`.
  *
- * What is shown is the group's own, and not a copy: a strategy is a part of the program, as the machine is, and changes
- * the group by requests alone, which are checked.
+ * It exposes the group's own objects, not copies. A strategy is trusted code, like the state machine, and changes the group only through
+ * validated requests.
  */
 export function contextOf<Own extends { readonly snapshots: SnapshotView | null }>(
   companion: Companion,
@@ -47,8 +47,8 @@ export function contextOf<Own extends { readonly snapshots: SnapshotView | null 
 }
 
 /**
- * The log, to look at. At most 64 reads of a companion are under way; more are refused with `SYNC_REFUSED`. One read gives
- * at most 32 MiB, but for a single larger entry.
+ * Returns a read-only view of the log. More than 64 pending reads are refused with `SYNC_REFUSED`. One read returns at most 32 MiB, unless
+ * a single entry is larger.
  */
 function logOf(companion: Companion, log: LogView): LogView {
   const { strategy } = companion;

@@ -2,19 +2,19 @@ import { type Codec, checkDescriptor, SmaltiError, type StateSync } from '@smalt
 import { MAX_STRATEGIES, MAX_VERSIONS } from './bounds.ts';
 import type { SyncOffer } from './port.ts';
 
-/** Any strategy: the host never looks into machine or messages. */
+/** A sync strategy of any type. The host never inspects its state machine or messages. */
 // biome-ignore lint/suspicious/noExplicitAny: contexts and messages go through to the strategy's own types
 export type AnyStateSync = StateSync<any, any>;
 
 const NAME = /^[A-Za-z0-9._-]{1,64}$/;
 const MAX_VERSION = 65_535;
 
-/** True for the name of a strategy: 1 to 64 characters of `A-Z a-z 0-9 . _ -`. */
+/** Returns true for a valid strategy name: 1 to 64 characters of `A-Z a-z 0-9 . _ -`. */
 export function isStrategyName(text: unknown): text is string {
   return typeof text === 'string' && NAME.test(text);
 }
 
-/** True for a range of versions that can be: 1 to 65,535, not too wide. */
+/** Returns true for a valid range: within 1 to 65,535, and with at most `MAX_VERSIONS` versions. */
 export function isVersionRange(min: unknown, max: unknown): boolean {
   return (
     Number.isSafeInteger(min) &&
@@ -31,10 +31,10 @@ function bad(text: string, details: Readonly<Record<string, unknown>>): never {
 }
 
 /**
- * Checks the strategies of a group, before anything of them is used: called by whoever joins, and by the host.
+ * Validates a group's strategies before they are used. Both `join` and the host call this.
  *
- * @throws SmaltiError `PLUGIN_MISMATCH` if one is no strategy that this core can host; `BAD_OPTION` for a name, a
- * range of versions or a signature that cannot be, for names that are not unique, or for more than 16 strategies.
+ * @throws SmaltiError `PLUGIN_MISMATCH` for an incompatible plugin, or `BAD_OPTION` for an invalid name, version range or signature, a
+ * duplicate name, or more than 16 strategies.
  */
 export function checkStrategies(strategies: readonly AnyStateSync[]): void {
   if (strategies.length > MAX_STRATEGIES) {
@@ -61,13 +61,13 @@ export function checkStrategies(strategies: readonly AnyStateSync[]): void {
   }
 }
 
-/** A strategy's name and the codecs of its messages, read once. */
+/** Caches a strategy's name and message codecs. */
 export class Dialect {
   readonly name: string;
   readonly offer: SyncOffer;
   readonly #codecs = new Map<number, Codec<unknown>>();
 
-  /** @throws SmaltiError `PLUGIN_MISMATCH` if a version has no codec; what the strategy's `messages` throws. */
+  /** @throws SmaltiError `PLUGIN_MISMATCH` if a version has no codec, or any error from the strategy's `messages`. */
   constructor(strategy: AnyStateSync) {
     const { min, max } = strategy.wireVersions;
     this.name = strategy.name;
@@ -82,12 +82,12 @@ export class Dialect {
     }
   }
 
-  /** @throws what the strategy's codec throws. */
+  /** @throws any error from the strategy's codec. */
   decode(version: number, bytes: Uint8Array): unknown {
     return this.#codecs.get(version)?.decode(bytes);
   }
 
-  /** @throws RangeError if it is longer than `most` bytes; what the strategy's codec throws. */
+  /** @throws RangeError if the message is longer than `most` bytes, or any error from the strategy's codec. */
   encode(version: number, message: unknown, most: number): Uint8Array {
     const bytes = this.#codecs.get(version)?.encode(message);
     if (!(bytes instanceof Uint8Array)) {

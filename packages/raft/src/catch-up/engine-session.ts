@@ -4,15 +4,15 @@ import type { SessionView } from '../engine/view.ts';
 import type { Driver } from '../group/driver.ts';
 import type { EngineSession, ExpectedCheckpoint } from './port.ts';
 
-/** The driver's part in the session of one epoch, as long as the engine has it and after. */
+/** Connects the session of one epoch to the driver. It remains safe to use after the engine has ended that session. */
 export class DrivenSession implements EngineSession {
   readonly epoch: number;
   readonly #driver: Pick<Driver, 'syncSession' | 'durable' | 'ask'>;
   readonly #installer: Pick<Installer, 'expect' | 'install'> | null;
-  /** What is over does not change. */
+  /** The last view, which is kept after the session has ended. */
   #view: SessionView;
 
-  /** @param installer lets checkpoints take the place of the state; null if this node keeps none. */
+  /** @param installer installs checkpoints; null if this node keeps none. */
   constructor(
     driver: Pick<Driver, 'syncSession' | 'durable' | 'ask'>,
     installer: Pick<Installer, 'expect' | 'install'> | null,

@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
 
-/** What a thrown value says. Never throws, whatever it was. */
+/** Returns the message of any thrown value. It never throws. */
 export function reasonOf(error: unknown): string {
   try {
     return String(error instanceof Error ? error.message : error);
@@ -9,7 +9,7 @@ export function reasonOf(error: unknown): string {
   }
 }
 
-/** A request of a strategy that was not carried out. Nothing has changed. */
+/** The error for a refused strategy request. Nothing has changed. */
 export function refused(
   strategy: string,
   reason: string,
@@ -18,13 +18,13 @@ export function refused(
   return new SmaltiError('SYNC_REFUSED', `${strategy}: ${reason}`, { details: { strategy, ...details } });
 }
 
-/** A context, or what it gave, was used after its owner's end. */
+/** The error for using a context, or an object from it, after its provider or session has ended. */
 export function revoked(strategy: string, owner: string, use: string): SmaltiError {
   const text = `${strategy}: the ${owner} has ended, and its context's ${use} was used: stop when the signal says so`;
   return new SmaltiError('CONTEXT_REVOKED', text, { details: { strategy, owner, use } });
 }
 
-/** Why a session gave up. */
+/** The error for a failed session. */
 export function cannotSync(strategy: string, epoch: number, why: string, cause?: unknown): SmaltiError {
   return new SmaltiError('CANNOT_SYNC', `${strategy}: ${why}`, {
     retryable: true,

@@ -2,13 +2,13 @@ import { ByteReader, ByteWriter, DecodeError } from '@smalti/core';
 import { MAX_FED_BYTES } from './bounds.ts';
 import { isStrategyName } from './dialect.ts';
 
-/** The payload of an entry of kind `sync`: whose it is, and its own bytes. */
+/** The payload of a `sync` entry: the strategy's name and its bytes. */
 export interface Fed {
   readonly strategy: string;
   readonly bytes: Uint8Array;
 }
 
-/** @throws RangeError if there are more than 64 KiB of bytes; TypeError if there are none. */
+/** @throws RangeError if `bytes` exceeds 64 KiB, or TypeError if it is not a `Uint8Array`. */
 export function encodeFed(strategy: string, bytes: Uint8Array): Uint8Array {
   if (!(bytes instanceof Uint8Array)) throw new TypeError(`${strategy}: what is fed must be bytes`);
   if (bytes.length > MAX_FED_BYTES) {
@@ -19,7 +19,7 @@ export function encodeFed(strategy: string, bytes: Uint8Array): Uint8Array {
   return new ByteWriter(72 + bytes.length).text(strategy).bytes(bytes).finish();
 }
 
-/** Reads what {@link encodeFed} wrote. The bytes are a view. @throws DecodeError on anything else. */
+/** Decodes the output of {@link encodeFed}. The returned bytes are a view. @throws DecodeError for other input. */
 export function decodeFed(payload: Uint8Array): Fed {
   const reader = new ByteReader(payload);
   const strategy = reader.text(64);

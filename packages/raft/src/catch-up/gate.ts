@@ -1,13 +1,10 @@
-/**
- * Keeps calls of strategies apart: while one of them runs, or makes a call on its context, no other begins. What has
- * to be called then waits until the gate is free.
- */
+/** Prevents re-entrant calls into strategies. While strategy code runs, or calls its context, further calls wait until the gate is free. */
 export class Gate {
   readonly #later: (work: () => void) => void;
   #depth = 0;
   #waiting: (() => void)[] = [];
 
-  /** `later` runs work when nothing of a strategy is on the stack. */
+  /** `later` must run its argument when no strategy code is on the stack. */
   constructor(later: (work: () => void) => void) {
     this.#later = later;
   }
@@ -16,7 +13,7 @@ export class Gate {
     return this.#depth > 0;
   }
 
-  /** Runs a call of a strategy's method. */
+  /** Runs a call into a strategy. */
   call<T>(work: () => T): T {
     this.#depth += 1;
     try {
@@ -27,7 +24,7 @@ export class Gate {
     }
   }
 
-  /** Runs a call that a strategy makes on its context: perhaps from a promise, so its code is still on the stack after. */
+  /** Runs a strategy's call on its context. It may come from a promise, so strategy code can still be on the stack afterwards. */
   use<T>(work: () => T): T {
     this.#depth += 1;
     try {
@@ -38,7 +35,7 @@ export class Gate {
     }
   }
 
-  /** Runs work, which must not throw, as soon as no call is under way. */
+  /** Runs `work`, which must not throw, as soon as no call is in progress. */
   whenFree(work: () => void): void {
     this.#waiting.push(work);
     if (this.#depth === 0) this.#free();

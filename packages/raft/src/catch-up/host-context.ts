@@ -4,14 +4,14 @@ import type { LimitedWarnings } from './limited-warnings.ts';
 import type { PeerVersions } from './peer-versions.ts';
 import type { SyncPort } from './port.ts';
 
-/** What every part of the host of strategies may know and ask. */
+/** The services that the components of the sync host share. */
 export interface HostContext {
   readonly port: SyncPort;
   readonly gate: Gate;
   readonly warnings: LimitedWarnings;
   readonly peers: PeerVersions;
-  /** Has this leader write an entry after the turn. */
+  /** Proposes an entry at the end of the turn, if this node leads. */
   feed(draft: EntryDraft): void;
-  /** Something is due: a turn will come. */
+  /** Schedules a turn. */
   wake(): void;
 }

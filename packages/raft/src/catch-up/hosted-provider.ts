@@ -20,18 +20,20 @@ import type { HostContext } from './host-context.ts';
 import type { SyncEnvelope } from './port.ts';
 import { servedSnapshots } from './snapshot-view.ts';
 
-/** Where messages go that a provider does not take. */
+/** Receives the messages that a provider does not consume. */
 export interface ProviderSurroundings {
   handedBack(message: unknown, sender: PeerId, bytes: number): void;
   unreadable(sender: PeerId): void;
-  /** A message was dropped. */
+  /** Counts a dropped message. */
   dropped(): void;
 }
 
 const OPTIONAL = ['poll', 'completed', 'committed', 'marker', 'safeToPrunePrefix', 'close'] as const;
 type Optional = (typeof OPTIONAL)[number];
 
-/** The provider of one strategy on this node, and every call to it. What it throws is told by name, and that is all. */
+/**
+ * Wraps one strategy's provider and all calls to it. An error from the provider is logged with the method's name, and has no other effect.
+ */
 export class HostedProvider {
   readonly companion: Companion;
   readonly #host: HostContext;
@@ -39,14 +41,14 @@ export class HostedProvider {
   readonly #surroundings: ProviderSurroundings;
   readonly #context: SyncProviderContext<AnyStateMachine, unknown>;
   readonly #provider: SyncProvider<never, unknown>;
-  /** Which of the methods that may be left out it has. Looked up once: looking is a call of the strategy too. */
+  /** The optional methods that the provider has. They are looked up once, because a getter would run strategy code. */
   readonly #has: ReadonlySet<Optional>;
   #committed: Cursor | null = null;
-  /** Markers that could not be told at once. */
+  /** The number of marker callbacks that are queued. */
   #markers = 0;
   #snapshot: Snapshot | null = null;
 
-  /** @throws what `createProvider` throws; SmaltiError `PLUGIN_MISMATCH` if it gives no provider. */
+  /** @throws any error from `createProvider`, or SmaltiError `PLUGIN_MISMATCH` if it returns no provider. */
   constructor(
     strategy: AnyStateSync,
     dialect: Dialect,
@@ -96,7 +98,7 @@ export class HostedProvider {
     return this.#dialect.offer;
   }
 
-  /** A message of a peer, in one of this strategy's versions. */
+  /** Queues a peer's message, whose version this strategy supports. */
   receive(sender: PeerId, { version, bytes }: SyncEnvelope): void {
     const kept = this.companion.postMessage(() => this.#receive(sender, version, bytes), bytes.length);
     if (kept) return;
@@ -115,7 +117,7 @@ export class HostedProvider {
     });
   }
 
-  /** An entry that this strategy fed was applied just now. The bytes are the provider's to keep. */
+  /** Called right after an entry that this strategy fed is applied. The provider may keep the bytes. */
   marker(bytes: Uint8Array, at: Cursor): void {
     if (!this.#has.has('marker') || this.companion.over) return;
     const snapshot = this.#capture();
@@ -131,7 +133,7 @@ export class HostedProvider {
     });
   }
 
-  /** Up to where the provider can do without the log; null to abstain. */
+  /** Returns the index up to which the provider allows compaction, or null if it abstains. */
   safeToPrune(): Index | null {
     if (!this.#has.has('safeToPrunePrefix')) return null;
     const through = this.#call(
@@ -155,7 +157,7 @@ export class HostedProvider {
   }
 
   get #cx(): never {
-    // Contexts are made for any machine; a provider's own types are not known here.
+    // Contexts are built for any state machine, so the provider's own types are unknown here.
     return this.#context as never;
   }
 

@@ -28,23 +28,23 @@ import { writableSnapshots } from './snapshot-view.ts';
 import { StallTimer } from './stall-timer.ts';
 import type { SyncCounters, SyncStatus } from './sync-status.ts';
 
-/** How a session ended by itself. */
+/** The result of a session that was not stopped from outside. */
 export type SessionEnding = { readonly done: Cursor } | { readonly failed: SmaltiError };
 
-/** What a session needs of its episode. */
+/** A session's interface to its episode. */
 export interface SessionSurroundings {
   readonly stallMs: number;
   readonly counters: SyncCounters;
-  /** All strategies have failed since this node began to lack entries. */
+  /** True if all strategies have already failed in this episode. */
   readonly lastResort: boolean;
   leader(): PeerId;
-  /** Entries that were missing are on their way to the disk. */
+  /** Called when missing data is being written to disk. */
   progressed(): void;
-  /** Called once, unless the session was stopped before. */
+  /** Called once, unless the session is stopped first. */
   ended(ending: SessionEnding): void;
 }
 
-/** One session of one strategy, and every call to it. Whatever it does wrong ends it, by name, and nothing else. */
+/** Wraps one strategy's session and all calls to it. A fault in the strategy ends only this session, with an error that names it. */
 export class HostedSession {
   readonly #host: HostContext;
   readonly #dialect: Dialect;
@@ -54,11 +54,11 @@ export class HostedSession {
   readonly #requests: SessionRequests;
   readonly #surroundings: SessionSurroundings;
   readonly #stall: StallTimer;
-  /** For sessions that report progress, and append nothing that was missing. */
+  /** Ends a session that reports progress but stores no missing data. */
   readonly #credit: StallTimer;
   readonly #since: number;
   #session: SyncSession<never, unknown> | null = null;
-  /** The checkpoint whose parts it fetches. */
+  /** The checkpoint whose parts are being fetched. */
   #expected: ExpectedCheckpoint | null = null;
   #progress: SyncProgress | null = null;
   #mostBytes = 0;
@@ -135,16 +135,16 @@ export class HostedSession {
     });
   }
 
-  /** Once in a turn: whether entries that were missing are on their way to the disk, or a checkpoint is there in their place. */
+  /** Checks once per turn whether the verified end of the log has advanced, through appends or an install. */
   #lookForProgress(): void {
     const { index } = this.#engineSession.view.end;
-    // What is there already may be offered for ever.
+    // Appending entries that are already present is not progress, and could go on forever.
     if (this.#over || index <= this.#mostVerified) return;
     this.#mostVerified = index;
     this.#progressed();
   }
 
-  /** Something that was missing is there, or on its way to the disk. */
+  /** Resets the timers, because missing data has been stored or is being written. */
   #progressed(): void {
     this.#stall.renew();
     this.#credit.renew();
@@ -152,8 +152,9 @@ export class HostedSession {
   }
 
   /**
-   * None if what it installs would cost a log that outlasts it. If nobody has the entries any more, that log is of no use. One
-   * with a wrong state begins with its log when it is started again.
+   * Returns null if an install would replace a durable log with a volatile checkpoint. That is allowed as a last resort, because the log is
+   * useless if no peer has the missing entries. It is not allowed if the session must install: a node with a wrong state can replay its log
+   * after a restart instead.
    */
   #openSnapshots(): SnapshotWriter | null {
     const { port } = this.#host;
@@ -178,14 +179,14 @@ export class HostedSession {
     });
   }
 
-  /** Asks the strategy for its session. Called once, first. */
+  /** Creates the strategy's session. Called once, before any other method. */
   begin(strategy: AnyStateSync, position: Cursor, leaderCommit: Index, entries: readonly Entry[]): void {
     const session = this.#companion.call('createSession', () =>
       sessionOf(strategy.createSession(this.#context, position, leaderCommit, entries)),
     );
     if (session === THREW) return;
     this.#session = session;
-    // It may have been ended while it was being made.
+    // The session may have been stopped during `createSession`.
     if (this.#over) this.#close();
   }
 
@@ -209,7 +210,7 @@ export class HostedSession {
     this.#lookForProgress();
   }
 
-  /** Tells what has become durable. */
+  /** Notifies the session of appends that have become durable. */
   settle(): void {
     this.#requests.settle();
   }
@@ -218,7 +219,7 @@ export class HostedSession {
     this.#companion.poke();
   }
 
-  /** False if too many messages wait already. */
+  /** Returns false if the message queue is full. */
   receive(message: unknown, sender: PeerId, bytes: number): boolean {
     return this.#companion.postMessage(() => {
       this.#call('receive', (session, cx) => session.receive(message, sender, cx));
@@ -237,7 +238,7 @@ export class HostedSession {
     }, 0);
   }
 
-  /** Ends it, whatever it does. */
+  /** Stops the session unconditionally. */
   stop(): void {
     if (this.#over) return;
     this.#over = true;
@@ -293,7 +294,7 @@ export class HostedSession {
 
   #fail(why: string, cause?: unknown): void {
     if (this.#over) return;
-    // What it did in this turn counts.
+    // Progress made in this turn still resets the backoff.
     this.#lookForProgress();
     const failed = cannotSync(this.#dialect.name, this.#engineSession.epoch, why, cause);
     this.stop();
@@ -323,7 +324,7 @@ export class HostedSession {
   }
 }
 
-/** What the strategy made, if it is a session. A promise is left to be found where all of them are. */
+/** Validates the result of `createSession`. A promise is passed through, for `Companion.call` to reject. */
 function sessionOf(value: SyncSession<never, unknown>): SyncSession<never, unknown> {
   if (isPromise(value)) return value;
   if (typeof value?.poll === 'function' && typeof value.receive === 'function') return value;
@@ -332,7 +333,7 @@ function sessionOf(value: SyncSession<never, unknown>): SyncSession<never, unkno
 
 type Answer = 'pending' | 'again' | { readonly done: Cursor } | { readonly failed: unknown };
 
-/** A copy of what a poll gave, if it is an answer. */
+/** Validates and copies the result of a poll. */
 function answerOf(value: unknown): Answer {
   if (value === 'pending' || value === 'again') return value;
   if (isPromise(value)) return value as Answer;

@@ -1,11 +1,11 @@
 import type { Clock, LogFields, Logger } from '@smalti/core';
 
-/** Milliseconds between two lines about the same thing. */
+/** The minimum interval between warnings with the same key, in milliseconds. */
 const QUIET_MS = 10_000;
-/** Things that are told apart. Beyond it the oldest is forgotten, and may be told of sooner. */
+/** The maximum number of tracked keys. The oldest is dropped beyond it, and its warning may repeat sooner. */
 const MAX_KEYS = 256;
 
-/** Warnings at a bounded rate: what goes wrong with each message must not fill the operator's log. */
+/** Rate-limits warnings, so that an error in every message cannot flood the log. */
 export class LimitedWarnings {
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -16,7 +16,7 @@ export class LimitedWarnings {
     this.#logger = logger;
   }
 
-  /** `key` says what the same thing is. */
+  /** Warnings with the same `key` are limited together. */
   warn(key: string, text: string, fields: LogFields): void {
     const now = this.#clock.now();
     const told = this.#told.get(key);

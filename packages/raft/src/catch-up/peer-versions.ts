@@ -4,19 +4,19 @@ import { type Dialect, isStrategyName, isVersionRange } from './dialect.ts';
 import type { LimitedWarnings } from './limited-warnings.ts';
 import type { SyncOffer, SyncPort } from './port.ts';
 
-/** What is known of one bonded peer. */
+/** The version information about one connected peer. */
 interface Known {
-  /** By strategy; null until the peer has told. */
+  /** The peer's offers by strategy; null until it has sent them. */
   offers: ReadonlyMap<string, SyncOffer> | null;
-  /** When it was asked last, in the clock's milliseconds. */
+  /** When its offers were last requested, in monotonic milliseconds. */
   askedAt: number;
-  /** Strategies without a common version, of which it was told. */
+  /** The strategies for which a version mismatch has been logged. */
   readonly told: Set<string>;
 }
 
 /**
- * Which versions of which strategy each bonded peer speaks, and messages in them. Both sides tell when a bond begins; who
- * still does not know when it has something to send, asks.
+ * Negotiates each strategy's wire version with each peer, and sends messages in that version. Both sides send their offers when a bond
+ * starts. A node that still lacks them when it has a message to send requests them.
  */
 export class PeerVersions {
   readonly #port: SyncPort;
@@ -39,7 +39,7 @@ export class PeerVersions {
     this.#peers.delete(peer);
   }
 
-  /** A peer tells what it speaks. What cannot be is left out. */
+  /** Records a peer's offers, and ignores invalid ones. */
   offered(sender: PeerId, offers: readonly SyncOffer[], ask: boolean): void {
     const known = this.#peers.get(sender);
     if (known === undefined) return;
@@ -51,15 +51,15 @@ export class PeerVersions {
   }
 
   /**
-   * Sends a message of a strategy. False if there is no version that both speak, no bond or no room.
+   * Sends a strategy's message. Returns false without a common version or a bond, or if the send buffer is full.
    *
-   * @throws RangeError if the message is too long; what the strategy's codec throws.
+   * @throws RangeError if the message is too long, or any error from the strategy's codec.
    */
   send(dialect: Dialect, peer: PeerId, message: unknown): boolean {
     return this.#send(dialect, peer, message, new Map());
   }
 
-  /** Sends it to all that are bonded, and tells to whom it went. Throws as {@link send}. */
+  /** Sends a message to all connected peers, and returns those to which it was sent. Throws like {@link send}. */
   broadcast(dialect: Dialect, message: unknown): readonly PeerId[] {
     const encoded = new Map<number, Uint8Array>();
     const peers = this.#port.bonds().map(({ id }) => id);
@@ -74,7 +74,7 @@ export class PeerVersions {
     return this.#port.send(peer, { strategy: dialect.name, version, bytes });
   }
 
-  /** The highest version that both speak, or null: then the peer is asked if it has not told yet. */
+  /** Returns the highest common version, or null. If the peer's offers are missing, they are requested. */
   #common(peer: PeerId, own: SyncOffer): number | null {
     const known = this.#peers.get(peer);
     if (known === undefined) return null;

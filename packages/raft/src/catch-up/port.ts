@@ -20,53 +20,56 @@ import type { SessionView } from '../engine/view.ts';
 import type { GroupContext } from '../group/context.ts';
 
 /**
- * What the engine lets one session do, under one epoch. Everything that it refuses, it refuses with a reason and
- * without a change. When the session is over every request is refused, whoever still makes it.
+ * The engine's interface for the session of one epoch. A refused request returns a reason and changes nothing. After the session has ended,
+ * every request is refused.
  */
 export interface EngineSession {
-  /** Names the session: counts the sessions of this node's life in the group. */
+  /** Identifies the session. It counts the sessions since this node joined the group. */
   readonly epoch: number;
-  /** As it is now, or as it was last. */
+  /** The current view, or the last one if the session has ended. */
   readonly view: SessionView;
-  /** True if entries up to there are on disk, and the session is not over. */
+  /** Returns true if the entries up to `index` are on disk and the session is still open. */
   isDurable(index: Index): boolean;
-  /** Appends entries whose checksums hold. Returns why not, or null. */
+  /** Appends entries whose checksums have been verified. Returns the reason for a refusal, or null. */
   append(entries: readonly Entry[]): string | null;
-  /** Applies up to there. Returns why not, or null. */
+  /** Commits and applies the entries up to `at`. Returns the reason for a refusal, or null. */
   setCommitted(at: Cursor): string | null;
   /**
-   * The session begins to fetch the parts of that checkpoint, which is loaded while they come: whoever puts them into the store
-   * tells. Null if that is not possible now. Nothing depends on it but how long the install takes.
+   * Starts loading a checkpoint while its parts are fetched, or returns null if that is not possible now. The caller reports parts as it
+   * stores them. This only makes the install faster.
    */
   expect(anchor: Anchor): ExpectedCheckpoint | null;
   /**
-   * Lets a checkpoint whose parts are all in the store replace the state. Returns why not, or null; then `done` is
-   * called once, when it has, durably, or when it cannot: with `SYNC_REFUSED` and `details.part` if a part is missing or
-   * damaged. Not after the session's end.
+   * Replaces the state with a checkpoint whose parts are all in the store. Returns the reason for a refusal, or null. After null, `done` is
+   * called once when the install is durable or has failed, unless the session ends first. A missing or damaged part gives `SYNC_REFUSED`
+   * with `details.part`.
    */
   install(anchor: Anchor, done: (error: SmaltiError | null) => void): string | null;
-  /** The session is done, if the log ends there, durably, at or beyond the position. Returns why not, or null. */
+  /**
+   * Finishes the session if the log durably ends at `at`, which must be at or beyond the position. Returns the reason for a refusal, or
+   * null.
+   */
   finish(at: Cursor): string | null;
 }
 
-/** A checkpoint that is loaded while its parts come. */
+/** A checkpoint that is loaded while its parts are fetched. */
 export interface ExpectedCheckpoint {
-  /** These are being put into the store. */
+  /** Receives parts that are being written to the store. */
   came(parts: ReadonlyMap<PartName, Uint8Array>): void;
-  /** What was put is in the store now. */
+  /** Signals that a write to the store has completed. */
   stored(): void;
-  /** No more of them come. */
+  /** Signals that no more parts will arrive. */
   stop(): void;
 }
 
-/** A message of a strategy on its way between nodes. */
+/** A strategy's message in wire form. */
 export interface SyncEnvelope {
   readonly strategy: string;
   readonly version: number;
   readonly bytes: Uint8Array;
 }
 
-/** A strategy and the versions of its messages that a node speaks, inclusive. */
+/** A strategy's name, and the inclusive range of wire versions that a node supports. */
 export interface SyncOffer {
   readonly strategy: string;
   readonly min: number;
@@ -74,41 +77,41 @@ export interface SyncOffer {
 }
 
 /**
- * What the host of strategies needs of its group. It calls `fail` when the store of checkpoints has failed for good,
- * whatever a strategy makes of it: no session can do without the store, and only another start of the node may mend it.
+ * The sync host's interface to its group. The host calls `fail` if the snapshot store fails fatally, however the strategy reacts: no
+ * session can work without the store, and only a restart may repair it.
  */
 export interface SyncPort extends Pick<GroupContext, 'platform' | 'wake' | 'fail'> {
   readonly machine: AnyStateMachine;
-  /** Of the machine, in force at what was applied last. */
+  /** Returns the machine version in force at the applied index. */
   machineVersion(): number;
   readonly log: LogView;
   /** The group's checkpoints on this node, or null if it keeps none. */
   readonly snapshots: SnapshotStore | null;
-  /** False if the log would be there at the next start, and a checkpoint that was installed in its place would not. */
+  /** False if the log survives a restart, and a checkpoint installed in its place might not. */
   readonly cutsLog: boolean;
-  /** The state of this node is not what a majority has: nothing that it has cut is given to others. */
+  /** Returns true if this node's state has diverged. Its checkpoints are then not served to peers. */
   diverged(): boolean;
   readonly framer: Framer;
   readonly localId: PeerId;
   readonly groupId: GroupId;
   readonly networkId: NetworkId;
   readonly timing: SyncTiming;
-  /** The longest envelope's `bytes` that a bond carries. */
+  /** The maximum size of an envelope's `bytes`. */
   readonly maxMessageBytes: number;
-  /** For the session that is open now, if it has that epoch; null if it is over already. */
+  /** Returns the open session if it has this epoch, or null if that session has ended. */
   engineSession(epoch: number): EngineSession | null;
   committed(): Cursor;
-  /** The leader that was heard last, or null. */
+  /** Returns the last known leader, or null. */
   leader(): PeerId | null;
   leads(): boolean;
-  /** Peers with whom there is a bond now, ordered by id. */
+  /** Returns the connected peers, sorted by id. */
   bonds(): readonly PeerIdentity[];
-  /** On the bulk lane. False if there is no bond or no room. */
+  /** Sends on the bulk lane. Returns false without a bond, or if the send buffer is full. */
   send(to: PeerId, envelope: SyncEnvelope): boolean;
-  /** On the control lane: what this node speaks. With `ask`, the peer is to answer with its own. */
+  /** Sends this node's offers on the control lane. With `ask`, the peer replies with its own. */
   offer(to: PeerId, offers: readonly SyncOffer[], ask: boolean): void;
-  /** Puts entries into the log, if this node leads. */
+  /** Proposes entries, if this node leads. */
   propose(drafts: readonly EntryDraft[]): void;
-  /** Encodes a command of the machine as an entry's draft of this node's own. @throws if the machine's codec refuses. */
+  /** Encodes a state machine command as a draft from this node. @throws any error from the command codec. */
   commandDraft(command: unknown): EntryDraft;
 }

@@ -5,9 +5,9 @@ import { refused } from './errors.ts';
 const MAX_PHASE = 64;
 
 /**
- * A copy of what a session reports.
+ * Validates and copies a session's progress report.
  *
- * @throws SmaltiError `SYNC_REFUSED` if it is no report: numbers below 0 or not finite, too many peers.
+ * @throws SmaltiError `SYNC_REFUSED` if it is invalid, for example with negative or infinite numbers or too many peers.
  */
 export function checkedReport(strategy: string, progress: SyncProgress): SyncProgress {
   const { phase, bytesDone, bytesTotal, partsReused, peers, sources, remainingMs, mostHeldBytes } =
@@ -36,7 +36,7 @@ export function checkedReport(strategy: string, progress: SyncProgress): SyncPro
   });
 }
 
-/** How much more of each peer was kept than the report before said. */
+/** Returns how much each source's count has grown since the previous report. */
 export function growthOf(before: SyncProgress | null, now: SyncProgress): ReadonlyMap<PeerId, number> {
   const growth = new Map<PeerId, number>();
   for (const [peer, count] of now.sources) {

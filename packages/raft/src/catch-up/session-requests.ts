@@ -12,13 +12,13 @@ import { refused } from './errors.ts';
 import type { EngineSession } from './port.ts';
 import type { SessionWrites } from './session-writes.ts';
 
-/** What becomes of requests, for whoever counts. */
+/** Notifications about a session's requests. */
 export interface RequestHooks {
-  /** So many entries are durable. */
+  /** Called with the number of entries that have become durable. */
   durable(entries: number): void;
-  /** An install is under way, which may take long without a sign of life; or it has ended. */
+  /** Called when an install starts or ends. It may take long without visible progress. */
   installing(isUnderWay: boolean): void;
-  /** The disk is full: it ends the session, after that was told. */
+  /** Called after the strategy has received a full-disk error, to end the session. */
   full(error: SmaltiError): void;
 }
 
@@ -29,17 +29,17 @@ interface Run {
   readonly last: Index;
   readonly entries: number;
   readonly bytes: number;
-  /** Those who asked for them, and those who asked again for what is there or on its way. */
+  /** The callbacks of this append, and of later appends that held only duplicates. */
   readonly answers: Answer[];
 }
 
-/** What one session has asked to be written, and is to be told of: appends in their order, and one install at a time. */
+/** Tracks a session's pending writes and delivers their results: appends in order, and one install at a time. */
 export class SessionRequests {
   readonly #companion: Companion;
   readonly #engineSession: EngineSession;
   readonly #writes: SessionWrites;
   readonly #hooks: RequestHooks;
-  /** Appends that were not answered. */
+  /** The number of unanswered appends. */
   #owed = 0;
   #writing: Run[] = [];
   #isInstalling = false;
@@ -56,7 +56,7 @@ export class SessionRequests {
     this.#hooks = hooks;
   }
 
-  /** @throws SmaltiError `SYNC_REFUSED` if too many answers are owed already. */
+  /** @throws SmaltiError `SYNC_REFUSED` if too many appends are unanswered. */
   append(entries: readonly Entry[], done: StoreCallback): void {
     const companion = this.#companion;
     const { strategy } = companion;
@@ -79,7 +79,7 @@ export class SessionRequests {
   #write(entries: readonly Entry[], answer: Answer): void {
     const last = entries.at(-1);
     if (last === undefined) {
-      // All of it is there already, and durable when what was asked for before is.
+      // All entries are duplicates, so they are durable once the earlier appends are.
       const before = this.#writing.at(-1);
       if (before === undefined) answer(null);
       else before.answers.push(answer);
@@ -99,7 +99,7 @@ export class SessionRequests {
     this.#writing.push({ last: last.index, entries: entries.length, bytes, answers: [answer] });
   }
 
-  /** Answers those whose entries have become durable. Called at a turn's end, never within a step. */
+  /** Answers the appends that have become durable. Called at the end of a turn, never during an engine step. */
   settle(): void {
     while (this.#writing[0] !== undefined && this.#engineSession.isDurable(this.#writing[0].last)) {
       const { entries, answers } = this.#writing.shift() as Run;
@@ -122,7 +122,7 @@ export class SessionRequests {
     companion.post(() => tell(error));
   }
 
-  /** Why not, or null. */
+  /** Returns the reason for a refusal, or null. */
   #install(given: Anchor, tell: Answer): string | SmaltiError | null {
     if (this.#isInstalling) return 'an install is under way already';
     let anchor: Anchor;

@@ -15,8 +15,8 @@ import { reasonOf, refused } from './errors.ts';
 import type { EngineSession } from './port.ts';
 
 /**
- * The checks of what a session wants written. The engine checks again what concerns its own state; what is wrong with
- * the entries themselves is found here, and said.
+ * Validates a session's writes, and reports precisely what is wrong with the entries. The engine repeats the checks that concern its own
+ * state.
  */
 export class SessionWrites {
   readonly #strategy: string;
@@ -49,7 +49,7 @@ export class SessionWrites {
   }
 
   /**
-   * What of a run is to be appended: those after `verified`, perhaps none.
+   * Validates a run, and returns the entries after `verified`, which may be none.
    *
    * @throws SmaltiError `SYNC_REFUSED` with the reason.
    */
@@ -92,7 +92,7 @@ export class SessionWrites {
     if (why !== null) throw this.#refused(why, at.index);
   }
 
-  /** What should be a cursor, and nothing else. @throws SmaltiError `SYNC_REFUSED` if it is none. */
+  /** Validates and copies a cursor. @throws SmaltiError `SYNC_REFUSED` if it is invalid. */
   cursor(given: unknown, what: string): Cursor {
     const { index, term } = (given ?? {}) as Partial<Cursor>;
     if (!isCount(index) || !isCount(term)) throw this.#refused(`${what} needs a cursor`);
@@ -109,8 +109,8 @@ export class SessionWrites {
   }
 
   /**
-   * Copies: the bytes are the strategy's, which may write into them while they are on their way to the disk. Entries
-   * that the host has not made are verified; what they say beside their frames is not believed.
+   * Copies the entries, because the strategy owns their bytes and could modify them during the write. Entries that the host did not create
+   * are verified from their frames alone, ignoring their other fields.
    */
   #checked(given: readonly Entry[]): readonly Entry[] {
     if (!Array.isArray(given)) throw this.#refused('entries must be an array');
@@ -123,7 +123,7 @@ export class SessionWrites {
     return known ? this.#unchanged(frames, run) : this.verify(frames);
   }
 
-  /** Verified entries, read again from a copy of their frames. */
+  /** Decodes verified entries again from a copy of their frames, and checks that they have not changed. */
   #unchanged(frames: Uint8Array, run: readonly Entry[]): readonly Entry[] {
     const copies = this.#read(frames);
     for (const [i, entry] of copies.entries()) {
@@ -164,13 +164,13 @@ export class SessionWrites {
     if (term !== entry.term) throw this.#wrongTerm(entry.index, entry.term, term);
   }
 
-  /** What is passed over has to be what is there. */
+  /** Checks that a duplicate entry matches the one in the log. */
   #held(entry: Entry): void {
     const term = this.#log.termAt(entry.index);
     if (term !== undefined && term !== entry.term) throw this.#wrongTerm(entry.index, entry.term, term);
   }
 
-  /** The table of leaders begins where this node's commit was: before that the log itself knows. */
+  /** The leaders' term table starts at this node's earlier commit index. Terms before that come from the log. */
   #termOf(index: Index): Term | undefined {
     const told = this.#engineSession.view.termAt(index);
     return told === undefined && index <= this.#engineSession.view.end.index ? this.#log.termAt(index) : told;
@@ -205,8 +205,8 @@ function isCount(value: unknown): value is number {
 }
 
 /**
- * An entry that the host has checked. It takes the framer to make one, and nobody can change what it says, so that a
- * strategy may keep it, cut runs of it and hand it back whoever leads by then. Its bytes are the strategy's all the same.
+ * An entry that the host has verified. Creating one requires the framer, and its fields are frozen, so a strategy may keep it, regroup it
+ * and append it under any later leader. The strategy still owns its bytes.
  */
 class VerifiedEntry implements Entry {
   readonly index: Index;
@@ -214,7 +214,7 @@ class VerifiedEntry implements Entry {
   readonly kind: EntryKind;
   readonly stamp: number;
   readonly frame: Uint8Array;
-  /** Of which cluster: two groups of one process do not vouch for each other. */
+  /** Ties the entry to one cluster, so that another group in the same process does not accept it as verified. */
   readonly #framer: Framer;
 
   constructor({ index, term, kind, stamp, frame }: Entry, framer: Framer) {
@@ -227,7 +227,7 @@ class VerifiedEntry implements Entry {
     Object.freeze(this);
   }
 
-  /** True for an entry that was made with that framer. */
+  /** Returns true if the entry was verified with this framer. */
   static isOf(entry: unknown, framer: Framer): boolean {
     return typeof entry === 'object' && entry !== null && #framer in entry && entry.#framer === framer;
   }

@@ -12,29 +12,29 @@ import type { Companion } from './companion.ts';
 import { refused } from './errors.ts';
 import type { SyncPort } from './port.ts';
 
-/** What views of checkpoints need of their host's port. */
+/** The part of the sync port that checkpoint views need. */
 type ViewPort = Pick<SyncPort, 'platform' | 'diverged' | 'fail'>;
 
 /**
- * The checkpoints of the group for a provider, to look at and to give to others. Whoever has found that its state is
- * another than the majority's gives none away until it is repaired: nobody knows yet what else is wrong with that node.
+ * Returns a provider's read-only view of the checkpoints. A node whose state has diverged serves none until it is repaired, because the
+ * extent of its fault is unknown.
  */
 export function servedSnapshots(store: SnapshotStore, companion: Companion, port: ViewPort): SnapshotView {
   const view = viewOf(store, companion, port, () => port.diverged());
   return companion.shown(view, 'snapshots');
 }
 
-/** What becomes of parts that a session puts, for whoever goes on from there. */
+/** Notifications about the parts that a session stores. */
 export interface PutHooks {
-  /** The session keeps that root, of which it may fetch the parts now. */
+  /** Called when the session leases a root, whose parts it may now fetch. */
   kept(root: PartName): void;
-  /** These are being put. */
+  /** Called with parts that are being written. */
   putting(parts: ReadonlyMap<PartName, Uint8Array>): void;
-  /** Some are durable. @param isFresh true if any of them was not there before. */
+  /** Called when parts are durable. @param isFresh true if any of them was new to the store. */
   stored(isFresh: boolean): void;
 }
 
-/** The same for a session, which may also put parts. */
+/** Returns a session's view of the checkpoints, which can also store parts. */
 export function writableSnapshots(
   store: SnapshotStore,
   companion: Companion,
@@ -51,10 +51,10 @@ export function writableSnapshots(
 }
 
 /**
- * What the store answers is told in the companion's turns.
+ * Wraps the store so that its callbacks run in the companion's turns.
  *
- * Leases are short and have to be renewed. At the end of their companion they are left to lapse, so that what one session has
- * fetched is still there for the next one, which may begin after a pause.
+ * Leases are short and must be renewed. When the companion ends they are left to expire, so that fetched parts survive for the next
+ * session, which may start after a backoff.
  */
 function viewOf(
   store: SnapshotStore,
@@ -157,12 +157,12 @@ function putsOf(
   };
 }
 
-/** @throws RangeError if it is not the name of a part. */
+/** @throws RangeError if `name` is not a valid part name. */
 function nameOf(name: unknown): PartName {
   return toPartName(String(name));
 }
 
-/** A store that has failed for good is no matter of the strategy that met it: its companion may be over already. */
+/** Reports a fatal store error directly to the group, because the strategy instance may already have ended. */
 function blame(error: SmaltiError | null, port: ViewPort): void {
   if (error?.code === 'STORAGE_FAILED') port.fail(error);
 }

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '@smalti/core';
 
-/** Ends what makes no progress for a time. One timer, however often progress is made. */
+/** Fires after a period without progress. It uses one timer, however often progress is recorded. */
 export class StallTimer {
   readonly #clock: Clock;
   readonly #ms: number;
@@ -17,12 +17,12 @@ export class StallTimer {
     this.#arm();
   }
 
-  /** There was progress. */
+  /** Records progress. */
   renew(): void {
     this.#last = this.#clock.now();
   }
 
-  /** Time stands still until `resume`, for so long at most. */
+  /** Pauses the countdown until `resume`, for at most `mostMs`. */
   suspend(mostMs: number): void {
     this.#still = { since: this.#clock.now(), mostMs };
   }
@@ -50,7 +50,7 @@ export class StallTimer {
   }
 
   #end(): number {
-    // Added, and not subtracted: a difference of two floats can fall short of what it was made of, for ever.
+    // Add rather than subtract: floating-point rounding could otherwise keep the timer from ever expiring.
     return this.#last + this.#ms + (this.#still?.mostMs ?? 0);
   }
 }

@@ -23,8 +23,8 @@ import { SyncCounters, type SyncStatus } from './sync-status.ts';
 
 export interface SyncHostOptions {
   /**
-   * Milliseconds without progress after which a session is ended: neither `bytesDone` of its reports has grown, nor
-   * was something missing appended. Default 30,000.
+   * A session is ended after this many milliseconds without progress, which means growth of its reported `bytesDone` or storing missing
+   * data. Default 30,000.
    */
   readonly stallMs?: number;
 }
@@ -33,12 +33,11 @@ export interface SyncHostOptions {
 export const DEFAULT_STALL_MS = 30_000;
 
 /**
- * Hosts the strategies of one group on one node: a provider of each for as long as the group lives, and sessions, one
- * at a time, while this node lacks committed entries that its leader does not have at hand.
+ * Hosts a group's sync strategies on one node. Each strategy has a provider for the group's lifetime. Sessions run one at a time while this
+ * node lacks committed entries that the leader does not have in memory.
  *
- * Called by the group. Strategies are called in `turn` and nowhere else, but for `createProvider` (in the
- * constructor), `marker` (in `fed`), `safeToPrunePrefix` (in `safeToPrune`) and `close`. Nothing that a strategy
- * throws comes out of here, but for what `createProvider` and `messages` throw.
+ * Strategies are called only from `turn`, except for `createProvider` (in the constructor), `marker` (in `fed`), `safeToPrunePrefix` (in
+ * `safeToPrune`) and `close`. Their errors are caught, except those from `createProvider` and `messages`.
  */
 export class SyncHost {
   readonly #port: SyncPort;
@@ -48,9 +47,9 @@ export class SyncHost {
   readonly #counters = new SyncCounters();
   readonly #providers = new Map<string, HostedProvider>();
   readonly #catchUp: CatchUp;
-  /** What was told within a step of the engine, and waits for the turn's end: no strategy ever runs within one. */
+  /** Engine events that wait for the end of the turn, because a strategy must never run during an engine step. */
   #events: SyncSessionEvent[] = [];
-  /** What strategies have fed in this turn. */
+  /** The entries that strategies have fed in this turn. */
   #fed: EntryDraft[] = [];
   #committed: Cursor = ORIGIN;
   #turning = false;
@@ -58,9 +57,9 @@ export class SyncHost {
   #nextTurn = false;
 
   /**
-   * @param strategies in the order in which this node's sessions try them.
-   * @throws what `checkStrategies`, `messages` and `createProvider` throw; SmaltiError `BAD_OPTION`. Providers that
-   * were made are closed then.
+   * @param strategies in the order in which this node tries them.
+   * @throws SmaltiError `BAD_OPTION`, or any error from `checkStrategies`, `messages` or `createProvider`. Providers that were already
+   * created are closed.
    */
   constructor(strategies: readonly AnyStateSync[], port: SyncPort, options: SyncHostOptions = {}) {
     checkStrategies(strategies);
@@ -106,7 +105,7 @@ export class SyncHost {
     this.#wake();
   }
 
-  /** A bond begins; the one before with the same peer, if any, has ended. */
+  /** Handles a new bond, which replaces any earlier one with the same peer. */
   bonded(peer: PeerId): void {
     if (this.#closed) return;
     this.#peers.bonded(peer);
@@ -119,19 +118,19 @@ export class SyncHost {
     this.#pokeAll();
   }
 
-  /** The bulk lane of the peer, which was full, takes more. */
+  /** Called when a peer's full bulk lane accepts messages again. */
   writable(_peer: PeerId): void {
     if (!this.#closed) this.#pokeAll();
   }
 
-  /** A peer tells which strategies and versions it speaks; with `ask` it wants to be told. */
+  /** Receives a peer's strategies and versions. With `ask`, the peer requests ours. */
   offered(sender: PeerId, offers: readonly SyncOffer[], ask: boolean): void {
     if (this.#closed) return;
     this.#peers.offered(sender, offers, ask);
     this.#pokeAll();
   }
 
-  /** A message of a bonded peer. Its bytes belong to the host. */
+  /** Receives a peer's message, and takes ownership of its bytes. */
   received(sender: PeerId, envelope: SyncEnvelope): void {
     if (this.#closed) return;
     const { strategy, version } = envelope;
@@ -151,14 +150,14 @@ export class SyncHost {
       );
   }
 
-  /** Entries up to there are committed: told at a turn's end, whether it is news or not. */
+  /** Receives the commit position at the end of each turn, whether or not it has changed. */
   committed(at: Cursor): void {
     if (this.#closed || at.index <= this.#committed.index) return;
     this.#committed = at;
     for (const provider of this.#providers.values()) provider.committed(at);
   }
 
-  /** An entry of kind `sync` was applied just now: its payload, and where. The machine is of exactly that position. */
+  /** Called right after a `sync` entry is applied, while the state machine is at exactly that position. */
   fed(payload: Uint8Array, at: Cursor): void {
     if (this.#closed) return;
     try {
@@ -176,13 +175,13 @@ export class SyncHost {
     }
   }
 
-  /** What becomes of the engine's session: told in the midst of a step. */
+  /** Queues an event of the engine's session. Called during an engine step. */
   session(event: SyncSessionEvent): void {
     this.#events.push(event);
     this.#port.wake();
   }
 
-  /** This node lacks committed entries: sessions are tried until one is done, or `sessionOver`. */
+  /** Starts catching up. Sessions are tried until one succeeds or `sessionOver` is called. */
   openSession(engineSession: EngineSession, leaderCommit: Index, entries: readonly Entry[]): void {
     if (!this.#closed) this.#catchUp.open(engineSession, leaderCommit, entries);
   }
@@ -192,19 +191,19 @@ export class SyncHost {
     if (!this.#closed) this.#catchUp.poke();
   }
 
-  /** The leader sent entries that the engine keeps for after the session. */
+  /** Called when the engine has buffered entries from the leader, to append after the session. */
   buffered(position: Cursor, count: number, bytes: number): void {
     if (!this.#closed) this.#catchUp.buffered(position, count, bytes);
   }
 
-  /** The session of that epoch is over: the engine says so. */
+  /** Called when the engine has ended the session of this epoch. */
   sessionOver(epoch: number, why: SessionEnd): void {
     if (!this.#closed) this.#catchUp.over(epoch, why);
   }
 
-  /** Up to where the log may be pruned for all that strategies say; null for not at all. */
+  /** Returns the index up to which all strategies allow compaction, or null if they allow none. */
   safeToPrune(): Index | null {
-    // Within a call of a strategy no other may be asked.
+    // Strategies must not be called re-entrantly.
     if (this.#closed || this.#gate.held) return null;
     const prefixes = [...this.#providers.values()]
       .map((provider) => provider.safeToPrune())
@@ -213,7 +212,7 @@ export class SyncHost {
     return Math.min(...prefixes, this.#port.committed().index) as Index;
   }
 
-  /** The turn's end, once for each `port.wake()`: what is due is told and polled, within bounds. */
+  /** Runs due callbacks and polls, within the limits. Called at the end of the turn after `port.wake()`. */
   turn(): void {
     if (this.#closed || this.#turning) return;
     for (const event of this.#events.splice(0)) this.#tell(event);
@@ -257,7 +256,7 @@ export class SyncHost {
     return { ...this.#catchUp.status, totals: this.#counters.totals() };
   }
 
-  /** The group is left. Everything of strategies has ended when this returns, but for a call that is under way. */
+  /** Closes all providers and sessions. Only a strategy call that is in progress can outlast this method. */
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -265,7 +264,7 @@ export class SyncHost {
     for (const provider of this.#providers.values()) provider.close();
   }
 
-  /** What becomes due in a turn is for the next one, so that input and output have their chance between them. */
+  /** Work that becomes due during a turn waits for the next one, so that I/O can run in between. */
   #wake(): void {
     if (!this.#closed && !this.#turning) this.#port.wake();
   }

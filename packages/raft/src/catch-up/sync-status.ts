@@ -1,49 +1,46 @@
 import type { Cursor, ErrorCode, Index, PeerId, SyncProgress } from '@smalti/core';
 import { MAX_REPORTED_PEERS } from './bounds.ts';
 
-/** What operators see of catching up on this node. */
+/** The status of catching up on this node. */
 export interface SyncStatus {
-  /** The session that is under way, or null: also in the pause after every strategy has failed. */
+  /** The active session, or null. It is also null during the backoff after all strategies have failed. */
   readonly session: {
     readonly strategy: string;
     readonly epoch: number;
-    /** When it began, in milliseconds of the clock's `now`. */
+    /** Its start time, in milliseconds on the monotonic clock. */
     readonly since: number;
     readonly position: Cursor;
     readonly ceiling: Index;
     readonly verified: Cursor;
-    /**
-     * Bytes in memory of what the leader has sent meanwhile, which is appended afterwards: at most
-     * `limits.maxInflightBytes`.
-     */
+    /** The bytes buffered from the leader, which are appended after the session. At most `limits.maxInflightBytes`. */
     readonly keptBytes: number;
-    /** What it reported last, or null if it has not yet. */
+    /** Its latest progress report, or null before the first. */
     readonly progress: SyncProgress | null;
   } | null;
-  /** Why the last strategy gave up, once all have; null again when the gap is closed or another one opens. */
+  /** The last strategy's error, once all have failed. It is cleared when the gap is closed or a new one opens. */
   readonly failure: { readonly code: ErrorCode; readonly message: string; readonly strategy: string } | null;
-  /** Counted since the group was joined. */
+  /** The totals since the group was joined. */
   readonly totals: SyncTotals;
 }
 
 export interface SyncTotals {
-  /** Sessions that strategies were asked for. */
+  /** The number of sessions started. */
   readonly sessions: number;
   readonly done: number;
   readonly failed: number;
-  /** Entries that sessions appended and that are durable. */
+  /** The number of entries that sessions have durably appended. */
   readonly entries: number;
-  /** Bytes that sessions say they have fetched. */
+  /** The bytes that sessions reported fetching. */
   readonly bytes: number;
-  /** Entries (or parts) of each peer that sessions say they kept. */
+  /** The entries or parts that sessions reported keeping, by source peer. */
   readonly bySource: Readonly<Record<PeerId, number>>;
-  /** Entries of the leader that came during sessions. */
+  /** The number of entries buffered from the leader during sessions. */
   readonly buffered: number;
-  /** Messages of peers that were dropped: of no strategy or version that is spoken here, unreadable, or too many. */
+  /** The number of peer messages dropped because of an unknown strategy or version, a decoding error or a full queue. */
   readonly dropped: number;
 }
 
-/** Counts. */
+/** Accumulates the {@link SyncTotals}. */
 export class SyncCounters {
   sessions = 0;
   done = 0;
@@ -54,7 +51,7 @@ export class SyncCounters {
   dropped = 0;
   readonly #bySource = new Map<PeerId, number>();
 
-  /** Beyond 1,024 names new ones are not counted: reports may name anything. */
+  /** Adds to a peer's count. At most 1,024 peers are tracked, because a report can contain any name. */
   kept(peer: PeerId, count: number): void {
     const before = this.#bySource.get(peer);
     if (before === undefined && this.#bySource.size >= MAX_REPORTED_PEERS) return;

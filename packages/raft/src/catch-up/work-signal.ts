@@ -1,6 +1,6 @@
 /**
- * The signal of what a strategy has started. Hosts of JavaScript end the process when a listener of a signal throws,
- * and a listener that uses a dead context does throw: so listeners are called with care.
+ * The abort signal for a strategy's promises. A runtime ends the process if an abort listener throws, and a listener that uses a revoked
+ * context does throw. Listeners are therefore wrapped to catch errors.
  */
 export class WorkSignal {
   readonly #controller = new AbortController();

@@ -18,7 +18,7 @@ import type { CheckpointsInLog, OpenMarker } from './checkpoints-in-log.ts';
 import { type MarkerRules, markerIn } from './marker-policy.ts';
 import type { Reports } from './reports.ts';
 
-/** How a leader decides on checkpoints. */
+/** The settings by which a leader schedules and abandons checkpoints. */
 export interface AgreementRules extends MarkerRules {
   readonly abandonMs: number;
   readonly format: CheckpointFormat;
@@ -26,23 +26,23 @@ export interface AgreementRules extends MarkerRules {
 
 type AgreementContext = Pick<GroupContext, 'consensus' | 'applied' | 'propose'>;
 
-/** When it is tried again what could not be proposed. */
+/** The delay before a refused proposal is retried. */
 const AGAIN_MS = 100;
 
 /**
- * The leader's part: writes markers when they are due, counts reports, and writes what came of them. It takes over what
- * is open from the entries it has applied, so nothing is lost with the leader before.
+ * The leader's side of checkpoint agreement: it writes markers when they are due, counts reports and writes the outcome. It learns of an
+ * open marker from the applied entries, so a change of leader loses nothing.
  */
 export class Agreement {
   readonly #rules: AgreementRules;
   readonly #context: AgreementContext;
-  /** True if the log skips, after that index, a command at it or before. */
+  /** Returns true if an entry after `index` skips a command at or before `index`. */
   readonly #skipsAcross: (index: Index) => boolean;
   readonly #checkpointsInLog: () => CheckpointsInLog;
   readonly #reports: Reports;
-  /** What this leader has written and not applied yet. */
+  /** The entry that this leader has proposed and not yet applied. */
   #written: { readonly index: Index; readonly term: Term } | null = null;
-  /** Since when this leader knows that a marker is committed. */
+  /** When this leader first saw the open marker as committed. */
   #known: { readonly index: Index; readonly term: Term; readonly since: number } | null = null;
   #wroteAt: number | null = null;
 
@@ -60,11 +60,11 @@ export class Agreement {
     this.#skipsAcross = skipsAcross;
   }
 
-  /** @returns for how many milliseconds there is nothing to do unless something happens. */
+  /** @returns the milliseconds until the next check is needed, unless an event comes first. */
   look(now: number): number {
     const term = this.#context.consensus.term;
     const applied = this.#context.applied();
-    // With an entry of its own term it has applied all that leaders before it have written.
+    // Once it has applied an entry of its own term, it has applied everything that earlier leaders wrote.
     if (!this.#context.consensus.leads || applied.term !== term) return Number.POSITIVE_INFINITY;
     const written = this.#written;
     if (written !== null && written.term === term && written.index > applied.index) {
@@ -77,8 +77,8 @@ export class Agreement {
 
   #decide(open: OpenMarker, term: Term, now: number): number {
     const marker = open.at.index;
-    // Whoever came to it before the skip was known has cut a state with the command: even a majority of those is not to be
-    // what all others are repaired to.
+    // A replica that reached the marker before it knew of the skip captured a state that includes the command. Even if a majority did, the
+    // others must not be repaired to that state.
     if (this.#skipsAcross(marker)) return this.#close({ verdict: 'abandoned', marker });
     const verdict = verdictOf(open.configuration, this.#reports.of(marker));
     if (verdict.type === 'agreed') return this.#close({ verdict: 'agreed', marker, root: verdict.root });
@@ -109,7 +109,7 @@ export class Agreement {
     });
     if (leftMs > 0 || configuration === null) return leftMs;
     const marker = markerFor(configuration, this.#reports, this.#rules.format);
-    // Reports that come may make it possible.
+    // Further reports may make a marker possible.
     if (marker === null) return Number.POSITIVE_INFINITY;
     const waitMs = this.#write({ kind: EntryKind.marker, payload: encodeMarker(marker) });
     if (this.#written !== null) this.#wroteAt = now;
@@ -125,9 +125,8 @@ export class Agreement {
 }
 
 /**
- * What a marker may ask for: no more than any voter that keeps checkpoints is known to write. Null if no majority is known
- * to write that: nobody could agree on it. Of a voter that has not spoken nothing is known; if it turns out to be older,
- * it reports nothing.
+ * Returns a marker for the format, or null if a quorum is not known to support it or a voter that keeps checkpoints reports an older one. A
+ * voter that has not reported is ignored; if it turns out to be older, it reports no root.
  */
 export function markerFor(
   configuration: Configuration,
@@ -140,16 +139,16 @@ export function markerFor(
   return isWritable && hasQuorum(configuration, writes) ? { format } : null;
 }
 
-/** What the reports of a marker come to. */
+/** The result of counting the reports for a marker. */
 export type Verdict =
   | { readonly type: 'agreed'; readonly root: PartName }
-  /** Whatever the others report, no root can be a majority's any more. */
+  /** No root can reach a majority, whatever the remaining voters report. */
   | { readonly type: 'disputed' }
   | { readonly type: 'pending' };
 
 /**
- * Counts reports. A root is what a majority of the voters at the marker reported (in a joint configuration, of both),
- * whoever counts: a leader whose own root is another one has diverged, and not they. Learners do not count.
+ * Counts reports. The agreed root is the one reported by a majority of the voters at the marker (of both sets in a joint configuration).
+ * The leader has no special weight: if its root differs, it is the one that diverged. Learners do not count.
  */
 export function verdictOf(configuration: Configuration, reports: ReadonlyMap<MemberKey, PartName>): Verdict {
   const roots = new Set(reports.values());
@@ -161,6 +160,6 @@ export function verdictOf(configuration: Configuration, reports: ReadonlyMap<Mem
       const reported = reports.get(key);
       return reported !== undefined && reported !== root;
     });
-  // Null stands for a root that nobody has reported yet.
+  // Null stands for a root that no voter has reported yet.
   return [null, ...roots].every(isLost) ? { type: 'disputed' } : { type: 'pending' };
 }

@@ -15,33 +15,33 @@ import {
 } from '@smalti/core';
 import type { Born } from '../founding/birth.ts';
 
-/** The state of this replica right after a marker was applied, held still. */
+/** An immutable snapshot of this replica's state, right after a marker was applied. */
 export interface Captured {
   /** The marker. */
   readonly at: Cursor;
-  /** What a cutter takes. */
+  /** The input for a checkpoint cutter. */
   readonly checkpoint: CheckpointParts;
-  /** Lets go of it. Called once, by whoever was given it. */
+  /** Releases the snapshot. Its owner calls this once. */
   release(): void;
 }
 
-/** What the state of a replica consists of. */
+/** The components of a replica's state. */
 export interface StateParts {
   readonly machine: Pick<SnapshotStateMachine<never, never, unknown>, 'signature' | 'createSnapshot'>;
-  /** Of the machine, in force at the marker. */
+  /** The machine version in force at the marker. */
   readonly version: number;
   readonly sessions: SessionTable;
   readonly born: Born;
-  /** Which configurations there are: the one in force at the marker among them. */
+  /** The log's configurations, including the one in force at the marker. */
   readonly log: Pick<GroupLog, 'configurations'>;
   readonly hasher: Hasher;
 }
 
 /**
- * Captures the state right after a marker was applied, at no cost that grows with it. Every replica captures the same:
- * all of it follows from the log up to the marker.
+ * Captures the state right after a marker was applied, at a cost that does not grow with its size. Every replica captures the same state,
+ * because it follows from the log up to the marker.
  *
- * @throws what the machine throws; then nothing is held.
+ * @throws any error from the state machine. Nothing needs to be released then.
  */
 export function captureState(parts: StateParts, marker: Marker, entry: Entry): Captured {
   const { machine, version, born, hasher } = parts;

@@ -23,10 +23,10 @@ import { call, nextTurn, type Steps } from '@smalti/core/steps';
 import { configurationOf } from '../engine/log.ts';
 import { type Born, openBirth } from '../founding/birth.ts';
 
-/** Milliseconds of reading and taking in without giving others a turn. */
+/** The milliseconds of reading after which the reader yields to the event loop. */
 const SLICE_MS = 5;
 
-/** What checkpoints are read with. */
+/** The dependencies of a checkpoint reader. */
 export interface ReadParts {
   readonly store: Pick<SnapshotStore, 'get'>;
   readonly hasher: Hasher;
@@ -35,13 +35,13 @@ export interface ReadParts {
 }
 
 /**
- * Reads a checkpoint from a store, section by section; every part is verified under what names it. It gives others
- * their turns. Damage is thrown as {@link DamagedPart} or `DecodeError`; {@link told} makes of it what callers are told.
+ * Reads a checkpoint from a store, section by section, verifies every part against its hash, and yields to the event loop regularly. Damage
+ * is thrown as {@link DamagedPart} or `DecodeError`, which {@link told} converts into errors for callers.
  */
 export class CheckpointReader {
   readonly #parts: ReadParts;
   readonly #anchor: Anchor;
-  /** True if nobody waits for it any more. */
+  /** Returns true once the result is no longer needed. */
   readonly #over: () => boolean;
   #turnAt: number;
   #rootBytes = 0;
@@ -57,7 +57,7 @@ export class CheckpointReader {
     return `the checkpoint at ${showCursor(this.#anchor.at)}`;
   }
 
-  /** Bytes of the root itself, once it was read. */
+  /** The size of the root part, once it has been read. */
   get rootBytes(): number {
     return this.#rootBytes;
   }
@@ -72,7 +72,7 @@ export class CheckpointReader {
     throw this.#wrong(`its root is of ${showCursor(root.anchor)}`);
   }
 
-  /** Entry 1 of its cluster. */
+  /** Reads the genesis entry of the checkpoint's cluster. */
   *birth(root: CheckpointRoot): Steps<Born> {
     let frame = new Uint8Array(0);
     yield* this.items(root, StateSection.birth, ([item]) => {
@@ -84,7 +84,7 @@ export class CheckpointReader {
     throw this.#wrong('its birth is that of another group');
   }
 
-  /** The entry that brought the configuration in force at the anchor. */
+  /** Returns the entry that holds the configuration in force at the anchor. */
   configuration(root: CheckpointRoot, born: Born): Entry {
     const [entry, ...more] = born.framer.open(root.configuration.slice());
     const fits = entry !== undefined && more.length === 0 && entry.index <= root.anchor.index;
@@ -108,7 +108,7 @@ export class CheckpointReader {
     }
   }
 
-  /** What went wrong, for callers: damage names the part. */
+  /** Converts an error for callers. An error about damage names the part. */
   told(error: unknown): unknown {
     if (error instanceof DamagedPart) {
       const text = `${this.title} is damaged: ${error.message}`;
@@ -144,7 +144,7 @@ export class CheckpointReader {
     this.#turnAt = clock.now();
   }
 
-  /** The root was agreed on, so a bug made it, and no part can be fetched that is better. */
+  /** The content matches the agreed root, so a bug produced it, and fetching the part again would not help. */
   #wrong(what: string): SmaltiError {
     const text = `${this.title} is not what it must be: ${what}`;
     return new SmaltiError('STORAGE_CORRUPT', text, { details: { part: this.#anchor.root } });

@@ -6,16 +6,16 @@ interface Take {
   readonly settle: (error: SmaltiError | null, anchor: Anchor | null) => void;
 }
 
-/** Whoever waits on this node for a checkpoint. */
+/** The callers on this node that wait for a checkpoint. */
 export class CheckpointWaiters {
   readonly #waiting = new Set<Take>();
 
-  /** The latest index of which a checkpoint is waited for; 0 if none is. */
+  /** The highest index that a waiter needs in a checkpoint, or 0. */
   get wanted(): Index {
     return Math.max(0, ...[...this.#waiting].map((take) => take.wanted)) as Index;
   }
 
-  /** Resolves with a checkpoint of that index or a later one, when there is one. */
+  /** Resolves with the first checkpoint at or after `wanted`. */
   open(wanted: Index, signal: AbortSignal | undefined): Promise<Anchor> {
     return new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(aborted('none'));
@@ -34,12 +34,12 @@ export class CheckpointWaiters {
     });
   }
 
-  /** That checkpoint is agreed on and whole on this disk. */
+  /** Resolves waiters with a checkpoint that is agreed and completely stored. */
   kept(anchor: Anchor): void {
     for (const take of [...this.#waiting]) if (take.wanted <= anchor.at.index) take.settle(null, anchor);
   }
 
-  /** Nothing comes of the checkpoint at that marker. */
+  /** Rejects the waiters that depended on the checkpoint at this marker. */
   failed(marker: Index, why: string): void {
     for (const take of [...this.#waiting]) {
       if (take.wanted > marker) continue;

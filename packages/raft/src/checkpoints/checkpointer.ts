@@ -37,7 +37,7 @@ import { Pruner } from './pruner.ts';
 import { Quarantine } from './quarantine.ts';
 import type { Reports } from './reports.ts';
 
-/** What the checkpointer is made of. */
+/** The dependencies of the checkpointer. */
 export interface CheckpointerParts {
   readonly context: Pick<
     GroupContext,
@@ -48,24 +48,21 @@ export interface CheckpointerParts {
   readonly driver: Pick<Driver, 'announce' | 'prune' | 'repair'>;
   readonly skipsInLog: Pick<SkipsInLog, 'skipsAcross' | 'newestAgreed'>;
   readonly reports: Reports;
-  /** What applying goes on from, or null if it begins with the first entry. */
+  /** The checkpoint from which applying starts, or null if it starts with the first entry. */
   readonly start: CheckpointStart | null;
-  /** What this node reports besides what it has cut. */
+  /** Returns the state machine's fields of this node's report. */
   readonly about: () => Pick<CheckpointReport, 'machine' | 'failed'>;
-  /** Holds the state still, right after that marker was applied. @throws if it cannot be what the marker asks for. */
+  /** Captures the state right after the marker was applied. @throws if it cannot be captured as the marker requires. */
   capture(marker: Marker, entry: Entry): Captured;
   isBonded(member: MemberKey): boolean;
-  /** Up to where the strategies can do without the log; null if none of them says. */
+  /** Returns the index up to which the sync strategies allow compaction, or null if all abstain. */
   safeToPrune(): Index | null;
-  /** Nothing is answered out of the state, nor does this node lead; with null, it is and does. */
+  /** Quarantines the state, so that this node neither answers calls nor leads. Null ends the quarantine. */
   quarantine(why: Distrust | null): void;
   tell(news: CheckpointNews): void;
 }
 
-/**
- * The checkpoints of a group on one node: what applying tells of them is noted as it comes, and acted on at the end of the
- * turn.
- */
+/** Manages a group's checkpoints on one node. It records entries as they are applied, and acts at the end of the turn. */
 export class Checkpointer {
   readonly #parts: CheckpointerParts;
   readonly #agreement: Agreement;
@@ -76,7 +73,7 @@ export class Checkpointer {
   readonly #lastToCut: LastToCut;
   readonly #waiters = new CheckpointWaiters();
   #checkpointsInLog: CheckpointsInLog;
-  /** What this node has cut last, on its disk. */
+  /** The last checkpoint that this node computed and stored. */
   #own: Anchor | null = null;
   #timer: Timer | null = null;
   #timerAt = Number.POSITIVE_INFINITY;
@@ -136,9 +133,9 @@ export class Checkpointer {
     });
   }
 
-  // What applying tells
+  // Notifications from the applier
 
-  /** An entry was applied just now: nothing after it has been. */
+  /** Called right after an entry is applied, before the next one. */
   passed(entry: Entry): void {
     this.#checkpointsInLog.passed(entry);
     this.#pruner.passed(entry.index, entry.frame.length);
@@ -159,8 +156,8 @@ export class Checkpointer {
     }
     this.#checkpointsInLog.marker(marker, at);
     if (captured === null) return;
-    // What is agreed on and here is what comes out again. One that is not may be of another process, and of a state that was
-    // repaired since: it is cut anew.
+    // A stored, agreed checkpoint need not be computed again. An unagreed one is recomputed, because it may come from an earlier process
+    // whose state has since been repaired.
     const root = this.#kept.agreedAt(at);
     if (root !== null) this.#own = { at, root };
     if (root !== null || this.#quarantine.why !== null || this.#closed) captured.release();
@@ -197,7 +194,7 @@ export class Checkpointer {
     this.#parts.context.note('warn', text);
   }
 
-  /** A checkpoint took the place of the state, and applying goes on from there. */
+  /** Restarts the bookkeeping after a checkpoint has replaced the state. */
   installed(start: CheckpointStart): void {
     this.#checkpointsInLog = new CheckpointsInLog(start);
     this.#own = start.anchor;
@@ -208,32 +205,32 @@ export class Checkpointer {
     this.#parts.context.wake();
   }
 
-  /** There is no state to go on from: that checkpoint, or a younger one, has to be installed. Asked for until it is. */
+  /** Records that this node has no state. It requests a repair until this checkpoint or a newer one is installed. */
   lacks(anchor: Anchor, damage: SmaltiError): void {
     this.#quarantine.lacks(anchor, damage);
     this.#parts.context.wake();
   }
 
-  /** There is no memory for what was captured. A later checkpoint makes up for it, as does that of the others. */
+  /** Releases captured states because memory is short. A later checkpoint, or a peer's, makes up for them. */
   spare(): void {
     this.#cutting.spare('there is no memory left to hold it until it is cut');
   }
 
-  /** A peer is gone. */
+  /** Handles the end of a peer's bond. */
   unbonded(member: MemberKey): void {
     const { open } = this.#checkpointsInLog;
-    // What a voter has reported stays true.
+    // A voter's report stays valid after it disconnects.
     if (open === null || !isVoter(open.configuration, member)) this.#parts.reports.forget(member);
   }
 
-  // What users ask
+  // Public API
 
-  /** All who ask at about the same time share one. */
+  /** Requests a checkpoint. Concurrent requests share one. */
   take(signal?: AbortSignal): Promise<Anchor> {
     const { newest } = this.#kept;
     const { newsAt, markerIndex } = this.#checkpointsInLog;
     if (newest !== null && newest.at.index >= newsAt) return Promise.resolve(newest);
-    // Where nothing comes of the last marker any more, another one is needed, though nothing has changed.
+    // If the last marker will yield no checkpoint here, a new one is needed even though nothing has changed.
     const wanted = markerIndex < newsAt || this.#comes() ? newsAt : markerIndex + 1;
     const taken = this.#waiters.open(wanted as Index, signal);
     this.#parts.context.wake();
@@ -261,7 +258,7 @@ export class Checkpointer {
     };
   }
 
-  /** At the end of a turn, and when something is due. */
+  /** Does the work that is due. Called at the end of each turn. */
   look(): void {
     if (this.#closed) return;
     const { context, reports } = this.#parts;
@@ -283,7 +280,7 @@ export class Checkpointer {
     this.#arm(now + inMs);
   }
 
-  /** Lets go of what was captured. The store can be closed then. */
+  /** Releases captured states, after which the store can be closed. */
   close(why: SmaltiError): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -307,7 +304,7 @@ export class Checkpointer {
     });
   }
 
-  /** Shows what has become of the state: the agreed root of a marker is another than what was cut of it here. */
+  /** Detects divergence by comparing this node's root with the agreed root of the same marker. */
   #compare(): void {
     const own = this.#own;
     if (own === null) return;
@@ -335,20 +332,20 @@ export class Checkpointer {
     };
   }
 
-  /** Of a leader; a follower cuts at once, and so does whoever comes to a marker of which the outcome is known. */
+  /** Returns how long a leader delays chunking. Followers start immediately, as does any node that already knows the outcome. */
   #holdMs(at: Cursor, since: number): number {
     const { open } = this.#checkpointsInLog;
     if (open === null || !sameCursor(open.at, at) || !this.#parts.context.consensus.leads) return 0;
     return this.#lastToCut.waitMs(open, since, this.#parts.context.platform.clock.now());
   }
 
-  /** True if the checkpoint at the last marker may yet be agreed on, or is and will be here. */
+  /** Returns true if the last marker is still open, or is agreed and its checkpoint is or will be stored here. */
   #comes(): boolean {
     const { open, agreed, markerIndex } = this.#checkpointsInLog;
     return open !== null || (agreed?.at.index === markerIndex && this.#works(agreed.at));
   }
 
-  /** True if the checkpoint at that marker is here, or may yet be. */
+  /** Returns true if the checkpoint at this marker is stored here, or is being computed. */
   #works(at: Cursor): boolean {
     const { progress, waiting } = this.#cutting;
     return [this.#own?.at, progress?.at, waiting].some((each) => each != null && sameCursor(each, at));

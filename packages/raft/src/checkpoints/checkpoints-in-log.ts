@@ -17,24 +17,24 @@ import { configurationOf } from '../engine/log.ts';
 /** A marker whose outcome is not applied yet. */
 export interface OpenMarker {
   readonly at: Cursor;
-  /** Null if it cannot be read here. */
+  /** Null if this node cannot decode it. */
   readonly marker: Marker | null;
-  /** In force at the marker: whose voters' reports count. */
+  /** The configuration at the marker, whose voters' reports count. */
   readonly configuration: Configuration;
 }
 
-/** A checkpoint that took the place of the state, as far as it matters here. */
+/** The metadata of a checkpoint that has replaced the state. */
 export interface CheckpointStart {
   readonly anchor: Anchor;
   readonly root: Pick<CheckpointHeader, 'time'>;
-  /** The entry that brought the configuration in force at the anchor. */
+  /** The entry that holds the configuration in force at the anchor. */
   readonly configuration: Entry;
 }
 
-/** So many roots that were agreed on are remembered: whoever cuts slowly may have cut one when others are agreed on. */
+/** The number of agreed roots to remember. A slow replica may finish one checkpoint after later ones have been agreed. */
 const AGREED = 16;
 
-/** Entries that say nothing of their own: a checkpoint after nothing but them would be the one before. */
+/** Entry kinds that do not justify a new checkpoint by themselves. */
 const IDLE: ReadonlySet<EntryKind> = new Set([
   EntryKind.marker,
   EntryKind.outcome,
@@ -43,21 +43,21 @@ const IDLE: ReadonlySet<EntryKind> = new Set([
 ]);
 
 /**
- * What the applied entries say of checkpoints. It follows from them alone, so every replica that has applied as far has
- * the same, and a new leader goes on where the last one was.
+ * The checkpoint state that follows from the applied entries alone. Replicas at the same index therefore agree on it, and a new leader
+ * continues where the previous one stopped.
  */
 export class CheckpointsInLog {
   #configuration: Configuration | null;
   #open: OpenMarker | null = null;
   #marker: { readonly index: Index; readonly time: number };
-  /** The newest last. */
+  /** Oldest first. */
   readonly #agreed: Anchor[];
   #bytes = 0;
   #entries = 0;
   #time: number;
   #newsAt: Index;
 
-  /** @param from what applying goes on from, or null if it begins with the first entry. */
+  /** @param from the checkpoint from which applying starts, or null if it starts with the first entry. */
   constructor(from: CheckpointStart | null) {
     const { at } = from?.anchor ?? { at: ORIGIN };
     this.#time = from?.root.time ?? 0;
@@ -65,7 +65,7 @@ export class CheckpointsInLog {
     this.#marker = { index: at.index, time: this.#time };
     this.#agreed = from === null ? [] : [from.anchor];
     this.#configuration = from === null ? null : configurationOf(from.configuration);
-    // It was captured at a marker, and that one's outcome comes after it.
+    // The checkpoint was captured at a marker, so its outcome is still to be applied.
     const configuration = this.#configuration;
     if (configuration !== null) this.#open = { at, marker: null, configuration };
   }
@@ -75,22 +75,22 @@ export class CheckpointsInLog {
     return this.#open;
   }
 
-  /** The newest marker, or where applying began: 0 if that was before the first entry. */
+  /** The index of the newest marker, or where applying started: 0 for the start of the log. */
   get markerIndex(): Index {
     return this.#marker.index;
   }
 
-  /** Group time of the newest marker, or of what applying began with. */
+  /** The group time of the newest marker, or of the starting point. */
   get markerTime(): number {
     return this.#marker.time;
   }
 
-  /** The newest root that was agreed on, with its marker. */
+  /** The newest agreed root, with its marker. */
   get agreed(): Anchor | null {
     return this.#agreed.at(-1) ?? null;
   }
 
-  /** The root that was agreed on at that marker, if it is one of the last ones. */
+  /** Returns the agreed root of a recent marker, or null. */
   agreedAt(at: Cursor): PartName | null {
     return this.#agreed.find((anchor) => sameCursor(anchor.at, at))?.root ?? null;
   }
@@ -104,21 +104,21 @@ export class CheckpointsInLog {
     return this.#entries;
   }
 
-  /** The newest entry that can have changed anything. */
+  /** The index of the newest entry that may have changed the state. */
   get newsAt(): Index {
     return this.#newsAt;
   }
 
-  /** In force at what was applied last, or null before the first entry. */
+  /** The configuration at the applied index, or null before the first entry. */
   get configuration(): Configuration | null {
     return this.#configuration;
   }
 
-  /** An entry was applied. */
+  /** Records an applied entry. */
   passed(entry: Entry): void {
     this.#bytes += entry.frame.length;
     this.#entries += 1;
-    // The entry with which a cluster begins has no time.
+    // A genesis entry has no timestamp.
     if (this.#marker.index === 0 && this.#marker.time === 0)
       this.#marker = { index: 0 as Index, time: entry.stamp };
     this.#time = entry.stamp;
@@ -127,7 +127,7 @@ export class CheckpointsInLog {
     this.#configuration = configurationOf(entry) ?? this.#configuration;
   }
 
-  /** A marker was applied. It takes the place of one that is open: whoever wrote it knew of no such one. */
+  /** Records an applied marker. It replaces any open marker, of which its writer cannot have known. */
   marker(marker: Marker | null, at: Cursor): void {
     this.#marker = { index: at.index, time: this.#time };
     this.#bytes = 0;
@@ -136,7 +136,7 @@ export class CheckpointsInLog {
     this.#open = configuration === null ? null : { at, marker, configuration };
   }
 
-  /** An outcome was applied. @returns the marker that it closes; null if another had been, or none is open. */
+  /** Records an applied outcome. @returns the marker that it closes, or null if that marker is not open. */
   outcome(outcome: CheckpointOutcome): OpenMarker | null {
     const open = this.#open;
     if (open === null || open.at.index !== outcome.marker) return null;

@@ -8,16 +8,16 @@ import {
 } from '@smalti/core';
 import { Stint } from '@smalti/core/steps';
 
-/** Bytes of parts that wait here to be read, at most. Those beyond are read from the store. */
+/** The maximum bytes of parts held in memory for the reader. Further parts are read from the store. */
 const HELD_BYTES = 64 * 1024 * 1024;
-/** What reading them takes of one turn of the event loop, in milliseconds, and how often parts are given in it, at most. */
+/** Limits reading per event loop turn, in milliseconds and in deliveries of parts. */
 const TURN = { ms: 4, most: 8 };
 
 type Answer = StoreCallback<Uint8Array | null>;
 
 /**
- * The parts of a checkpoint that is being fetched, for whoever reads it meanwhile: those that have just come are given from
- * memory, others are read from the store, and one that is not there yet is waited for.
+ * Serves the parts of a checkpoint to a reader while they are being fetched. Newly arrived parts come from memory and others from the
+ * store, and a read of a missing part waits for it.
  */
 export class ComingParts implements Pick<SnapshotStore, 'get'> {
   readonly #store: Pick<SnapshotStore, 'has' | 'get'>;
@@ -26,7 +26,7 @@ export class ComingParts implements Pick<SnapshotStore, 'get'> {
   #heldBytes = 0;
   readonly #awaited = new Map<PartName, Answer[]>();
   #given: (() => void)[] = [];
-  /** So that reading never keeps out what else there is to do. */
+  /** Keeps reading from starving other work. */
   readonly #stint: Stint;
   #allCame = false;
 
@@ -51,11 +51,11 @@ export class ComingParts implements Pick<SnapshotStore, 'get'> {
     }
   }
 
-  /** These are being put into the store. */
+  /** Receives parts that are being written to the store. */
   came(parts: ReadonlyMap<PartName, Uint8Array>): void {
     if (this.#allCame) return;
     for (const [name, bytes] of parts) {
-      // What nobody has verified may be written over once it is stored.
+      // An unverified buffer may be overwritten once it has been stored.
       if (!isVerified(name, bytes)) continue;
       const awaited = this.#awaited.get(name);
       if (awaited !== undefined) {
@@ -68,7 +68,7 @@ export class ComingParts implements Pick<SnapshotStore, 'get'> {
     }
   }
 
-  /** What was put is in the store now. */
+  /** Serves waiting reads after a write to the store has completed. */
   stored(): void {
     for (const [name, awaited] of this.#awaited) {
       if (!this.#allCame && !this.#store.has(name)) continue;
@@ -77,7 +77,7 @@ export class ComingParts implements Pick<SnapshotStore, 'get'> {
     }
   }
 
-  /** Nothing more comes: a part that is not in the store is missing. */
+  /** Signals that no more parts will arrive, so a part that is not in the store is missing. */
   end(): void {
     this.#allCame = true;
     this.stored();

@@ -14,45 +14,45 @@ import { call, run, type Steps, Stint } from '@smalti/core/steps';
 import type { GroupContext } from '../group/context.ts';
 import type { Captured } from './capture.ts';
 
-/** What cutting needs, asks and tells. */
+/** The dependencies and callbacks of {@link Cutting}. */
 export interface CuttingParts {
   readonly context: Pick<GroupContext, 'platform' | 'note' | 'fail'>;
   readonly store: SnapshotStore;
   readonly bytesPerSecond: number;
-  /** For how many milliseconds more the cutting of what was captured then is put off; 0 if it may begin. */
+  /** Returns the remaining milliseconds by which to delay a state captured at time `since`; 0 to start now. */
   holdMs(at: Cursor, since: number): number;
-  /** Whether an agreed checkpoint of that marker is on disk: it stays what it is. */
+  /** Returns true if an agreed checkpoint of this marker is on disk. It is never replaced. */
   isKept(at: Cursor): boolean;
-  /** Whether that root is known to be agreed on already. */
+  /** Returns true if this root is already known to be agreed. */
   isAgreed(at: Cursor, root: PartName): boolean;
-  /** The checkpoint is whole and on disk. */
+  /** Called when the checkpoint is completely stored. */
   cut(at: Cursor, root: PartName): void;
-  /** Nothing comes of it, through the machine's fault or the store's. */
+  /** Called when the checkpoint has failed, because of the state machine or the store. */
   gaveUp(at: Cursor, why: string): void;
 }
 
-/** Of the cutting under way, for whoever looks. */
+/** The progress of the current checkpoint, for the status. */
 export interface CuttingProgress {
   readonly at: Cursor;
-  /** Of the state, cut so far. */
+  /** The bytes of state processed so far. */
   readonly bytes: number;
 }
 
-/** Once parts have so many bytes they are put, with those of the turn: all that is in memory of what is being cut. */
+/** Parts are written once they reach this size. This, plus one turn's output, bounds the memory used for chunking. */
 const BATCH_BYTES = 896 * 1024;
-/** What is cut between two looks at the clock, and in one turn of the event loop at most. */
+/** The bytes chunked between two clock readings, and the maximum per event loop turn. */
 const STEP_BYTES = 2 * 1024;
 const TURN_BYTES = 64 * 1024;
-/** In a turn, if the machine's items are dear: with the step that is under way then, and with what a store does of its own. */
+/** The time limit per turn, for state machines with expensive items. The current step and the store's own work add to it. */
 const TURN_MS = 2;
 /**
- * For each millisecond of cutting so many are for others: where items are dear, or the code is not compiled yet, it would take half of
- * each follower's time, and commands would wait for these.
+ * Pause this many milliseconds per millisecond of work. With expensive items, or before the code is optimized, chunking would otherwise
+ * take half of each follower's time and delay commands.
  */
 const REST = 4;
 const LEASE_MS = 120_000;
 const RENEW_MS = 10_000;
-/** How often a full disk is asked again. */
+/** The retry interval while the disk is full. */
 const FULL_MS = 5_000;
 
 interface Job {
@@ -68,8 +68,8 @@ interface Job {
 }
 
 /**
- * Cuts what was captured into parts on disk, a little at a time. One state is being cut, and one waits: the newest. Each is
- * released whatever becomes of it.
+ * Incrementally splits captured states into parts (chunks) on disk. One state is processed at a time, and only the newest other one waits.
+ * Every state is eventually released, whatever its result.
  */
 export class Cutting {
   readonly #parts: CuttingParts;
@@ -86,12 +86,12 @@ export class Cutting {
     return this.#job === null ? null : { at: this.#job.captured.at, bytes: this.#job.bytes };
   }
 
-  /** The marker whose state waits to be cut, or null. */
+  /** The marker of the waiting state, or null. */
   get waiting(): Cursor | null {
     return this.#waiting?.captured.at ?? null;
   }
 
-  /** Takes what was captured, instead of what waits. Nothing is cut before the next look. */
+  /** Queues a captured state, replacing any that is waiting. Work starts at the next `look`. */
   take(captured: Captured): void {
     if (this.#closed) {
       captured.release();
@@ -103,7 +103,7 @@ export class Cutting {
     this.#waiting = { captured, since, ...rest };
   }
 
-  /** That checkpoint is of no use any more; without a cursor none is. */
+  /** Cancels the checkpoint at this marker, or all of them if `at` is null. */
   drop(at: Cursor | null = null): void {
     for (const job of [this.#waiting, this.#job]) {
       if (job !== null && (at === null || sameCursor(job.captured.at, at))) this.#end(job);
@@ -111,7 +111,7 @@ export class Cutting {
     this.look();
   }
 
-  /** Lets go of all that was captured: what changed since exists twice. Nothing comes of it, for that reason. */
+  /** Gives up all captured states to free memory, because data that changed after a capture exists twice. */
   spare(why: string): void {
     for (const job of [this.#waiting, this.#job]) {
       if (job === null) continue;
@@ -120,7 +120,7 @@ export class Cutting {
     }
   }
 
-  /** What waits may perhaps begin now. */
+  /** Starts the waiting job if it is due. */
   look(): void {
     this.#hold?.cancel();
     this.#hold = null;
@@ -135,7 +135,7 @@ export class Cutting {
     this.#job = next;
     run(this.#work(next), (error) => {
       if (next.over) {
-        // Nobody wants the checkpoint any more; but a disk that has failed has failed.
+        // The job was cancelled, but a disk failure is still fatal.
         if (error?.code === 'STORAGE_FAILED') this.#parts.context.fail(error as SmaltiError);
         return;
       }
@@ -189,13 +189,13 @@ export class Cutting {
         this.#parts.cut(at, root);
         return;
       } catch (error) {
-        // The lease has ended, as it does if this process was suspended: what was put may be gone.
+        // The lease has expired, for example while this process was suspended, so stored parts may have been deleted.
         if (again || (error as SmaltiError).code !== 'STORAGE_RANGE') throw error;
       }
     }
   }
 
-  /** Null if it was dropped meanwhile, or the machine's items are not what they should be. */
+  /** Returns null if the job was cancelled. Throws if the state machine's items are invalid. */
   *#cut(job: Job): Steps<CutCheckpoint | null> {
     const { context, store, bytesPerSecond } = this.#parts;
     const { clock, scheduler } = context.platform;
@@ -242,7 +242,7 @@ export class Cutting {
     return cutter.result;
   }
 
-  /** A full disk is asked again until it has room, or nobody wants the checkpoint any more. */
+  /** Retries a write while the disk is full, until it succeeds or the job is cancelled. */
   *#patiently(job: Job, submit: (done: (error: SmaltiError | null) => void) => void): Steps<void> {
     while (!job.over) {
       try {
@@ -277,7 +277,7 @@ export class Cutting {
   }
 }
 
-/** What a machine's snapshot throws, or would make the cutter throw, costs the node this checkpoint and nothing else. */
+/** Wraps errors from the state machine's snapshot, so that they fail only this checkpoint. */
 function cutting<T>(work: () => T): T {
   try {
     return work();

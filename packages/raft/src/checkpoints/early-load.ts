@@ -4,20 +4,20 @@ import { CheckpointReader } from './checkpoint-reader.ts';
 import { ComingParts } from './coming-parts.ts';
 import { type Loaded, type LoadParts, loadSteps } from './load.ts';
 
-/** What a checkpoint is loaded with while its parts come. */
+/** The dependencies of {@link EarlyLoad}. */
 export interface EarlyLoadParts extends Omit<LoadParts, 'store'> {
   readonly store: Pick<SnapshotStore, 'has' | 'get'>;
 }
 
 /**
- * Loads a checkpoint while its parts are fetched, so that they are in memory when they are read and little is left to do once
- * the last one has come. What comes of it is what loading from the store gives: each part is verified under what names it.
- * If it fails nothing is lost: who wants the checkpoint loads it from the store, and is told what is wrong with it.
+ * Loads a checkpoint while its parts are being fetched, so that they are read from memory and little work remains after the last one. Every
+ * part is verified against its hash, so the result equals a load from the store. A failure is harmless: the installer then loads from the
+ * store, and reports any error from there.
  */
 export class EarlyLoad {
   readonly anchor: Anchor;
   readonly #parts: ComingParts;
-  /** Undefined until it has ended; null if it has failed, or was taken. */
+  /** Undefined while loading; null after a failure, or once the result was taken. */
   #loaded: Loaded | null | undefined;
   #isOver = false;
   #ended: () => void = () => {};
@@ -33,17 +33,19 @@ export class EarlyLoad {
     });
   }
 
-  /** These are being put into the store. */
+  /** Receives parts that are being written to the store. */
   came(parts: ReadonlyMap<PartName, Uint8Array>): void {
     this.#parts.came(parts);
   }
 
-  /** What was put is in the store now. */
+  /** Signals that a write to the store has completed. */
   stored(): void {
     this.#parts.stored();
   }
 
-  /** All parts have come: what was loaded, or null if it has to be loaded from the store. Called once, and nothing after it. */
+  /**
+   * Returns the result after all parts have arrived, or null if the checkpoint must be loaded from the store. This must be the last call.
+   */
   *take(): Steps<Loaded | null> {
     this.#parts.end();
     if (this.#loaded === undefined) {
@@ -56,7 +58,7 @@ export class EarlyLoad {
     return loaded;
   }
 
-  /** Nobody needs it. */
+  /** Cancels the load. */
   stop(): void {
     this.#isOver = true;
     this.#parts.end();

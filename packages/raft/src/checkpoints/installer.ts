@@ -14,32 +14,33 @@ import { CheckpointReader } from './checkpoint-reader.ts';
 import { EarlyLoad } from './early-load.ts';
 import { type Loaded, type LoadParts, loadSteps } from './load.ts';
 
-/** How long parts are kept for an install that makes no progress, in milliseconds. */
+/** How long parts stay leased for an install that makes no progress, in milliseconds. */
 const LEASE_MS = 60_000;
 
-/** What checkpoints are installed with. */
+/** The dependencies of the installer. */
 export interface InstallerParts extends Omit<LoadParts, 'store'> {
   readonly store: SnapshotStore;
   readonly clock: Pick<Clock, 'now'>;
   readonly born: Born;
   readonly driver: Pick<Driver, 'syncSession' | 'mayInstall' | 'install'>;
   readonly applier: Pick<Applier, 'paused' | 'pause' | 'resume' | 'install'>;
-  /** The state is that of the checkpoint now: what comes after it is applied next. */
+  /** Called when the checkpoint has replaced the state, before any later entry is applied. */
   installed(loaded: Loaded): void;
-  /** Final: the store of checkpoints has failed. */
+  /** Called when the snapshot store has failed fatally. */
   fault(error: SmaltiError): void;
 }
 
 /**
- * Lets a checkpoint take the place of the state, in steps that a crash can fall between:
- * 1. all of it is read and verified, mostly while it was fetched: until then nothing was touched;
- * 2. it becomes known as agreed in its store: from then on a restart begins with it, and does the rest;
- * 3. the log begins at its anchor, in one durable step;
- * 4. the machine, the sessions and the position of applying are replaced, in memory.
+ * Replaces the state with a checkpoint. A crash between any two steps is safe:
+ *
+ * 1. Read and verify the whole checkpoint, mostly while it is being fetched. Nothing has changed yet.
+ * 2. Mark it as agreed in the store. From here on, a restart loads it and finishes the install.
+ * 3. Reset the log to its anchor, in one durable write.
+ * 4. Replace the state machine, the client sessions and the applied index in memory.
  */
 export class Installer {
   readonly #parts: InstallerParts;
-  /** Of the checkpoint whose parts come. */
+  /** The load of the checkpoint that is being fetched. */
   #early: EarlyLoad | null = null;
   #busy = false;
   #closed = false;
@@ -48,7 +49,7 @@ export class Installer {
     this.#parts = parts;
   }
 
-  /** A session fetches the parts of that checkpoint, to have it installed: it is loaded while they come. */
+  /** Starts loading a checkpoint while a session fetches its parts. */
   expect(anchor: Anchor): EarlyLoad | null {
     if (this.#closed || this.#busy) return null;
     this.#early?.stop();
@@ -57,9 +58,9 @@ export class Installer {
   }
 
   /**
-   * For the session of that epoch, whose leader announced the anchor. Why not, or null; then `done` is called once,
-   * unless the session ends before: with `SYNC_REFUSED` and `details.part` if a part is missing or damaged, and
-   * whatever else keeps it from being installed. What is refused has changed nothing of the state.
+   * Starts an install for the session with this epoch, whose leader announced the anchor. Returns the reason for a refusal, or null. After
+   * null, `done` is called once unless the session ends first. A missing or damaged part gives `SYNC_REFUSED` with `details.part`; other
+   * errors are passed on. A refused install leaves the state unchanged.
    */
   install(epoch: number, anchor: Anchor, done: (error: SmaltiError | null) => void): string | null {
     const refusal = this.#refusal(epoch, anchor);
@@ -104,7 +105,7 @@ export class Installer {
     parts.applier.resume();
   }
 
-  /** Nothing of the old log is applied while it goes, and nothing of the new one to the old state. */
+  /** Resets the log with applying paused, so that no entry is applied to the wrong state. */
   *#begin(epoch: number, { anchor, configuration, root }: Loaded): Steps<void> {
     const { applier, driver } = this.#parts;
     const wasPaused = applier.paused;
@@ -141,7 +142,7 @@ export class Installer {
     return this.#closed || this.#parts.driver.syncSession?.epoch !== epoch;
   }
 
-  /** Reading is progress: what is read is kept for as long as it goes on. */
+  /** Wraps the store so that reads renew the lease. */
   #renewing(lease: SnapshotLease): LoadParts['store'] {
     const { store, clock } = this.#parts;
     let renewAt = clock.now() + LEASE_MS / 4;
@@ -161,7 +162,7 @@ function manifestOf({ anchor, root, bytes }: Loaded): Manifest {
   return { anchor: anchor.at, root: anchor.root, format: root.format.version, bytes, agreed: true };
 }
 
-/** What is missing or damaged can be fetched again: whoever asked is told which part it is. */
+/** Converts a missing or damaged part into a refusal that names it, so that the session can fetch it again. */
 function refused(error: SmaltiError): SmaltiError {
   const isOfParts = error.code === 'STORAGE_CORRUPT' || error.code === 'STORAGE_RANGE';
   if (!isOfParts) return error;

@@ -9,20 +9,20 @@ import {
 } from '@smalti/core';
 import type { GroupContext } from '../group/context.ts';
 
-/** When it is tried again what a full disk refused, in milliseconds. */
+/** The retry delay after a failed store operation, such as on a full disk, in milliseconds. */
 const AGAIN_MS = 5_000;
 
 /**
- * The checkpoints on this node's disk: those that are agreed on are marked as such, and old ones go. Two of them stay:
- * should the newest one turn out to be damaged, the log still has what follows the one before.
+ * Manages the checkpoints on this node's disk: it marks agreed ones and deletes old ones. Two are kept, so that the older one and the log
+ * can replace a damaged newest one.
  */
 export class KeptCheckpoints {
   readonly #store: SnapshotStore;
   readonly #context: Pick<GroupContext, 'note' | 'fail' | 'wake'>;
-  /** Told when the newest checkpoint that is agreed on and whole on this disk is another. */
+  /** Called when the newest agreed checkpoint on this disk changes. */
   readonly #newest: (anchor: Anchor) => void;
   #told: Cursor | null = null;
-  /** Agreed on, and not marked yet. */
+  /** A checkpoint that is agreed, but not yet marked as such in the store. */
   #due: Anchor | null = null;
   #useless: Manifest[] = [];
   #busy = false;
@@ -43,44 +43,41 @@ export class KeptCheckpoints {
     return this.#store.manifests();
   }
 
-  /** The newest that is agreed on and whole. */
+  /** The newest agreed checkpoint on this disk. */
   get newest(): Anchor | null {
     const newest = this.manifests.findLast(({ agreed }) => agreed);
     return newest === undefined ? null : { at: newest.anchor, root: newest.root };
   }
 
-  /**
-   * The one before it, or null if there is none. What follows it stays in the log: a restart that finds the newest one
-   * damaged begins here.
-   */
+  /** The second-newest agreed checkpoint, or null. The log after it is kept, so that a restart can use it if the newest is damaged. */
   get before(): Anchor | null {
     const [before, newest] = this.manifests.filter(({ agreed }) => agreed).slice(-2);
     return before === undefined || newest === undefined ? null : { at: before.anchor, root: before.root };
   }
 
-  /** The root of the checkpoint at that marker, if it is agreed on and whole. */
+  /** Returns the root of the stored, agreed checkpoint at this marker, or null. */
   agreedAt(at: Cursor): PartName | null {
     return this.manifests.find(({ agreed, anchor }) => agreed && sameCursor(anchor, at))?.root ?? null;
   }
 
-  /** The root at the marker is agreed on; what was cut of it, if it was, is that. */
+  /** Records an agreed root. A stored checkpoint with that root will be marked as agreed. */
   agreed(anchor: Anchor): void {
     this.#due = anchor;
     this.changed();
   }
 
-  /** Nothing will come of the checkpoint at that marker. */
+  /** Schedules the unagreed checkpoint at this marker for deletion. */
   forget(at: Cursor): void {
     this.#useless.push(...this.manifests.filter(({ anchor, agreed }) => !agreed && sameCursor(anchor, at)));
     this.changed();
   }
 
-  /** The store holds another checkpoint: it is looked at next time. */
+  /** Makes the next `look` check the store again. */
   changed(): void {
     this.#next = 0;
   }
 
-  /** Does what is due. @returns for how many milliseconds there is nothing to do unless something happens. */
+  /** Does the work that is due. @returns the milliseconds until the next check is needed, unless an event comes first. */
   look(now: number): number {
     if (this.#busy || this.#closed) return Number.POSITIVE_INFINITY;
     if (now < this.#next) return this.#next - now;
@@ -91,7 +88,7 @@ export class KeptCheckpoints {
       this.#newest(newest);
     }
     const mark = this.#marked();
-    // What was agreed on may have been installed in its place.
+    // The agreed checkpoint may have been installed at the same marker since.
     this.#useless = this.#useless.filter(({ anchor }) => this.agreedAt(anchor) === null);
     const old = mark === null ? (this.#useless.shift() ?? outdated(this.manifests)[0]) : undefined;
     if (mark !== null) this.#run(now, (done) => this.#store.commit({ ...mark, agreed: true }, done));
@@ -103,7 +100,7 @@ export class KeptCheckpoints {
     this.#closed = true;
   }
 
-  /** What is to be marked as agreed on. */
+  /** Returns the manifest that must be marked as agreed, or null. */
   #marked(): Manifest | null {
     const due = this.#due;
     if (due === null) return null;
@@ -128,7 +125,7 @@ export class KeptCheckpoints {
   }
 }
 
-/** All but the newest that is agreed on, the one that was before it, and whatever is newer. */
+/** Returns the checkpoints to delete: all except the two newest agreed ones and any newer ones. */
 export function outdated(manifests: readonly Manifest[]): Manifest[] {
   const agreed = manifests.filter((each) => each.agreed);
   const newest = agreed.at(-1);

@@ -3,21 +3,21 @@ import { hasQuorum, votersOf } from '../engine/quorum.ts';
 import type { OpenMarker } from './checkpoints-in-log.ts';
 import type { Reports } from './reports.ts';
 
-/** How long a leader waits for the others' reports, at most: a share of the time after which a checkpoint is given up. */
+/** The longest time that a leader waits for its followers' reports, as a share of `abandonMs`. */
 const SHARE = 1 / 4;
-/** The same while nothing is agreed on without its own report: what is left has to suffice for cutting its state. */
+/** The share that applies if agreement needs the leader's own report. The remaining time must suffice to chunk its state. */
 const NEEDED_SHARE = 1 / 8;
-/** Once one has reported: so many times as long as that one took, and so many milliseconds, at least. */
+/** After the first report, the wait is limited to `PATIENCE` times as long as that report took, but at least `LEAST_MS`. */
 const PATIENCE = 2;
 const LEAST_MS = 5_000;
 
-/** Followers cut first, those that are there, and the leader last: it has the most to do besides. */
+/** Makes the leader chunk its state after its connected followers, because it is the busiest node. */
 export class LastToCut {
   readonly #abandonMs: number;
   readonly #reports: Pick<Reports, 'get' | 'of'>;
   readonly #self: MemberKey;
   readonly #isBonded: (member: MemberKey) => boolean;
-  /** How long the first of the others took to report that marker. */
+  /** How long the first follower took to report this marker. */
   #first: { readonly marker: Index; readonly tookMs: number } | null = null;
 
   constructor(
@@ -32,7 +32,7 @@ export class LastToCut {
     this.#isBonded = isBonded;
   }
 
-  /** For how many milliseconds more the leader leaves what it captured then alone, unless somebody reports. */
+  /** Returns the remaining milliseconds for which the leader delays a state captured at `since`, unless a report arrives. */
   waitMs({ at, configuration }: OpenMarker, since: number, now: number): number {
     const self = this.#self;
     const reported = this.#reports.of(at.index);
@@ -43,7 +43,7 @@ export class LastToCut {
     }
     const isWaitedFor = (key: MemberKey): boolean => {
       const report = this.#reports.get(key);
-      // One that keeps no checkpoints, or whose machine has failed, has nothing to cut.
+      // A voter that keeps no checkpoints, or whose state machine has failed, will not report.
       const cannot = report !== null && (report.format === 0 || report.failed !== null);
       return key !== self && !reported.has(key) && this.#isBonded(key) && !cannot;
     };

@@ -17,21 +17,21 @@ import type { CheckpointReader, ReadParts } from './checkpoint-reader.ts';
 
 const SECTIONS: readonly string[] = Object.values(StateSection);
 
-/** A checkpoint that was read from the store, every part of it verified. */
+/** A checkpoint that was read from the store and fully verified. */
 export interface Loaded {
   readonly anchor: Anchor;
   readonly root: CheckpointRoot;
-  /** Of all its parts, each as often as it is named. */
+  /** The total size of its parts, counting a part once per reference. */
   readonly bytes: number;
   readonly born: Born;
-  /** The entry that brought the configuration in force at the anchor. */
+  /** The entry that holds the configuration in force at the anchor. */
   readonly configuration: Entry;
   readonly sessions: SessionTable;
   /** The machine's state, to be installed and released. */
   readonly machine: Snapshot;
 }
 
-/** What checkpoints are loaded with. */
+/** The dependencies for loading a checkpoint. */
 export interface LoadParts extends ReadParts {
   readonly machine: Pick<
     SnapshotStateMachine<never, never, unknown>,
@@ -40,12 +40,15 @@ export interface LoadParts extends ReadParts {
 }
 
 /**
- * Reads a checkpoint into a snapshot that can be installed, a table of sessions, and what the group has to know besides.
- * What comes is what was agreed on, to the last byte; nothing but memory is touched.
+ * Reads a checkpoint into an installable snapshot, a session table and the group's metadata. The result is exactly the agreed content, and
+ * nothing on disk changes.
  *
- * Errors: `STORAGE_CORRUPT` if a part is missing or damaged, with its name in `details.part`; `STORAGE_VERSION` if this
- * version cannot read it; `STORAGE_FOREIGN` if it is of another machine; `MACHINE_FAILED` if the machine refuses its
- * items; and those of the store.
+ * Throws the store's errors, and:
+ *
+ * - `STORAGE_CORRUPT` if a part is missing or damaged, with its name in `details.part`;
+ * - `STORAGE_VERSION` if this release cannot read the checkpoint;
+ * - `STORAGE_FOREIGN` if it belongs to another state machine;
+ * - `MACHINE_FAILED` if the state machine rejects its items.
  */
 export function* loadSteps(
   reader: CheckpointReader,
@@ -58,7 +61,7 @@ export function* loadSteps(
     checkReadable(root, machine, reader);
     const born = yield* reader.birth(root);
     const configuration = reader.configuration(root, born);
-    // In the order in which the parts of a checkpoint are fetched: it may be read while they come.
+    // Read the sections in the order in which they are fetched, because loading may overlap with fetching.
     snapshot = emptySnapshot(root, machine, reader);
     yield* reader.items(root, StateSection.machine, appendTo(snapshot, reader));
     const sessions = new SessionTableReader();
@@ -71,7 +74,7 @@ export function* loadSteps(
   }
 }
 
-/** Entry 1, as a checkpoint has it. Errors as those of {@link loadSteps}. */
+/** Reads the genesis entry from a checkpoint. Throws like {@link loadSteps}. */
 export function* birthSteps(reader: CheckpointReader): Steps<Born> {
   try {
     return yield* reader.birth(yield* reader.root());
@@ -80,7 +83,7 @@ export function* birthSteps(reader: CheckpointReader): Steps<Born> {
   }
 }
 
-/** What is not known cannot be taken in, and what is left out would be lost. */
+/** Rejects unknown sections, whose data would otherwise be lost, and other machines or unsupported versions. */
 function checkReadable(
   root: CheckpointRoot,
   machine: LoadParts['machine'],

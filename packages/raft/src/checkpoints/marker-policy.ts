@@ -1,43 +1,42 @@
 import type { Index } from '@smalti/core';
 
-/** When a marker is due. */
+/** The thresholds at which a marker is due. */
 export interface MarkerRules {
   readonly everyBytes: number;
   readonly everyEntries: number;
   readonly everyMs: number;
 }
 
-/** What a leader decides by, while no marker is open: what it has applied, and when. */
+/** The inputs from which a leader schedules the next marker, while none is open. */
 export interface MarkerView {
-  /** The newest marker, 0 if there was none, and group time there. */
+  /** The index of the newest marker, or 0, and its group time. */
   readonly markerIndex: Index;
   readonly markerTime: number;
-  /** The newest entry that can have changed anything. */
+  /** The index of the newest entry that may have changed the state. */
   readonly newsAt: Index;
-  /** Of the log since the newest marker. */
+  /** The size of the log since the newest marker. */
   readonly bytes: number;
   readonly entries: number;
-  /** Somebody would like a checkpoint of this index or a later one; 0 if nobody does. */
+  /** A member has requested a checkpoint at or after this index; 0 if none has. */
   readonly wanted: Index;
-  /** When this leader wrote a marker last, on its monotonic clock; null if it has not. */
+  /** When this leader last wrote a marker, on its monotonic clock; null if never. */
   readonly wroteAt: number | null;
   readonly now: number;
   /** Group time now. */
   readonly groupTime: number;
 }
 
-/** Markers that somebody asks for come this far apart at the least, in milliseconds. */
+/** The minimum interval between requested markers, in milliseconds. */
 export const REQUEST_GAP_MS = 1_000;
 
 /**
- * For how many milliseconds a marker is not due; 0 if it is now, and infinity if only something new can make it due.
+ * Returns the milliseconds until a marker is due: 0 if now, or infinity if only a new entry or request can make it due.
  *
- * Requests are met by what is written anyhow: however many there are at a time, they bring one marker, and those that come
- * while it is open one more.
+ * Requests are coalesced. Any number of concurrent requests cause one marker, and those that arrive while it is open cause one more.
  */
 export function markerIn(rules: MarkerRules, view: MarkerView): number {
   const { markerIndex, newsAt, bytes, entries, wanted } = view;
-  // After nothing but its own entries a checkpoint would be what the last one is, which whoever asks for it has not.
+  // Without changes a new checkpoint would equal the last one, so it is written only for a member that lacks that one.
   if (Math.max(newsAt, wanted) <= markerIndex) return Number.POSITIVE_INFINITY;
   if (newsAt <= markerIndex) return byRequestIn(view);
   if (bytes >= rules.everyBytes || entries >= rules.everyEntries) return 0;

@@ -3,23 +3,23 @@ import type { GroupContext } from '../group/context.ts';
 import type { Driver } from '../group/driver.ts';
 import type { KeptCheckpoints } from './kept-checkpoints.ts';
 
-/** What a pruner works with. */
+/** The dependencies of the pruner. */
 export interface PrunerParts {
   readonly context: Pick<GroupContext, 'applied' | 'fail' | 'wake'>;
   readonly driver: Pick<Driver, 'prune'>;
   readonly log: Pick<GroupLog, 'base'>;
   readonly kept: Pick<KeptCheckpoints, 'newest' | 'before'>;
-  /** Up to where the strategies can do without the log; null if none of them says. */
+  /** Returns the index up to which the sync strategies allow compaction, or null if all abstain. */
   safeToPrune(): Index | null;
 }
 
-/** How often it is looked whether a strategy needs the log no more, in milliseconds. */
+/** The interval at which the strategies are asked again, in milliseconds. */
 const LOOK_MS = 5_000;
 
 /**
- * Cuts the log's beginning when nobody needs it: not the strategies, nor a restart, which begins from the newest checkpoint
- * that is agreed on and on this disk, or the one before if that is damaged, nor followers that are a little behind. If no strategy says that it can do
- * without, nothing goes: then the log is how whoever lacks it catches up.
+ * Compacts the log. It keeps the entries that the sync strategies need, those after the second-newest agreed checkpoint (in case the newest
+ * is damaged), and a tail for slightly lagging followers. If all strategies abstain nothing is compacted, because the log is then the only
+ * way to catch up.
  */
 export class Pruner {
   readonly #keepBytes: number;
@@ -34,7 +34,7 @@ export class Pruner {
     this.#parts = parts;
   }
 
-  /** Pruned up to here, as far as this process knows. */
+  /** The index up to which this process knows the log to be compacted. */
   get through(): Index {
     return Math.max(this.#through, this.#parts.log.base.index) as Index;
   }
@@ -43,18 +43,18 @@ export class Pruner {
     this.#lengths.add(index, bytes);
   }
 
-  /** What is applied goes on from another place. */
+  /** Resets the size estimates after applying has jumped to another index. */
   restart(): void {
     this.#lengths = new LogLengths();
     this.soon();
   }
 
-  /** Something has changed that pruning depends on: it is looked at next time. */
+  /** Makes the next `look` check again. */
   soon(): void {
     this.#next = 0;
   }
 
-  /** @returns for how many milliseconds there is nothing to do unless something happens. */
+  /** @returns the milliseconds until the next check is needed, unless an event comes first. */
   look(now: number): number {
     if (this.#busy) return Number.POSITIVE_INFINITY;
     if (now < this.#next) return this.#next - now;
@@ -69,7 +69,7 @@ export class Pruner {
     return LOOK_MS;
   }
 
-  /** The most that may go, whatever the strategies say. */
+  /** Returns the highest index that may be compacted, whatever the strategies allow. */
   #bound(): Index {
     const { newest: anchor, before } = this.#parts.kept;
     if (anchor === null || before === null) return 0 as Index;
@@ -81,7 +81,7 @@ export class Pruner {
     this.#busy = true;
     this.#parts.driver.prune(through, (error) => {
       this.#busy = false;
-      // What a full disk refuses is asked for again.
+      // If the disk is full, a later `look` retries.
       if (error === null) {
         this.#through = through;
         this.#lengths.forget(through);
@@ -91,11 +91,11 @@ export class Pruner {
   }
 }
 
-/** Bytes between two entries whose places are remembered, and the most of them: then every other one is forgotten. */
+/** The initial bytes between samples, and the maximum number of samples. Beyond that, every second sample is dropped. */
 const APART = 64 * 1024;
 const MOST = 1024;
 
-/** How many bytes of log lie between applied entries, roughly: every now and then the place of one is remembered. */
+/** Estimates the bytes of log between applied entries, by sampling their offsets. */
 export class LogLengths {
   #marks: { readonly index: Index; readonly total: number }[] = [];
   #total = 0;
@@ -110,16 +110,16 @@ export class LogLengths {
     this.#total += bytes;
   }
 
-  /** An index with at least so many bytes between it and `index`: the latest that is known, 0 if none is. */
+  /** Returns the latest sampled index that is at least `bytes` before `index`, or 0. */
   before(index: Index, bytes: number): Index {
     if (bytes === 0) return index;
-    // Of the mark before the index: what lies between them is kept besides.
+    // Measure from the sample before `index`. The entries between the two are kept in addition.
     const end = this.#marks.findLast((mark) => mark.index <= index);
     if (end === undefined) return 0 as Index;
     return this.#marks.findLast((mark) => mark.total <= end.total - bytes)?.index ?? (0 as Index);
   }
 
-  /** What lies before that is of no interest any more. */
+  /** Drops the samples before `index`. */
   forget(index: Index): void {
     this.#marks = this.#marks.filter((mark) => mark.index >= index);
   }

@@ -4,34 +4,34 @@ import type { GroupContext } from '../group/context.ts';
 import type { Driver } from '../group/driver.ts';
 import type { SkipsInLog } from '../machine/skips-in-log.ts';
 
-/** What a quarantine works with. */
+/** The dependencies of the quarantine. */
 export interface QuarantineParts {
   readonly context: Pick<GroupContext, 'consensus' | 'note' | 'fail'>;
   readonly driver: Pick<Driver, 'repair'>;
-  /** What the log says though it cannot be applied. */
+  /** Provides agreed checkpoints from entries that cannot be applied yet. */
   readonly skipsInLog: Pick<SkipsInLog, 'newestAgreed'>;
-  /** Nothing is read or executed here any more, and this node leads no more, while replication and votes go on; with null, it is again. */
+  /** Stops reads, commands and leadership on this node, while replication and voting continue. Null resumes them. */
   enter(why: Distrust | null): void;
 }
 
-/** How often a repair that has not come about is asked for, in milliseconds. */
+/** The interval at which a repair is requested again, in milliseconds. */
 const REPAIR_MS = 5_000;
 
 /**
- * What a node does whose state is another than the majority's: it answers nothing out of it, and asks for a repair.
+ * Handles a state that differs from the majority's: the node stops answering from it and requests a repair.
  *
- * None of this has to survive a restart. That begins from a checkpoint that is agreed on, or from the first entry, and
- * applies what follows, so its state is the agreed one; if it is not, then the same marker shows it again.
+ * The quarantine need not survive a restart. A restart replays the log from an agreed checkpoint or from the first entry, which should give
+ * the agreed state. If it does not, the same marker reveals that again.
  */
 export class Quarantine {
   readonly #span: number;
   readonly #parts: QuarantineParts;
   #why: SmaltiError | null = null;
-  /** Checkpoints that were agreed on since the state was found to be another; null if it never was. */
+  /** The number of checkpoints agreed since the last divergence; null if there was none. */
   #since: number | null = null;
-  /** The marker of the last that was counted. */
+  /** The marker of the last checkpoint counted. */
   #counted = 0 as Index;
-  /** What this node was to begin with, and could not. */
+  /** The checkpoint that this node failed to load at startup. */
   #lacking: Anchor | null = null;
   #next = 0;
   #refused = '';
@@ -41,19 +41,19 @@ export class Quarantine {
     this.#parts = parts;
   }
 
-  /** Why nothing is answered out of the state, or null. */
+  /** The reason for the quarantine, or null. */
   get why(): SmaltiError | null {
     return this.#why;
   }
 
-  /** A checkpoint of that marker was agreed on. After an install that is told of some of them once more. */
+  /** Counts an agreed checkpoint. Outcomes that are applied again after an install are ignored. */
   agreed({ index }: Cursor): void {
     if (index <= this.#counted) return;
     this.#counted = index;
     if (this.#since !== null) this.#since += 1;
   }
 
-  /** At that marker the majority's state is another than this node's. */
+  /** Handles a divergence from the agreed root at this marker. */
   diverged(agreed: Anchor, own: PartName): void {
     if (this.#why !== null) return;
     if (this.#since !== null && this.#since <= this.#span) {
@@ -69,7 +69,7 @@ export class Quarantine {
     this.#enter({ at: agreed.at, damage: null });
   }
 
-  /** There is no state to begin with: that checkpoint cannot be read, and is to be installed again, or a younger one. */
+  /** Handles a start without state. The unreadable checkpoint, or a newer one, must be installed. */
   lacks(anchor: Anchor, damage: SmaltiError): void {
     this.#lacking = anchor;
     this.#enter({ at: anchor.at, damage });
@@ -81,7 +81,7 @@ export class Quarantine {
     this.#parts.enter(why);
   }
 
-  /** The state was replaced by one that is agreed on. */
+  /** Ends the quarantine after an agreed checkpoint has replaced the state. */
   replaced(): void {
     if (this.#why === null) return;
     this.#why = null;
@@ -90,14 +90,14 @@ export class Quarantine {
     this.#parts.enter(null);
   }
 
-  /** @returns for how many milliseconds there is nothing to do unless something happens. */
+  /** @returns the milliseconds until the next check is needed, unless an event comes first. */
   look(now: number, agreed: Anchor | null): number {
     if (this.#why === null || (agreed ?? this.#lacking) === null) return Number.POSITIVE_INFINITY;
     if (now < this.#next) return this.#next - now;
     const anchor = agreed ?? this.#parts.skipsInLog.newestAgreed ?? this.#lacking;
     if (anchor === null) return Number.POSITIVE_INFINITY;
     this.#next = now + REPAIR_MS;
-    // Nobody else may have been able to lead before.
+    // Try again to hand over leadership, in case no successor was ready before.
     this.#parts.context.consensus.transfer(null);
     const refusal = this.#parts.driver.repair(anchor) ?? '';
     if (refusal !== '' && refusal !== this.#refused)

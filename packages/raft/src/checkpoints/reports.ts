@@ -18,18 +18,18 @@ function isSameFailure(a: EntryName | null, b: EntryName | null): boolean {
   return a === null || b === null ? a === b : sameEntry(a, b);
 }
 
-/** What a member has told, and whether that was over the bond that there is now. */
+/** A member's report, and whether it arrived over the current bond. */
 interface Told {
   readonly report: CheckpointReport;
   isPresent: boolean;
 }
 
 /**
- * What members tell their leader of themselves: what they can write and have cut, which version of the machine they know,
- * and where theirs has failed.
+ * The reports that members send to their leader: the supported checkpoint format, the computed root, the supported machine version and any
+ * state machine failure.
  *
- * A report is a state and no event: said in each new term and over each new bond, when it changes, and again and again
- * while something is to come of it. So nothing that is lost on the way is lost for good.
+ * A report describes a state, not an event. It is sent in each new term, on each new bond, on every change, and repeatedly while it awaits
+ * an outcome, so a lost message does no harm.
  */
 export class Reports {
   readonly #context: Pick<GroupContext, 'consensus' | 'send' | 'wake'>;
@@ -38,33 +38,33 @@ export class Reports {
   #said: CheckpointReport | null = null;
   #term = 0;
   #next = 0;
-  /** At a leader: what members have told in the term in which it leads; its own report is among them. */
+  /** Leader only: the reports received in the current term, including its own. */
   readonly #told = new Map<MemberKey, Told>();
   #ledIn = 0;
 
-  /** @param everyMs how often what may have been lost is said again, in milliseconds. */
+  /** @param everyMs the interval at which a report is repeated, in milliseconds. */
   constructor(context: Pick<GroupContext, 'consensus' | 'send' | 'wake'>, everyMs: number) {
     this.#context = context;
     this.#everyMs = everyMs;
   }
 
-  /** Another bond with that member begins. */
+  /** Handles a new bond with the member. */
   bonded(member: MemberKey): void {
     if (member === this.#to) this.#said = null;
     this.unbonded(member);
   }
 
-  /** It may come back with another program. */
+  /** Marks the member's report as outdated, because it may return with another program. */
   unbonded(member: MemberKey): void {
     const told = this.#told.get(member);
     if (told !== undefined) told.isPresent = false;
     this.#context.wake();
   }
 
-  /** Tells the leader. @returns for how many milliseconds there is nothing to say. */
+  /** Sends the report to the leader if necessary. @returns the milliseconds until it must be sent again. */
   tell(now: number, report: CheckpointReport): number {
     const { leader, term } = this.#context.consensus;
-    // Whoever leads again, in another term, has forgotten what it was told in the one before.
+    // A leader that is re-elected has dropped the reports of its previous term.
     if (leader !== this.#to || term !== this.#term) this.#said = null;
     this.#to = leader;
     this.#term = term;
@@ -79,38 +79,38 @@ export class Reports {
     return isSent && !lasts ? Number.POSITIVE_INFINITY : this.#everyMs;
   }
 
-  /** A member tells this node, which matters only if it leads. */
+  /** Receives a member's report, which is ignored unless this node leads. */
   received(from: MemberKey, report: CheckpointReport): void {
     if (!this.#context.consensus.leads) return;
     this.keep(from, report);
     this.#context.wake();
   }
 
-  /** At a leader: that is what a member has told last, or this node itself. */
+  /** Leader only: stores the latest report of a member, or of this node. */
   keep(from: MemberKey, report: CheckpointReport): void {
     this.#forgetOtherTerms();
     this.#told.set(from, { report, isPresent: true });
   }
 
-  /** What it said is of no interest any more. */
+  /** Drops a member's report. */
   forget(member: MemberKey): void {
     this.#told.delete(member);
   }
 
-  /** What that member has told last. */
+  /** Returns a member's latest report. */
   get(member: MemberKey): CheckpointReport | null {
     this.#forgetOtherTerms();
     return this.#told.get(member)?.report ?? null;
   }
 
-  /** The same, if it has said so over the bond that it has now: before that it may have had another program. */
+  /** Returns a member's latest report if it arrived over the current bond. An older one may come from another program. */
   present(member: MemberKey): CheckpointReport | null {
     this.#forgetOtherTerms();
     const told = this.#told.get(member);
     return told?.isPresent === true ? told.report : null;
   }
 
-  /** The roots that were reported of that marker. */
+  /** Returns the roots reported for this marker. */
   of(marker: Index): ReadonlyMap<MemberKey, PartName> {
     this.#forgetOtherTerms();
     const roots = new Map<MemberKey, PartName>();
@@ -120,7 +120,7 @@ export class Reports {
     return roots;
   }
 
-  /** The latest index of which somebody would like a checkpoint. */
+  /** The highest index for which a member has requested a checkpoint. */
   get wanted(): Index {
     this.#forgetOtherTerms();
     let wanted = 0 as Index;
@@ -128,7 +128,7 @@ export class Reports {
     return wanted;
   }
 
-  /** What was told in another term may not be so any more: it is told again in this one. */
+  /** Drops the reports of earlier terms, which may be outdated. Members send them again. */
   #forgetOtherTerms(): void {
     const { term } = this.#context.consensus;
     if (this.#ledIn !== term) this.#told.clear();

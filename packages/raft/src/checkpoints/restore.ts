@@ -17,25 +17,25 @@ import { type Born, openBirth } from '../founding/birth.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import { birthSteps, type Loaded, type LoadParts, loadSteps } from './load.ts';
 
-/** What a replica begins with. */
+/** The state from which a replica starts. */
 export type Restored =
-  /** The log holds all there ever was: the machine begins empty. */
+  /** The log is complete, and the state machine starts empty. */
   | { readonly type: 'log' }
   /** A checkpoint, and the log after it. */
   | { readonly type: 'checkpoint'; readonly loaded: Loaded }
   /**
-   * The log was cut, and what it was cut for cannot be read. The node replicates and votes, applies nothing, and
-   * installs the anchor again, of which others have the parts.
+   * The log was compacted, and no checkpoint that covers the gap is readable. The node replicates and votes, but applies nothing until it
+   * has fetched the anchor from its peers.
    */
   | { readonly type: 'needs-state'; readonly born: Born; readonly anchor: Anchor; readonly why: SmaltiError };
 
-/** Entry 1, where a checkpoint has it; else null. */
+/** Returns the genesis entry if the restore provided it, or null. */
 export function bornOf(restored: Restored): Born | null {
   if (restored.type === 'checkpoint') return restored.loaded.born;
   return restored.type === 'needs-state' ? restored.born : null;
 }
 
-/** Group time of the last entry of a log, which the birth or the checkpoint may be. */
+/** Reads the group time of the log's last entry, which may be the genesis entry or the checkpoint's marker. */
 export function lastStampOf(
   log: GroupLog,
   restored: Restored,
@@ -49,23 +49,22 @@ export function lastStampOf(
   else log.read(last.index, last.index, 1, (error, entries) => done(error, entries?.[0]?.stamp ?? time));
 }
 
-/** What a restart has at hand. */
+/** The dependencies of a restore. */
 export interface RestoreParts extends Omit<LoadParts, 'store'> {
   readonly store: SnapshotStore;
   readonly log: GroupLog;
-  /** Entry 1 of groups that this node has joined, as it has kept them. */
+  /** The stored genesis entries of the groups that this node has joined. */
   readonly births: readonly Uint8Array[];
   readonly note: (text: string) => void;
 }
 
 /**
- * Finds what a replica begins with, before it takes part in anything: the newest agreed checkpoint from which the log
- * goes on. If a checkpoint was installed and the log does not begin there yet, the install is finished. Called once, when
- * the log is open.
+ * Loads a replica's initial state: the newest agreed checkpoint at or after the log's base. An interrupted install is completed. Called
+ * once, after the log is opened and before the node takes part.
  *
- * Errors: those of the stores, `STORAGE_CORRUPT` if the log was cut and no checkpoint says what was before it,
- * `STORAGE_VERSION`, `STORAGE_FOREIGN`, `MACHINE_FAILED` if the newest one is whole and cannot be taken in. Then nothing
- * was touched.
+ * Fails with the stores' errors; with `STORAGE_CORRUPT` if the log was compacted and no checkpoint covers the gap; or with
+ * `STORAGE_VERSION`, `STORAGE_FOREIGN` or `MACHINE_FAILED` if the newest checkpoint is intact but cannot be loaded. Nothing has been
+ * changed then.
  */
 export function restore(parts: RestoreParts, done: StoreCallback<Restored>): void {
   run(restoreSteps(parts), (error, restored) =>
@@ -75,7 +74,7 @@ export function restore(parts: RestoreParts, done: StoreCallback<Restored>): voi
 
 function* restoreSteps(parts: RestoreParts): Steps<Restored> {
   const { log, store } = parts;
-  // Before its birth a node has nothing that a checkpoint could be a part of.
+  // Before bootstrap a node cannot have a checkpoint.
   if (log.last.index === 0) return { type: 'log' };
   const agreed = store.manifests().filter(({ agreed, anchor }) => agreed && anchor.index >= log.base.index);
   let damage: SmaltiError | null = null;
@@ -105,8 +104,8 @@ function* restoreSteps(parts: RestoreParts): Steps<Restored> {
 }
 
 /**
- * All checkpoints share the one part that says how the cluster was born, so damage of it damages all of them. It is made again of
- * entry 1, which the log has, or the node has kept: the only voter has nobody to get it from.
+ * Loads a checkpoint, and rebuilds its genesis part if that is damaged. All checkpoints share this part, and a sole voter has no peer to
+ * fetch it from. It is rebuilt from entry 1 in the log or in the node's record.
  */
 function* loadOrMend(parts: RestoreParts, anchor: Anchor): Steps<Loaded> {
   const load = (): Steps<Loaded> => loadSteps(readerOf(parts, anchor), anchor, parts.machine);
@@ -119,7 +118,7 @@ function* loadOrMend(parts: RestoreParts, anchor: Anchor): Steps<Loaded> {
   return yield* load();
 }
 
-/** @returns false if it stays as it was: another part is damaged, entry 1 is not known from elsewhere, or there is no room. */
+/** @returns false if nothing was repaired: another part is damaged, entry 1 is unavailable, or the disk is full. */
 function* putBirth(parts: RestoreParts, anchor: Anchor, damaged: unknown): Steps<boolean> {
   const born = keptBirth(parts);
   if (born === null) return false;
@@ -140,7 +139,7 @@ function* putBirth(parts: RestoreParts, anchor: Anchor, damaged: unknown): Steps
   }
 }
 
-/** What is wrong with a checkpoint of another cluster, which would take the place of this one's log; null if it is not. */
+/** Returns an error if the checkpoint belongs to another cluster, since it would replace this cluster's log. Otherwise returns null. */
 function strangeness({ configurations }: GroupLog, { at }: Anchor, born: Born): SmaltiError | null {
   if (configurations.every((entry) => born.framer.verify(entry))) return null;
   const { cluster } = born.genesis;
@@ -150,15 +149,12 @@ function strangeness({ configurations }: GroupLog, { at }: Anchor, born: Born): 
   return new SmaltiError('STORAGE_FOREIGN', text, { details: { found: cluster } });
 }
 
-/**
- * The log makes up for them: at their markers they are cut anew. Until then nothing may be pruned on the strength of what
- * cannot be read.
- */
+/** Deletes damaged checkpoints, so that they cannot justify compaction. They are recomputed when their markers are replayed. */
 function* forget(store: SnapshotStore, damaged: readonly Manifest[]): Steps<void> {
   for (const { anchor } of damaged) yield* call<void>((done) => store.drop(anchor, done));
 }
 
-/** The log is cut, and no agreed checkpoint can be read that it goes on from. */
+/** Handles a compacted log for which no agreed checkpoint is readable. */
 function* needsState(parts: RestoreParts, damage: SmaltiError | null): Steps<Restored> {
   const manifests = [...parts.store.manifests()].reverse();
   const newest = manifests.find(({ agreed }) => agreed);
@@ -176,7 +172,7 @@ function* needsState(parts: RestoreParts, damage: SmaltiError | null): Steps<Res
   return { type: 'needs-state', born, anchor: anchorOf(newest), why };
 }
 
-/** Entry 1, from wherever it can still be read. Checkpoints are asked first: only they tell that they are another cluster's. */
+/** Finds entry 1 in any readable source. Checkpoints come first, because only they reveal that they belong to another cluster. */
 function* findBirth(parts: RestoreParts, manifests: readonly Manifest[]): Steps<Born | null> {
   for (const manifest of manifests) {
     try {
@@ -188,7 +184,7 @@ function* findBirth(parts: RestoreParts, manifests: readonly Manifest[]): Steps<
   return keptBirth(parts);
 }
 
-/** Entry 1 of this log, from elsewhere than checkpoints; null if it is nowhere. */
+/** Returns entry 1 from the log or the node's record, or null. */
 function keptBirth({ log: { configurations }, births, hasher }: RestoreParts): Born | null {
   const [first] = configurations;
   if (first?.index === 1) return openBirth(first.frame, hasher);
@@ -196,22 +192,22 @@ function keptBirth({ log: { configurations }, births, hasher }: RestoreParts): B
   for (const frame of births) {
     try {
       const born = openBirth(frame, hasher);
-      // Each group of this node is a cluster of its own, whose entries no other can verify.
+      // Each group on this node is a separate cluster, so only the right genesis entry verifies this log.
       if (configurations.every((entry) => born.framer.verify(entry))) return born;
     } catch (error) {
-      // Of another group, by a later release.
+      // This genesis entry belongs to another group, and was written by a later release.
       if (!(error instanceof DecodeError)) throw error;
     }
   }
   return null;
 }
 
-/** Lets the log begin at the anchor, if it does not go on from there, and know that the anchor is committed. */
+/** Resets the log to the anchor unless it already holds that entry, and records that the anchor is committed. */
 function* joinLog(log: GroupLog, { anchor: { at }, configuration }: Loaded): Steps<void> {
   const { hardState } = log;
   const holds = log.termAt(at.index) === at.term;
   if (holds && hardState.commit >= at.index) return;
-  // A vote is of its term: it counts in no other.
+  // A vote is valid only in its own term.
   const isBehind = hardState.term < at.term;
   const state = {
     term: Math.max(hardState.term, at.term) as Term,
@@ -223,7 +219,7 @@ function* joinLog(log: GroupLog, { anchor: { at }, configuration }: Loaded): Ste
     yield* call<void>((done) => log.resetTo(at, state, configuration, done));
     return;
   }
-  // It is a lower bound: a full disk need not keep a node from starting.
+  // The stored commit index is only a lower bound, so a full disk need not prevent the start.
   yield* call<void>((done) => {
     log.write({ hardState: state }, (error) =>
       done(error?.code === 'STORAGE_FULL' ? null : error, undefined),

@@ -5,28 +5,28 @@ import { appendBytesFor } from './ration.ts';
 import { MAX_TERM_ROWS } from './term-table.ts';
 
 /*
- * The catch-up gate, as a leader. A follower that lacks committed entries which are not in memory any more is asked to
- * fetch them from whoever has them. What comes after them is sent as usual, so that nobody's commit ever waits for a
- * session that waits for a commit. A follower that lacks what this log begins after gets there by a checkpoint.
+ * The leader's side of catching up. A follower that lacks committed entries which are no longer in memory is asked to fetch them from any
+ * peer. Later entries are replicated as usual, so a commit never waits for a sync session that is itself waiting for a commit. A follower
+ * that is behind this log's base needs a checkpoint.
  */
 
 /**
- * Asks a follower to fetch what is committed and not at hand. The first thing to send it is such an entry.
+ * Asks a follower to fetch committed entries. Called when the next entry for it is committed and not in memory.
  *
- * @param anchored that it was found to lack what our log begins after: it is told of what follows the checkpoint.
+ * @param anchored true if the follower is known to be behind our log's base. The term table then starts at the checkpoint.
  */
 export function sendCatchUp(core: Core, to: MemberKey, progress: Progress, anchored = false): void {
   const { log } = core;
   const anchor = tellable(core);
   const holdsBase = progress.match >= log.base.index;
   const bridge = anchored && !holdsBase ? anchor : null;
-  // What it is known to have: its commit at least. Below our base nothing can be told.
+  // The table starts at the follower's match index, which is at least its commit index. Terms below our base are unknown.
   const since = bridge?.at ?? cursorAt(core, Math.max(progress.match, log.base.index) as Index);
   const { rows, through } = log.termRows((since.index + 1) as Index, MAX_TERM_ROWS);
-  // Whatever comes after the end of our log is of this term.
+  // Any entry after the end of our log will be of this term.
   if (rows.length === 0) rows.push({ first: (since.index + 1) as Index, term: core.term });
   const most = Math.min(core.commit, through ?? Number.POSITIVE_INFINITY);
-  // It does not go back, and is not before a checkpoint that has to be installed.
+  // The target never moves back, and is never before a checkpoint that must be installed.
   const least = Math.max(progress.catchUp?.position ?? 0, holdsBase ? 0 : (anchor?.at.index ?? 0));
   const reached = Math.min(most, Math.max(log.windowFirst - 1, least)) as Index;
   const position = cursorAt(core, reached);
@@ -53,7 +53,7 @@ export function sendCatchUp(core: Core, to: MemberKey, progress: Progress, ancho
   });
 }
 
-/** The checkpoint of which others are told: one that our log goes on from. */
+/** Returns the checkpoint to announce, which must be committed and continued by our log. */
 function tellable(core: Core): Anchor | null {
   const { anchor } = core;
   if (anchor === null || anchor.at.index > core.commit) return null;
@@ -61,8 +61,8 @@ function tellable(core: Core): Anchor | null {
 }
 
 /**
- * True if a refusal shows that the follower lacks what our log begins after, so that no entry of ours can follow what it
- * has; once for each request, as more would be asked as fast as it answers.
+ * Returns true if a rejection shows that the follower is behind our log's base, so that none of our entries can follow its log. It does so
+ * only once per request; otherwise every reply would trigger a new one.
  */
 export function lacksBase(core: Core, progress: Progress, refused: Index, session: number): boolean {
   const { catchUp } = progress;
@@ -78,15 +78,12 @@ function cursorAt(core: Core, index: Index): Cursor {
   return { index, term };
 }
 
-/**
- * A follower that was asked to catch up says what it works on. True if it is to be left alone: it has not told yet
- * that it is done.
- */
+/** Handles the session ticket in a follower's reply. Returns true while the follower is still catching up. */
 export function settleCatchUp(progress: Progress, session: number): boolean {
   const { catchUp } = progress;
   if (progress.mode !== 'catch-up' || catchUp === null) return false;
   if (session === catchUp.ticket || progress.match < catchUp.position) return true;
-  // What was streamed meanwhile is there, or a heartbeat shows that it is not.
+  // The follower has the entries streamed in the meantime, or a heartbeat reply will show that it lacks them.
   progress.mode = 'replicate';
   progress.catchUp = null;
   return false;

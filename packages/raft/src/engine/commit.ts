@@ -4,8 +4,8 @@ import { endDoubt } from './doubt.ts';
 import { quorumIndex } from './quorum.ts';
 
 /**
- * Raft §5.4.2: a leader commits what a majority of the configured voters has on disk, if the last of it is of its own
- * term. Never beyond its own disk, so that what a node has applied is always in its own log too. Called by leaders alone.
+ * Raft §5.4.2: a leader commits the index that a quorum has on disk, if that entry is of its own term. It never commits beyond its own
+ * disk, so every applied entry is in the local log. Only leaders call this.
  */
 export function advanceCommit(core: Core): void {
   const { self } = core.options;
@@ -15,11 +15,11 @@ export function advanceCommit(core: Core): void {
   const reached = Math.min(quorumIndex(core.log.configuration, matchOf), durable) as Index;
   if (reached < core.termStart || reached <= core.commit) return;
   setCommit(core, reached);
-  // What this term began with is committed: whatever we may have forgotten, we hold all that counts.
+  // An entry of this term is committed, so our log holds every committed entry, whatever we lost earlier.
   if (core.doubt) endDoubt(core);
 }
 
-/** As a follower: what the leader has committed, as far as we have verified it and have it on disk. */
+/** Advances a follower's commit index to the leader's, as far as its log is verified and on disk. */
 export function followCommit(core: Core): void {
   const index = Math.min(core.told, core.verified, core.disk.durable) as Index;
   raiseCommit(core, index);
@@ -34,14 +34,14 @@ export function followCommit(core: Core): void {
   }
 }
 
-/** Up to there everything is known to be committed, and on this node's disk. */
+/** Raises the commit index. Entries up to `index` must be committed and on this node's disk. */
 export function raiseCommit(core: Core, index: Index): void {
   if (index > core.commit) setCommit(core, index);
 }
 
 function setCommit(core: Core, index: Index): void {
   core.commit = index;
-  // What has left the window is committed late: then the time of something a little older has to do.
+  // If the entry has already left the in-memory window, the previous, slightly older stamp is kept.
   core.committedStamp = Math.max(core.committedStamp, core.log.get(index)?.stamp ?? 0);
   core.effects.push({ type: 'commit', index });
 }

@@ -1,57 +1,57 @@
 import type { Anchor, Configuration, Cursor, Entry, Index, MemberKey, Term } from '@smalti/core';
 import type { TermTable } from './term-table.ts';
 
-// Parts of an engine's state; the functions that change them are in files of their own.
+// Parts of the engine's state. The functions that change them are in other files.
 
-/** What the leader sent during a session: entries that begin right after `after`. */
+/** Entries from the leader that are buffered during a sync session. They start right after `after`. */
 interface Kept {
   readonly after: Cursor;
   entries: Entry[];
-  /** What they cost in memory. */
+  /** Their size in memory. */
   bytes: number;
 }
 
-/** A follower that catches up, or whose state is repaired. */
+/** The sync session of a follower that is catching up or repairing its state. */
 export interface Session {
-  /** Counts the sessions of this engine: a request under another number is refused. */
+  /** Numbers this engine's sessions. A request with another epoch is refused. */
   readonly epoch: number;
-  /** The leader's name for what it asked for; 0 once that leader is gone. */
+  /** The leader's id for its catch-up request; 0 once that leader is gone. */
   ticket: number;
-  /** In which the table was given. Only that leader's word on commits raises the ceiling. */
+  /** The term in which the table was received. Only that term's leader can raise the ceiling. */
   term: Term;
   table: TermTable;
-  /** Where the newest leader's table begins: what comes before it is not in that leader's log. */
+  /** The start of the newest leader's table. That leader's log does not hold earlier entries. */
   since: Index;
   ceiling: Index;
   position: Cursor;
-  /** Our log holds what is committed, up to here. */
+  /** Our log is known to hold the committed entries up to here. */
   end: Cursor;
   kept: Kept | null;
-  /** Checkpoints that may be installed, the youngest last. */
+  /** The checkpoints that may be installed, oldest first. */
   anchors: readonly Anchor[];
-  /** The state is damaged, whatever the log holds: true until a checkpoint is installed. */
+  /** True while the state is damaged, whatever the log holds. Installing a checkpoint clears it. */
   repairs: boolean;
-  /** A leader says that entries are missing. If not, the session only repairs, and the end of the log is replication's. */
+  /** True if a leader reported missing entries. Otherwise the session only repairs the state, and replication owns the end of the log. */
   lacks: boolean;
 }
 
-/** What this node knows of group time: it was `time` when the monotonic clock was `at`. */
+/** A reference point for group time, which was `time` when the monotonic clock read `at`. */
 export interface Pace {
   readonly time: number;
   readonly at: number;
 }
 
-/** What the wall clocks of others say. All are less this node's monotonic clock, so that they go on by themselves. */
+/** The known wall clocks. Each is stored as an offset from this node's monotonic clock, so it advances without updates. */
 export interface Clocks {
-  /** Those of peers, since the last election here; null if the peer tells none, as those of older releases. */
+  /** The peers' clocks since this node's last election. Null for a peer that sends none, as older releases do. */
   readonly peers: Map<MemberKey, number | null>;
-  /** This node's own, at its last step as a leader. */
+  /** This node's clock at its last step as leader. */
   own: number;
-  /** What a majority has reached, and by what it was found. */
+  /** The cached offset that a majority has reached, with the inputs from which it was computed. */
   majority: { readonly ahead: number; readonly own: number; readonly of: Configuration } | null;
-  /** When the others were last asked because this clock is ahead. */
+  /** When the peers' clocks were last requested because this node's is ahead. */
   askedAt: number;
-  /** When this node last heard from a leader, or told as one, what group time is. */
+  /** When this node last received group time from a leader, or announced it as leader. */
   toldAt: number;
 }
 
@@ -60,35 +60,35 @@ export function newClocks(): Clocks {
   return { peers: new Map(), own: 0, majority: null, askedAt: never, toldAt: never };
 }
 
-/** What a leader holds that answers reads by itself. */
+/** A leader lease, which allows reads without a heartbeat round. */
 export interface Lease {
-  /** When the newest round began that a quorum has answered. */
+  /** The start of the newest round that a quorum has answered. */
   readonly since: number;
-  /** The quorum was one of this. */
+  /** The configuration of that quorum. */
   readonly configuration: Configuration;
   readonly term: Term;
 }
 
-/** All that was acknowledged anywhere before `at` is at or before `index`. */
+/** Every write that was acknowledged anywhere before time `at` has an index of at most `index`. */
 export interface Fresh {
-  /** In the time of the engine's `now`, in milliseconds. */
+  /** Milliseconds on the engine's monotonic clock. */
   readonly at: number;
   readonly index: Index;
 }
 
-/** How old the state may be, as far as is known, and what is on its way to be known. */
+/** The data from which a node bounds the staleness of its state; see `freshness.ts`. */
 export interface Freshness {
-  /** The newest that is known, of whatever term. */
+  /** The newest known bound, from any term. */
   newest: Fresh | null;
-  /** In which the rounds were counted that follow. */
+  /** The term to which the rounds below belong. */
   term: Term;
-  /** As a leader: rounds that no quorum has answered. */
+  /** Leader only: the rounds that no quorum has answered yet. */
   begun: { readonly round: number; readonly at: number; readonly index: Index }[];
-  /** As a leader: the newest round that a quorum has answered, begun with an entry of this term committed; or 0. */
+  /** Leader only: the newest round that a quorum answered and that began after a commit in this term; or 0. */
   confirmed: number;
-  /** As a follower: when each of the last rounds was answered first. */
+  /** Follower only: when this node first answered each recent round. */
   answered: { readonly round: number; readonly at: number }[];
-  /** As a follower: when the answer was given that came before that round began. */
+  /** Follower only: for each round, when this node sent a reply that the leader had before the round began. */
   since: { readonly round: number; readonly at: number }[];
 }
 

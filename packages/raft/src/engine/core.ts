@@ -24,36 +24,36 @@ import type { Append, Message } from './messages.ts';
 import type { Progress } from './progress.ts';
 import { isVoter } from './quorum.ts';
 
-/** Times, in milliseconds, and bounds of one engine. */
+/** The timeouts, in milliseconds, and limits of one engine. */
 export interface EngineOptions {
   readonly self: MemberKey;
   readonly framer: Framer;
-  /** Draws the election timeouts. */
+  /** Seeds the random election timeouts. */
   readonly seed: number;
   readonly heartbeatMs: number;
   readonly electionMinMs: number;
   readonly electionMaxMs: number;
   readonly diskStallMs: number;
-  /** For how long after a round of heartbeats began its quorum keeps others from leading; 0: nothing rests on that. */
+  /** How long a leader lease lasts from the start of a confirmed heartbeat round; 0 disables leases. */
   readonly leaseMs: number;
   readonly maxAppendBytes: number;
-  /** Sent to one follower and not acknowledged; and kept, as a follower, during a session. */
+  /** Limits the unacknowledged bytes per follower, and the bytes that a follower buffers during a sync session. */
   readonly maxInflightBytes: number;
   readonly windowBytes: number;
   /**
-   * As a leader: for how long a new commit index waits for entries that it can go with, unless somebody on the follower waits for it.
-   * Default 0: it is told at once.
+   * How long a leader delays a new commit index so that it can travel with entries, unless a caller on the follower is waiting for it.
+   * Default 0: it is sent immediately.
    */
   readonly commitDelayMs?: number;
-  /** It waits three times as long before it campaigns. */
+  /** Triples the election timeout. */
   readonly reluctant?: boolean;
-  /** For how long after its start its votes are doubtful while a voter is not bonded yet. Default 0: not at all. */
+  /** For this long after the start, this node's votes are doubtful while any voter is not connected. Default 0. */
   readonly awaitVotersMs?: number;
-  /** Nobody else can lead, or know of more: it campaigns at once. */
+  /** True if no other node can lead or have a longer log. The node then campaigns immediately. */
   readonly isAlone?: boolean;
 }
 
-/** What recovery found: what is on disk. */
+/** The state that was recovered from disk. */
 export interface Recovered {
   readonly hardState: HardState;
   readonly shape: LogShape;
@@ -61,28 +61,25 @@ export interface Recovered {
   readonly lastStamp: number;
 }
 
-/** A write that was asked for and has not completed. */
+/** A write that was submitted and has not completed. */
 export interface PendingWrite {
   readonly seq: number;
-  /** The last entry of it, or 0. */
+  /** The index of its last entry, or 0. */
   readonly last: Index;
-  /** It vouches for its entries up to here alone: lowered by each cut made since it was asked for. */
+  /** Its completion proves durability only up to this index. Every later truncation lowers it. */
   vouches: Index;
   readonly at: number;
-  /** It makes that the base of the log, which is known to be committed; 0 if it does not. */
+  /** The committed index that this write makes the log's base, or 0. */
   readonly installs: Index;
 }
 
-/** Strong reads that wait for a round of confirmation, at a leader. */
+/** A strong read that waits on the leader for a confirming heartbeat round. */
 export interface WaitingRead {
   readonly from: MemberKey;
   readonly id: number;
 }
 
-/**
- * The state of an engine, shared by the modules that each keep one duty of it. Only functions of this folder change
- * it, and only within a step.
- */
+/** The state of an engine, shared by the modules in this folder. Only they change it, and only during a step. */
 export interface Core {
   readonly options: EngineOptions;
   readonly random: SeededRandom;
@@ -91,32 +88,32 @@ export interface Core {
   effects: Effect[];
 
   log: EngineLog;
-  /** The newest checkpoint that is whole on this node's disk and whose root is agreed. */
+  /** The newest agreed checkpoint that is completely stored on this node. */
   anchor: Anchor | null;
   term: Term;
   vote: MemberKey | null;
   doubt: boolean;
-  /** Peers that remember more of this node's data than there is, while it is in doubt. */
+  /** While this node is in doubt: the peers that reported a rollback of its data directory. */
   readonly witnesses: Set<MemberKey>;
-  /** Until then this node's votes are doubtful while a voter is not bonded yet. */
+  /** Until this time, this node's votes are doubtful while any voter is not connected. */
   readonly awaitsVotersUntil: number;
   commit: Index;
   lastStamp: number;
   pace: Pace;
   readonly clocks: Clocks;
-  /** As a leader: group time of the newest committed entry, once one of this term is. */
+  /** Leader only: the group time of the newest committed entry. Valid once an entry of this term is committed. */
   committedStamp: number;
 
   role: EngineRole;
   leader: MemberKey | null;
   /** When a follower or candidate campaigns next. */
   electionAt: number;
-  /** When the leader of this term was last heard. */
+  /** When this node last heard from the leader of this term. */
   leaderHeardAt: number;
-  /** When a node asked for this one's vote last that lacks entries of its log. */
+  /** When this node last rejected a pre-vote because the candidate's log was behind. */
   askedInVainAt: number;
   bonded: Map<MemberKey, string>;
-  /** Those of whose bonds pulses can stand for heartbeats. */
+  /** Peers whose connection keepalives (pulses) can replace heartbeats. */
   pulsing: Set<MemberKey>;
 
   disk: {
@@ -125,92 +122,92 @@ export interface Core {
     /** Entries up to here are on disk. */
     durable: Index;
     durableSeq: number;
-    /** The write that holds the newest term and vote: nothing leaves before it is on disk. */
+    /** The write that holds the newest term and vote. No message is sent before it is on disk. */
     hardSeq: number;
     hardDirty: boolean;
-    /** The doubt or the commit index is worth a write of its own. */
+    /** True if the doubt flag or the commit index needs a write of its own. */
     softDirty: boolean;
     staged: { truncateFrom: Index | null; entries: import('@smalti/core').Entry[] };
     full: boolean;
     /** The newest term that is known to be on disk. */
     term: Term;
-    /** Completions of writes up to here mean nothing any more. */
+    /** Completions of writes up to this sequence number are ignored. */
     void: number;
   };
   outbox: { needs: number; to: MemberKey; message: Message }[];
 
   votes: Map<MemberKey, 'granted' | 'doubtful' | 'refused'>;
 
-  /** As a follower: up to here our log is known to join the leader's. */
+  /** Follower only: our log is known to match the leader's up to here. */
   verified: Index;
-  /** As a follower: the highest commit index this leader told us. */
+  /** Follower only: the highest commit index that this leader sent for our log. */
   told: Index;
-  /** As a follower: the highest commit index of this leader, whether we have got so far or not. */
+  /** Follower only: this leader's highest commit index, which may be beyond our log. */
   announced: Index;
   acked: Index;
   ackOwed: boolean;
   doubtEnds: { term: Term; index: Index } | null;
-  /** As a follower that catches up. */
+  /** Follower only: the open sync session. */
   session: Session | null;
-  /** How many there were. */
+  /** The number of sync sessions so far. */
   sessions: number;
 
-  /** As a leader. */
+  /** Leader only: the replication progress of each peer. */
   peers: Map<MemberKey, Progress>;
-  /** Our first entry of this term: nothing older is committed by counting, nothing is read before it is committed. */
+  /** The index of our first entry in this term. Older entries are not committed by counting, and reads wait until it is committed. */
   termStart: Index;
   heartbeatAt: number;
-  /** As a leader: the commit index when heartbeats were due last, and by how much it had grown since the time before. */
+  /** Leader only: the commit index at the last heartbeat interval, and its growth during that interval. */
   commitAtBeat: Index;
   committedInBeat: number;
-  /** As a leader: until then the group counts as one at work. */
+  /** Leader only: the group counts as busy until this time. */
   atWorkUntil: number;
-  /** As a leader: when observers are sent what was put off, or infinity if there is nothing. */
+  /** Leader only: when delayed messages are sent to observers, or infinity if there are none. */
   observersAt: number;
-  /** As a leader: when followers are told the commit index if no entries have told it, or infinity if they know it. */
+  /** Leader only: when the commit index is sent on its own if no append has carried it, or infinity if followers have it. */
   commitAt: number;
   round: number;
   memo: { next: Index; message: Append } | null;
   tickets: number;
   reads: {
     waiting: WaitingRead[];
-    /** The round under way, and the index its reads will be given. */
+    /** The round in flight, and the index that its reads will get. */
     asked: { round: number; at: number; index: Index; stamp: number; reads: WaitingRead[] } | null;
-    /** As a follower: asked of the leader, not answered. */
+    /** Follower only: the unanswered ReadIndex requests, with the time of each. */
     remote: Map<number, number>;
   };
   freshness: Freshness;
-  /** As a leader. */
+  /** Leader only. */
   lease: Lease | null;
-  /** The last term in which there is to be no lease any more, or 0. */
+  /** The last term in which leases were disabled, or 0. */
   leaseEndedIn: Term;
-  /** This node would make a poor leader: it waits longer before it campaigns. */
+  /** True if this node would be a poor leader, so that it waits longer before it campaigns. */
   reluctant: boolean;
-  /** As a leader: leadership is being handed over. Nothing is proposed meanwhile. */
+  /** Leader only: the leadership transfer in progress. Proposals are refused meanwhile. */
   transfer: { readonly to: MemberKey; readonly until: number; told: boolean } | null;
   readonly slowness: Slowness;
-  /** As a leader: the configuration whose being committed has had its consequences in this term. */
+  /** Leader only: the index of the last configuration whose commit has been handled in this term. */
   settled: Index;
-  /** What a leader told last; null if none did. */
+  /** The latest removal notice from a leader, or null. */
   removed: Removal | null;
-  /** The configuration that the last `configuration` effect told of, and whether it was committed. */
+  /** The configuration in the last `configuration` effect, and whether it was committed. */
   shown: { index: Index; committed: boolean };
 }
 
-/** A term so far above ours is a fault, not an election: nobody campaigns four billion times. */
+/** A term this far above ours indicates a fault, since no group holds four billion elections. */
 const ABSURD_TERMS = 2 ** 32;
 
 export function isAbsurd(core: Core, term: Term): boolean {
   return term > core.term + ABSURD_TERMS || !Number.isSafeInteger(term);
 }
 
-/** A leader of that term says that this node is no member, by the configuration of that entry. */
+/** A notice from the leader of `term` that the configuration at index `at` does not include this node. */
 export interface Removal {
   readonly at: Index;
   readonly term: Term;
 }
 
-/** The state of an engine that begins from what is on disk. */
+/** Creates an engine's state from the recovered log and hard state. */
 export function newCore(options: EngineOptions, recovered: Recovered, now: number): Core {
   const { hardState, shape } = recovered;
   invariant(hardState.commit <= shape.last.index, `commit ${hardState.commit} is within the log`);
@@ -235,7 +232,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     role: 'follower',
     leader: null,
     electionAt: 0,
-    // Where leases count, what was heard before a restart is not known any more: it may have been a moment ago.
+    // With leases on, assume that a leader was heard just before the restart.
     leaderHeardAt: options.leaseMs > 0 ? now : Number.NEGATIVE_INFINITY,
     askedInVainAt: Number.NEGATIVE_INFINITY,
     bonded: new Map(),
@@ -293,7 +290,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
   return core;
 }
 
-/** Hands a message over; it leaves when the newest term and vote are on disk. */
+/** Queues a message. It is sent once the newest term and vote are on disk. */
 export function send(core: Core, to: MemberKey, message: Message): void {
   core.outbox.push({ needs: -1, to, message });
 }
@@ -303,29 +300,29 @@ export function note(core: Core, level: 'info' | 'warn', text: string): void {
 }
 
 /**
- * True if the newest configuration in the log does not count, since that leader says that this node is no member: it is
- * no later than the one that the leader means, or of an earlier term, and then the leader would have it.
+ * Returns true if the removal notice overrides the newest configuration in our log. That configuration is either no later than the one in
+ * the notice, or of an earlier term, in which case the leader would have it if it were valid.
  */
 export function outweighs({ at, term }: Removal, log: EngineLog): boolean {
   const { configurationIndex } = log;
   return configurationIndex <= at || (log.termAt(configurationIndex) ?? term) < term;
 }
 
-/** True if this node was told that it is no member, and its log has not named it since. */
+/** Returns true if this node received a removal notice and no later configuration includes it. */
 export function isRemoved({ removed, log }: Core): boolean {
   return removed !== null && outweighs(removed, log);
 }
 
 /**
- * True if this (id, incarnation) votes, and was not told that it is no member. Whom an entry leaves out that is not
- * committed yet may still be needed to commit it (Thesis §4.2.2).
+ * Returns true if this id and incarnation is a voter and has not been removed. A voter that an uncommitted configuration drops may still be
+ * needed to commit it (Thesis §4.2.2).
  */
 export function isSelfVoter(core: Core): boolean {
   if (isRemoved(core)) return false;
   return core.log.since(core.commit).some(({ configuration }) => isVoter(configuration, core.options.self));
 }
 
-/** Draws the next election timeout: between the bounds, three times as long for who would lead poorly. */
+/** Picks a random election timeout within the configured range, tripled for a reluctant node. */
 export function resetElectionTimer(core: Core, since = core.now): void {
   const { electionMinMs, electionMaxMs } = core.options;
   const drawn = electionMinMs + core.random.next() * (electionMaxMs - electionMinMs);
@@ -333,17 +330,17 @@ export function resetElectionTimer(core: Core, since = core.now): void {
 }
 
 /*
- * Times are added here as `nextDeadline` adds them, never subtracted: a difference of two floats can fall short of what
- * it was made of, and a deadline that has come would be due for ever.
+ * Compare times by adding, as `nextDeadline` does, and never by subtracting. Floating-point rounding could otherwise make a deadline due
+ * without ever passing it.
  */
 
-/** True if the oldest write has been under way for too long. */
+/** Returns true if the oldest write has been pending for `diskStallMs`. */
 export function diskIsStalled(core: Core): boolean {
   const oldest = core.disk.pending[0];
   return oldest !== undefined && core.now >= oldest.at + core.options.diskStallMs;
 }
 
-/** A small generator (mulberry32): the engine's only chance, drawn from its seed, so that equal inputs give equal effects. */
+/** The engine's only source of randomness (mulberry32). It is seeded, so equal inputs give equal effects. */
 export class SeededRandom {
   #state: number;
 

@@ -3,16 +3,16 @@ import { type Core, isAbsurd, note } from './core.ts';
 import { becomeFollower, stepDown } from './election.ts';
 
 /**
- * This node's directory went back in time: a peer remembers more of it than there is. Nothing that counts on it may
- * leave any more.
+ * Puts this node in doubt because a peer has shown that its data directory was rolled back. Queued votes that are not marked as doubtful
+ * are dropped.
  *
- * @param witness the peer, if it is one of this group: what is forgotten may be that it became a voter, so it is asked too.
- * @param term that peer's: whoever led before it is not followed any more, as this node may have promised.
+ * @param witness the peer, if it is in this group. Its vote is needed too, because the lost entries may have made it a voter.
+ * @param term the peer's term. This node stops following earlier leaders, as it may have promised to do.
  */
 export function distrust(core: Core, witness: MemberKey | null, term: Term): void {
   if (!core.doubt) {
     core.doubt = true;
-    // Written before anything else leaves, as a vote is.
+    // Like a vote, the doubt must be on disk before any message is sent.
     core.disk.hardDirty = true;
     note(
       core,

@@ -3,41 +3,40 @@ import { type Core, note } from './core.ts';
 import { neededInDoubt, votersOf } from './quorum.ts';
 
 /*
- * A node that may have forgotten what it has promised takes entries and counts for commits like any other, since what it
- * says of those is true. Its votes are not: they may be for a log that lacks what it once helped to commit. They are marked,
- * and decide something only together with everybody's.
+ * A node in doubt may have lost entries that it acknowledged. It still replicates and counts for commits, because its acknowledgements
+ * describe its current log. But it could vote for a candidate that lacks an entry which it helped to commit. Its votes are therefore marked
+ * as doubtful, and count only in a unanimous election.
  */
 
-/** True if this node's votes are marked. */
+/** Returns true if this node's votes are marked as doubtful. */
 export function isDoubtful(core: Core): boolean {
   return core.doubt || awaitsVoters(core);
 }
 
-/** It has begun lately, and not every voter is there yet: one that knows better may greet a moment later than others. */
+/** Returns true shortly after the start while a voter is not connected. That voter may be about to report a rollback. */
 function awaitsVoters({ now, awaitsVotersUntil, log, bonded, options }: Core): boolean {
   if (now >= awaitsVotersUntil) return false;
   return !votersOf(log.configuration).every((voter) => voter === options.self || bonded.has(voter));
 }
 
-/** Whom a candidate has to ask, and whose votes it needs if there is no quorum beyond doubt. */
+/** Returns the nodes that a candidate asks for votes. It needs all of them if it gets no quorum of undoubted votes. */
 export function neededBy({ log, witnesses }: Core): MemberKey[] {
   const needed = neededInDoubt(log.configuration);
   return witnesses.size === 0 ? needed : [...new Set([...needed, ...witnesses])];
 }
 
 /**
- * True if this node leads for a moment, if it can, though it does not vote: one that does has asked for its vote in vain, since it
- * lacks entries that are here, and nobody has led since. It may have forgotten them, and then it cannot lead without them.
- * A leader that votes no more hands leadership over as soon as somebody has all that it has (Thesis §4.2.2).
+ * Returns true if this non-voter should campaign as a temporary leader: it rejected a candidate whose log was behind, and has heard no
+ * leader since. That voter may have lost the entries, and cannot lead without them. A non-voting leader hands over as soon as a voter has
+ * its whole log (Thesis §4.2.2).
  */
 export function standsIn({ askedInVainAt, leaderHeardAt }: Core): boolean {
   return askedInVainAt > leaderHeardAt;
 }
 
-/** A leader of that term is heard, and its log ends there. */
+/** Records where the log of the leader of `term` ends. */
 export function hearLogEnd(core: Core, term: Term, logEnd: Index): void {
-  // All that this leader had when we first heard it after our restart: when that is committed and here, nothing that
-  // we may have forgotten is missing.
+  // Any entry that we lost is within the leader's log as it was at first contact. The doubt ends once we have committed that far.
   if (core.doubt && core.doubtEnds?.term !== term) core.doubtEnds = { term, index: logEnd };
 }
 

@@ -12,7 +12,7 @@ import { endSession, forgetKept } from './session-state.ts';
 import { beginMeasuring, noteSuccession } from './slow-leader.ts';
 import { isHeard, successors } from './transfer.ts';
 
-/** Adopts a term, or a leader within it. Whatever this node was, it follows now (Raft §5.1). */
+/** Becomes a follower in `term`, of `leader` if one is known (Raft §5.1). */
 export function becomeFollower(core: Core, term: Term, leader: MemberKey | null): void {
   const newTerm = term > core.term;
   if (newTerm) {
@@ -26,13 +26,13 @@ export function becomeFollower(core: Core, term: Term, leader: MemberKey | null)
     core.role = 'follower';
     core.leader = leader;
     core.votes.clear();
-    // What a session has fetched is committed, and what the log begins after: every leader has it.
+    // Entries that a session fetched, and those up to the log's base, are committed, so every leader has them.
     const fetched = core.session?.end.index ?? 0;
     core.verified = Math.max(core.commit, core.log.base.index, fetched) as Index;
     forgetKept(core);
     core.told = 0 as Index;
     core.announced = 0 as Index;
-    // What is committed matches anyway; that it does is no answer to whatever the leader asks first.
+    // Committed entries always match, so acknowledging them would not answer the leader's first probe.
     core.acked = core.commit;
     core.ackOwed = false;
     core.heartbeatAt = core.observersAt = core.commitAt = Number.POSITIVE_INFINITY;
@@ -41,11 +41,11 @@ export function becomeFollower(core: Core, term: Term, leader: MemberKey | null)
   }
 }
 
-/** Gives leadership, or the campaign for it, up without a successor; the term stays. */
+/** Gives up leadership or a campaign, without a successor and without changing the term. */
 export function stepDown(core: Core, why: string, level: 'info' | 'warn' = 'warn'): void {
   note(core, level, `gives up leading term ${core.term}: ${why}`);
   becomeFollower(core, core.term, null);
-  // Others go first: whatever made this node step down may not be over.
+  // Let other nodes campaign first, because the reason for stepping down may persist.
   core.electionAt = Math.max(core.electionAt, core.now + 2 * core.options.electionMaxMs);
 }
 
@@ -57,10 +57,7 @@ export function loseQuorum(core: Core): void {
   else stepDown(core, 'a quorum of voters has not been heard for an election timeout');
 }
 
-/**
- * Gives leadership up at once, whatever is under way: to a voter that has all of this node's log, if there is one. It
- * campaigns at once, and nobody waits for a timeout.
- */
+/** Steps down immediately. If a voter has this node's whole log, it is asked to campaign at once, which saves an election timeout. */
 export function handOver(core: Core, why: string): void {
   if (core.role === 'leader') {
     const ready = (key: MemberKey): boolean => (core.peers.get(key)?.match ?? 0) >= core.log.last.index;
@@ -70,7 +67,7 @@ export function handOver(core: Core, why: string): void {
   stepDown(core, why);
 }
 
-/** The election timer fired. Asks first whether an election could be won, so that nobody is disturbed (Thesis §9.6). */
+/** Handles an election timeout by starting a pre-vote, so that a node that cannot win disrupts no leader (Thesis §9.6). */
 export function campaign(core: Core): void {
   resetElectionTimer(core);
   const mayLead = isSelfVoter(core) || standsIn(core);
@@ -89,7 +86,7 @@ export function campaign(core: Core): void {
   countVotes(core);
 }
 
-/** The leader has told this node to lead. */
+/** Starts an election at the leader's request. */
 export function takeOver(core: Core): void {
   core.leader = null;
   forgetReads(core);
@@ -114,7 +111,7 @@ function ask(core: Core, question: PreVote | Vote): void {
   }
 }
 
-/** Our vote for ourselves counts when it is on disk, as anybody else's does. */
+/** Counts this node's own vote once it is on disk, like any other vote. */
 export function countOwnVote(core: Core): void {
   if (core.role !== 'candidate' || core.disk.hardDirty || core.disk.durableSeq < core.disk.hardSeq) return;
   if (core.votes.has(core.options.self)) return;
@@ -122,7 +119,7 @@ export function countOwnVote(core: Core): void {
   countVotes(core);
 }
 
-/** Is it at least as complete as ours? (Raft §5.4.1) */
+/** Returns true if a log that ends at `last` is at least as up to date as ours (Raft §5.4.1). */
 function isUpToDate(core: Core, last: Cursor): boolean {
   const ours = core.log.last;
   return last.term > ours.term || (last.term === ours.term && last.index >= ours.index);
@@ -136,10 +133,10 @@ export function handlePreVote(core: Core, from: MemberKey, message: PreVote): vo
   send(core, from, { type: 'pre-vote-reply', term, granted, doubtful: isDoubtful(core) });
 }
 
-/** Only for messages of our own term: a higher one was adopted before, a lower one is answered with ours. */
+/** Handles a vote request of our own term. The caller has already adopted a higher term, or rejected a lower one. */
 export function handleVote(core: Core, from: MemberKey, message: Vote): void {
   const free = core.vote === from || (core.vote === null && core.leader === null);
-  // A leader that wants it holds no lease any more.
+  // A leader that transfers leadership has given up its lease.
   const isFree = free && (message.transfer || !isHushed(core));
   const granted = message.term === core.term && isFree && isUpToDate(core, message.last);
   if (granted) {
@@ -163,8 +160,8 @@ export function handleVoteReply(core: Core, from: MemberKey, message: VoteReply)
 }
 
 /**
- * A quorum of votes that are beyond doubt wins, or the votes of everybody: then nothing that any disk still holds
- * can be missed, whoever may have forgotten something.
+ * A candidate wins with a quorum of undoubted votes, or with all votes. A unanimous election cannot miss an entry that is still on any
+ * disk, whichever nodes have lost data.
  */
 function countVotes(core: Core): void {
   const { configuration } = core.log;
@@ -193,12 +190,12 @@ function becomeLeader(core: Core): void {
   beginMeasuring(core);
   forgetReads(core);
   for (const key of trackedPeers(core)) newPeer(core, key);
-  // Raft §8: nothing can be committed, and nothing read, before an entry of the new term.
+  // Raft §8: commits and reads must wait for an entry of the new term.
   core.termStart = (core.log.last.index + 1) as Index;
   const stamp = groupTime(core, core.now, core.wall);
   const empty = { kind: EntryKind.empty, payload: new Uint8Array(0) };
   stageEntries(core, core.options.framer.seal([empty], core.termStart, core.term, stamp));
-  // Not told before that entry is committed.
+  // This value is not used before that entry is committed.
   core.committedStamp = stamp;
   core.heartbeatAt = core.now;
   broadcastAppends(core);

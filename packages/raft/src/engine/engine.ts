@@ -40,20 +40,17 @@ import { checkDisk, checkEventLoop, timeRound, timeWrite } from './slow-leader.t
 import { beginTransfer, expireTransfer } from './transfer.ts';
 import { type EngineView, type SessionView, sessionOf, viewOf } from './view.ts';
 
-/**
- * The rules of consensus, and nothing else: no I/O, no clock, no promise. Equal options and inputs give equal
- * effects. The shell around it carries the effects out.
- */
+/** The consensus rules, without I/O, clocks or promises. Equal options and inputs give equal effects, which the driver executes. */
 export class Engine {
   readonly #core: Core;
-  /** What `#quorumHeardAt` found last. */
+  /** The cached result of `#quorumHeardAt`. */
   #heard: { readonly term: Term; readonly configuration: Configuration | null; readonly at: number } = {
     term: 0 as Term,
     configuration: null,
     at: 0,
   };
 
-  /** What can be seen until the next step: many look at it in a turn. */
+  /** The view, cached until the next step because it is read many times per turn. */
   #view: EngineView | null = null;
 
   constructor(options: EngineOptions, recovered: Recovered, now: number) {
@@ -61,11 +58,11 @@ export class Engine {
   }
 
   /**
-   * One step.
+   * Processes one input.
    *
-   * @param now monotonic milliseconds, never less than before.
-   * @param wall the wall clock in milliseconds, of which group time is made.
-   * @returns what is to be done, in order.
+   * @param now monotonic milliseconds, which never decrease.
+   * @param wall the wall clock in milliseconds, from which group time is derived.
+   * @returns the effects to execute, in order.
    */
   step(now: number, wall: number, input: Input): readonly Effect[] {
     const core = this.#core;
@@ -75,8 +72,8 @@ export class Engine {
     core.effects = [];
     core.memo = null;
     const { role, term, leader } = core;
-    // Deadlines that have passed count before anything that comes late: a process may have been paused. What was heard
-    // by pulses came in its time, and is told late.
+    // Handle expired deadlines before the input, because the process may have been paused. A keepalive is the exception: it arrived on time
+    // and is only reported late.
     if (input.type === 'heard') heard(core, input.peer, input.at);
     else this.#deadlines();
     this.#take(input);
@@ -91,7 +88,7 @@ export class Engine {
     return core.effects;
   }
 
-  /** When the next `tick` is due, in the time of `now`. */
+  /** Returns when the next `tick` is due, on the clock of `now`. */
   nextDeadline(): number {
     const core = this.#core;
     const { options } = core;
@@ -117,7 +114,7 @@ export class Engine {
     return sessionOf(this.#core);
   }
 
-  /** The newest moment as of which it is known what was committed, or null. */
+  /** The newest known bound on staleness, or null. */
   get fresh(): Fresh | null {
     return this.#core.freshness.newest;
   }
@@ -127,17 +124,17 @@ export class Engine {
     return this.#core.disk.durable;
   }
 
-  /** The newest term that is known to be on disk: what may be told of it. */
+  /** The newest term that is known to be on disk, and so may be sent to peers. */
   get durableTerm(): Term {
     return this.#core.disk.term;
   }
 
-  /** True while this node may have forgotten what it has promised. */
+  /** True while this node may have lost entries that it acknowledged. */
   get doubt(): boolean {
     return this.#core.doubt;
   }
 
-  // What is asked in every turn, without all else that can be seen.
+  // These are read in every turn, so they avoid building the whole view.
 
   get role(): EngineRole {
     return this.#core.role;
@@ -167,22 +164,22 @@ export class Engine {
     return this.#core.log.last;
   }
 
-  /** Why a session may not install that checkpoint now, or null. */
+  /** Returns why the session may not install the checkpoint now, or null. */
   mayInstall(epoch: number, anchor: Anchor): string | null {
     return mayInstall(this.#core, epoch, anchor);
   }
 
-  /** Group time at those readings of the clocks; as a follower, the best guess at it. */
+  /** Returns group time for the given clock readings. On a follower it is an estimate. */
   groupTime(now: number, wall: number): number {
     return groupTime(this.#core, now, wall);
   }
 
-  /** True if {@link groupTime} is more than a guess. */
+  /** Returns true if {@link groupTime} is based on recent information. */
   knowsTime(now: number): boolean {
     return knowsTime(this.#core, now);
   }
 
-  /** As a leader: true if group time is no error of this node's clock alone, and may be told. */
+  /** Leader only: true if group time does not depend on this node's clock alone, and so may be announced. */
   get agreesOnTime(): boolean {
     return isAgreed(this.#core);
   }
@@ -191,7 +188,7 @@ export class Engine {
     return this.#core.log.termAt(index);
   }
 
-  /** Entries that are in memory, from `first` on; null if `first` is not. */
+  /** Returns in-memory entries from `first` on, or null if `first` is not in memory. */
   recent(first: Index, last: Index, maxBytes: number): readonly Entry[] | null {
     return this.#core.log.slice(first, last, maxBytes);
   }
@@ -301,7 +298,7 @@ export class Engine {
     stageEntries(core, entries);
     timeWrite(core);
     core.effects.push({ type: 'proposed', entries });
-    // They tell what is committed.
+    // The appends carry the commit index.
     core.commitAt = Number.POSITIVE_INFINITY;
     broadcastAppends(core);
   }
@@ -321,7 +318,7 @@ export class Engine {
     if (led || core.role !== 'follower') handOver(core, 'the disk is full');
   }
 
-  /** Tells, once, which configuration is the newest, and once more when it is committed. */
+  /** Emits an effect when the newest configuration changes, and another when it is committed. */
   #showConfiguration(): void {
     const core = this.#core;
     const { configuration, configurationIndex: index } = core.log;
@@ -348,7 +345,7 @@ export class Engine {
       return;
     }
     const jumped = clockJumped(core);
-    // Raft thesis §6.2: a leader that a quorum does not answer is one no more.
+    // Check-quorum (Thesis §6.2): a leader steps down if no quorum answers.
     if (now >= this.#quorumHeardAt() + options.electionMinMs) {
       loseQuorum(core);
     } else if (diskIsStalled(core)) {
@@ -361,7 +358,7 @@ export class Engine {
       if (core.round > round) timeRound(core);
       tellRemoved(core);
     } else {
-      // What others say of it is known a moment later.
+      // After a clock jump, fetch the peers' clocks right away.
       if (jumped) broadcastHeartbeats(core);
       expireTransfer(core);
       if (now >= core.observersAt) serveObservers(core);
@@ -370,8 +367,8 @@ export class Engine {
   }
 
   /**
-   * The latest time at which a quorum of voters had been heard, or an earlier one. It only grows while one leader has
-   * one configuration: it is worth counting again only when it seems too long ago.
+   * Returns a lower bound on the latest time at which a quorum had been heard. The value only grows within one term and configuration, so
+   * it is recomputed only when it appears to have expired.
    */
   #quorumHeardAt(): number {
     const core = this.#core;

@@ -1,30 +1,29 @@
 import { type Entry, type Index, invariant, readFrames } from '@smalti/core';
 import { FrameQueue } from './frame-queue.ts';
 
-/** Memory of an entry besides its frame: the object, and the view of the frame. */
+/** The memory that an entry needs in addition to its frame: the object and the typed array. */
 const OVERHEAD_BYTES = 256;
-/** The newest entries stay as they came, committed or not: such a share of the window, and at most so many bytes. */
+/** The newest entries stay unpacked even if committed, up to this share of the window and at most `MOST_FRESH_BYTES`. */
 const FRESH_SHARE = 1 / 128;
 const MOST_FRESH_BYTES = 256 * 1024;
 const LEAST_SLAB_BYTES = 64;
 
-/** Memory of an entry, in bytes. */
+/** Returns an entry's size in memory, in bytes. */
 export function bytesOf(entry: Entry): number {
   return entry.frame.length + OVERHEAD_BYTES;
 }
 
 /**
- * The last entries of the log, up to a bound of bytes. The older committed ones are seldom asked for, and are
- * packed into memory that is used again. Kept as they came they would grow old, and only a collection of the whole heap, which
- * holds up commands, would free them.
+ * Holds the end of the log in memory, up to a byte limit. Older committed entries are rarely read, so they are packed into reusable slabs.
+ * As objects they would reach the old generation, and only a full garbage collection, which delays commands, would free them.
  *
- * Positions count from the first entry that is here.
+ * Positions are relative to the first entry in the window.
  */
 export class EntryWindow {
   readonly #limit: number;
   readonly #freshLimit: number;
   readonly #packed: FrameQueue;
-  /** They follow those that are packed. */
+  /** The unpacked entries, which follow the packed ones. */
   readonly #fresh: Entry[] = [];
   #bytes = 0;
   #freshBytes = 0;
@@ -49,7 +48,7 @@ export class EntryWindow {
     if (this.#bytes > this.#limit) this.#trim();
   }
 
-  /** Entries up to there will never be cut off. */
+  /** Packs older entries up to `commit`, which can never be truncated. */
   pack(commit: Index): void {
     let count = 0;
     for (const entry of this.#fresh) {
@@ -67,7 +66,7 @@ export class EntryWindow {
     return position < packed ? this.#unpacked(position, position + 1)[0] : this.#fresh[position - packed];
   }
 
-  /** Entries from one position to another, which is not among them, with frames of at most so many bytes; but at least one. */
+  /** Returns the entries from position `from` up to but excluding `to`, limited to `maxBytes` of frames but at least one. */
   slice(from: number, to: number, maxBytes: number): Entry[] {
     const most = Math.min(to, this.length);
     let end = from;
@@ -81,20 +80,20 @@ export class EntryWindow {
     return this.#unpacked(from, packed).concat(this.#fresh.slice(0, end - packed));
   }
 
-  /** Only so many of the first entries stay. */
+  /** Keeps only the first `count` entries. */
   truncate(count: number): void {
     invariant(count >= this.#packed.length, 'what is committed is not cut off');
     this.#forgetFresh(count - this.#packed.length, this.#fresh.length);
   }
 
-  /** So many of the first entries go, or all, and their memory with them. */
+  /** Removes up to `count` entries from the front, and frees their memory. */
   prune(count: number): void {
     if (count <= 0) return;
     this.#drop(count);
     this.#packed.shrink();
   }
 
-  /** Cuts in strides, so that the cost for each entry stays constant. The last one stays. */
+  /** Evicts down to half the limit, so that the amortized cost per entry is constant. The last entry always stays. */
   #trim(): void {
     let count = 0;
     for (let bytes = this.#bytes; bytes > this.#limit / 2 && count < this.length - 1; count++) {

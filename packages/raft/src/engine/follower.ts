@@ -12,7 +12,7 @@ import { appendInSession, tableOf, takeCatchUp } from './session.ts';
 import { raiseCeiling } from './session-state.ts';
 import type { TermTable } from './term-table.ts';
 
-/** Whoever sends an append or a heartbeat of our term leads it. */
+/** Accepts the sender of an append, a catch-up request or a heartbeat as the leader of our term. */
 function hear(core: Core, from: MemberKey, term: Term, logEnd: Index): void {
   const other = core.role === 'leader' ? core.options.self : core.leader;
   expectKept(other === null || other === from, `there are two leaders in term ${term}, ${other} and ${from}`);
@@ -22,7 +22,7 @@ function hear(core: Core, from: MemberKey, term: Term, logEnd: Index): void {
   hearLogEnd(core, term, logEnd);
 }
 
-/** Raft §5.3. Only entries that show another term at their index make us delete anything, from that index on. */
+/** Raft §5.3. The log is truncated only from an index at which the leader's entry has another term. */
 export function handleAppend(core: Core, from: MemberKey, message: Append): void {
   if (!isChained(message)) {
     note(
@@ -49,7 +49,7 @@ function refuse(core: Core, to: MemberKey, prev: Index, hint: Cursor): void {
   });
 }
 
-/** What comes right after an entry that we have. */
+/** Accepts an append whose `prev` entry is in our log. */
 function takeAppend(core: Core, message: Pick<Append, 'prev' | 'entries' | 'commit'>): void {
   takeEntries(core, message);
   const end = (message.prev.index + message.entries.length) as Index;
@@ -70,7 +70,7 @@ function isChained(message: Pick<Append, 'prev' | 'entries' | 'term'>): boolean 
   return message.prev.term <= message.term;
 }
 
-/** Null if `prev` is in our log; else the last place where the logs may join, as a hint to the leader. */
+/** Returns null if `prev` is in our log. Otherwise returns the last position at which the logs may match, as a hint for the leader. */
 function joinsAt(core: Core, prev: Cursor): Cursor | null {
   if (prev.index < core.log.base.index) return null;
   if (prev.index > core.log.last.index) return core.log.last;
@@ -95,7 +95,7 @@ function takeEntries(core: Core, message: Pick<Append, 'entries'>): void {
   }
 }
 
-/** Committed entries are missing that the leader does not have at hand: a session is opened for them, or goes on. */
+/** Opens or continues a sync session for committed entries that the leader does not have in memory. */
 export function handleCatchUp(core: Core, from: MemberKey, message: CatchUp): void {
   const table = tableOf(message);
   const fault = faultOf(message, table);
@@ -116,14 +116,14 @@ export function handleCatchUp(core: Core, from: MemberKey, message: CatchUp): vo
   takeAppend(core, { prev: position, entries, commit: leaderCommit });
 }
 
-/** Whoever lacks where the table begins gets there, and on to the position, by way of the checkpoint. */
+/** Returns true if the announced checkpoint lies between the table's start and the target, so that it can bridge the gap. */
 function bridges({ anchor, since, position }: CatchUp): boolean {
   return anchor !== null && anchor.at.index >= since.index && anchor.at.index <= position.index;
 }
 
 function faultOf(message: CatchUp, table: TermTable): string | null {
   const { since, position, leaderCommit, entries, term, anchor } = message;
-  // Who installs the checkpoint that the leader's log begins with may have nothing to fetch after it.
+  // A follower that installs the checkpoint at the leader's base may have nothing to fetch after it.
   const least = anchor !== null && sameCursor(anchor.at, since) ? since.index : since.index + 1;
   if (message.ticket === 0) return 'it has no ticket';
   if (position.index < least || position.index > leaderCommit) {
@@ -142,7 +142,7 @@ function faultOf(message: CatchUp, table: TermTable): string | null {
     : 'its table says otherwise of its checkpoint';
 }
 
-/** A heartbeat proves who leads, and says what may be applied. It never deletes anything. */
+/** A heartbeat identifies the leader and carries the commit index. It never truncates the log. */
 export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat): void {
   hear(core, from, message.term, message.logEnd);
   if (message.commit > core.told) core.told = message.commit;
@@ -164,7 +164,7 @@ export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat)
   });
 }
 
-/** At the end of a step: acknowledges what is on disk, if there is news or an answer is owed. */
+/** Acknowledges durable entries at the end of a step, if the match index has grown or a reply is owed. */
 export function acknowledge(core: Core): void {
   if (core.role !== 'follower' || core.leader === null) return;
   const match = Math.min(core.verified, core.disk.durable) as Index;

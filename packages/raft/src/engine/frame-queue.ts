@@ -1,26 +1,26 @@
 /**
- * Frames one after the other, in slabs of memory that are written again once their frames have gone: nothing of it is ever
- * garbage. So no view of a slab may leave, and what is read is a copy.
+ * A queue of frames in slabs of memory that are reused, so that it produces no garbage. Views of a slab must therefore never escape, and
+ * reads return copies.
  */
 export class FrameQueue {
   readonly #slabBytes: number;
   readonly #slabs: Uint8Array[] = [];
   #spare: Uint8Array[] = [];
-  /** Where each frame begins, and then where the next one would: among all bytes that there ever were. */
+  /** The offset of each frame, followed by the end offset. Offsets count all bytes ever pushed. */
   readonly #places = [0];
-  /** Where the first slab begins among those. */
+  /** The offset of the first slab. */
   #slabsFrom = 0;
 
   constructor(slabBytes: number) {
     this.#slabBytes = slabBytes;
   }
 
-  /** How many frames there are. */
+  /** The number of frames. */
   get length(): number {
     return this.#places.length - 1;
   }
 
-  /** Bytes of memory that it holds. */
+  /** The allocated memory, in bytes. */
   get room(): number {
     return (this.#slabs.length + this.#spare.length) * this.#slabBytes;
   }
@@ -41,7 +41,7 @@ export class FrameQueue {
     this.#places.push(from + frame.length);
   }
 
-  /** The frames from one position to another, which is not among them, in memory of their own. */
+  /** Copies the frames from position `from` up to but excluding `to` into a new buffer. */
   copy(from: number, to: number): Uint8Array {
     const start = this.#placeOf(from);
     const frames = new Uint8Array(this.#placeOf(to) - start);
@@ -54,7 +54,7 @@ export class FrameQueue {
     return frames;
   }
 
-  /** So many of the first frames go. Their slabs are kept for those to come. */
+  /** Removes the first `count` frames. Their slabs are kept for reuse. */
   drop(count: number): void {
     this.#places.splice(0, count);
     const emptied = Math.floor((this.#placeOf(0) - this.#slabsFrom) / this.#slabBytes);
@@ -62,7 +62,7 @@ export class FrameQueue {
     this.#slabsFrom += emptied * this.#slabBytes;
   }
 
-  /** Lets go of the slabs that have no frames. */
+  /** Frees the unused slabs. */
   shrink(): void {
     this.#spare = [];
   }

@@ -7,22 +7,21 @@ import type { Progress } from './progress.ts';
 import { quorumValue } from './quorum.ts';
 
 /*
- * How old a state may be, by this node's clock alone. What is known is a moment of that clock and an index: all that
- * was acknowledged anywhere before the moment is at or before the index.
+ * Bounds the staleness of a state by this node's clock alone. A bound is a time and an index: every write acknowledged anywhere before that
+ * time is at or before that index.
  *
- * A leader knows it of each round of heartbeats that a quorum answers: it led when the round began, and its commit index
- * then is fresh as of then (Thesis §6.4). A follower may not count from when it hears such a round: the round began
- * before that. It counts from an answer of its own: a round that the leader began after it had that answer began, by
- * anybody's clock, after the answer was given. So each heartbeat says which answer of its receiver came before its round
- * began, and which round a quorum has answered.
+ * A leader gets a bound from each heartbeat round that a quorum answers. It was the leader when the round began, so its commit index was
+ * current then (Thesis §6.4). A follower cannot use the time at which it received the heartbeat, because the round began earlier. It uses
+ * the time of one of its own replies instead: a round that the leader began after receiving that reply began after the reply was sent, on
+ * any clock. Each heartbeat therefore names the receiver's last reply before the round, and the newest confirmed round.
  */
 
-/** Rounds kept of each kind: more are under way only if nothing is heard, and then the oldest says least. */
+/** The number of rounds kept per list. More are pending only if replies stop, and the oldest is then the least useful. */
 const KEPT = 64;
 
 /**
- * Each term counts its rounds anew. Within one, nothing is forgotten: a follower that lost sight of its leader, found it
- * again and took its second answer to a round for its first would count from too late.
+ * Round numbers restart in each term. Within a term the history must be kept: a follower that reconnects could otherwise take its second
+ * reply to a round for its first, and underestimate its staleness.
  */
 function roundsOf(core: Core): Freshness {
   if (core.freshness.term !== core.term) {
@@ -36,14 +35,14 @@ export function noteFresh(core: Core, at: number, index: Index): void {
   if (newest === null || at > newest.at) core.freshness.newest = { at, index };
 }
 
-/** A leader begins a round. Before an entry of its term is committed, its commit index says nothing (Raft §8). */
+/** Records the start of a round. The commit index may be stale until an entry of this term is committed (Raft §8). */
 export function beginRound(core: Core): void {
   for (const progress of core.peers.values()) progress.roundBefore = progress.round;
   if (core.commit < core.termStart) return;
   keep(roundsOf(core).begun, { round: core.round, at: core.now, index: core.commit });
 }
 
-/** A follower has answered a round: a quorum may have. */
+/** Confirms the rounds that a quorum has answered. Called after a follower's reply. */
 export function confirmRounds(core: Core): void {
   const freshness = roundsOf(core);
   const oldest = freshness.begun[0];
@@ -65,12 +64,12 @@ export function confirmRounds(core: Core): void {
   }
 }
 
-/** What a leader says of it in a heartbeat. */
+/** Returns the freshness fields of a heartbeat. */
 export function freshnessFor(core: Core, progress: Progress): Pick<Heartbeat, 'heard' | 'confirmed'> {
   return { heard: progress.roundBefore, confirmed: roundsOf(core).confirmed };
 }
 
-/** A follower hears a heartbeat, and is about to answer it. */
+/** Records a heartbeat that this follower is about to answer. */
 export function hearRound(core: Core, message: Heartbeat): void {
   const freshness = roundsOf(core);
   const { answered, since } = freshness;
@@ -81,10 +80,10 @@ export function hearRound(core: Core, message: Heartbeat): void {
   const known = since.findLast(({ round }) => round <= message.confirmed);
   if (known !== undefined) {
     freshness.since = since.filter(({ round }) => round > message.confirmed);
-    // The leader's commit index now is not less than when that round began.
+    // The leader's current commit index is at least what it was when that round began.
     noteFresh(core, known.at, message.leaderCommit);
   }
-  // Only its first answer: the leader may have had that one.
+  // Record only the first reply to a round, because the leader may have used that one.
   if (message.round > (answered.at(-1)?.round ?? 0)) keep(answered, { round: message.round, at: core.now });
 }
 

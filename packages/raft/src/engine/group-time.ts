@@ -4,28 +4,28 @@ import type { Pace } from './core-parts.ts';
 import { quorumValue, votersOf } from './quorum.ts';
 
 /*
- * Group time is what leaders stamp entries with, and the only time that state machines see. It never goes back. It jumps
- * ahead only as far as the wall clocks of a majority of the voters have got, so that one wrong clock moves nothing. While
- * those are behind it, it goes on by the leader's monotonic clock: what was to last ten seconds then lasts ten seconds.
+ * Leaders stamp entries with group time, the only time that state machines see. It never goes back. It jumps ahead only as far as the wall
+ * clocks of a majority of the voters, so one wrong clock has no effect. While those clocks are behind, it advances with the leader's
+ * monotonic clock, so durations stay correct.
  */
 
-/** Slower than the monotonic clock by more than these differ: small leads do not add up from leader to leader. */
+/** Runs slower than the monotonic clock by more than typical drift, so that small gains do not accumulate across leaders. */
 const PACE = 1 - 1 / 8192;
 
-/** No drift makes that much between two steps. */
+/** A change of this size between two steps is a clock jump, not drift. */
 const JUMP_MS = 100;
-/** A leader whose clock is so far ahead of group time asks the others again, so often. */
+/** A leader whose clock is `AHEAD_MS` ahead of group time requests its peers' clocks every `ASK_EVERY_MS`. */
 const AHEAD_MS = 1_000;
 const ASK_EVERY_MS = 10_000;
-/** What a leader has said of group time is exact enough for so long: a second is lost in two hours. */
+/** How long a leader's announcement of group time stays accurate enough. The estimate loses one second in about two hours. */
 const KNOWN_MS = 3_600_000;
 
-/** Group time has been so far now, as an entry or a checkpoint says. */
+/** Records that group time has reached `time`, as shown by an entry or a checkpoint. */
 export function noteTime(core: Core, time: number): void {
   if (time > ranTo(core.pace, core.now)) core.pace = { time, at: core.now };
 }
 
-/** A leader says how far group time is. */
+/** Records the group time that a leader announced. */
 export function hearTime(core: Core, time: number): void {
   core.clocks.toldAt = core.now;
   noteTime(core, time);
@@ -35,25 +35,25 @@ function ranTo({ time, at }: Pace, now: number): number {
   return time + (now - at) * PACE;
 }
 
-/** A voter has told what its wall clock says, or that it tells nothing. */
+/** Records a voter's wall clock, or that the voter sends none. */
 export function noteClock({ clocks, now }: Core, peer: MemberKey, wall: number | undefined): void {
   clocks.peers.set(peer, wall === undefined ? null : wall - now);
   clocks.majority = null;
 }
 
-/** That peer is gone, and its clock has no say. */
+/** Forgets the clock of a disconnected peer. */
 export function forgetClock({ clocks }: Core, peer: MemberKey): void {
   if (clocks.peers.delete(peer)) clocks.majority = null;
 }
 
-/** An election begins: who votes tells its clock anew. */
+/** Forgets all clocks at the start of an election. Voters send theirs with their votes. */
 export function forgetClocks({ clocks, now, wall }: Core): void {
   clocks.own = wall - now;
   clocks.peers.clear();
   clocks.majority = null;
 }
 
-/** Group time at those readings of this node's clocks: what a leader stamps entries with, and a follower's best guess. */
+/** Returns group time for the given clock readings. A leader stamps entries with it; on a follower it is an estimate. */
 export function groupTime(core: Core, now: number, wall: number): number {
   const ran = ranTo(core.pace, now);
   const time = core.role === 'leader' ? Math.max(ran, now + majorityAhead(core, wall - now)) : ran;
@@ -67,31 +67,31 @@ function majorityAhead({ clocks, log, options }: Core, own: number): number {
   const ahead = quorumValue(configuration, (key) => {
     if (key === options.self) return own;
     const told = clocks.peers.get(key);
-    // Who cannot say agrees with whoever leads, and who was not heard in this election with nobody.
+    // A peer that sends no clock is assumed to agree with the leader. One not heard since the election supports no jump.
     return told === null ? own : (told ?? Number.NEGATIVE_INFINITY);
   });
   clocks.majority = { ahead, own, of: configuration };
   return ahead;
 }
 
-/** As a leader: true if every voter that has answered tells its clock. If not, group time may be this node's error alone. */
+/** Leader only: true if every voter that has replied sends its clock. Otherwise group time may reflect only this node's error. */
 export function isAgreed({ clocks, log }: Core): boolean {
   return votersOf(log.configuration).every((key) => clocks.peers.get(key) !== null);
 }
 
-/** As a leader, once a round: group time is at least that from now on, whatever clocks will say. */
+/** Called by the leader once per round. Makes the current group time a lower bound, whatever the clocks report later. */
 export function keepTime(core: Core): void {
   if (isAgreed(core)) hearTime(core, groupTime(core, core.now, core.wall));
 }
 
-/** True if this node's wall clock was set since its last step, or its machine has slept: others may say so as well. */
+/** Returns true if the wall clock was set, or the host slept, since the last step. The peers' clocks may have jumped too. */
 export function clockJumped({ clocks, now, wall }: Core): boolean {
   const before = clocks.own;
   clocks.own = wall - now;
   return Math.abs(clocks.own - before) > JUMP_MS;
 }
 
-/** True if the others are to be asked for their clocks though nothing else has to be said: this one is ahead. */
+/** Returns true if this node's clock is ahead, and a heartbeat round is due just to fetch the peers' clocks. */
 export function asksClocks(core: Core): boolean {
   const { clocks, now, wall } = core;
   if (now < clocks.askedAt + ASK_EVERY_MS || wall < groupTime(core, now, wall) + AHEAD_MS) return false;
@@ -99,7 +99,7 @@ export function asksClocks(core: Core): boolean {
   return true;
 }
 
-/** True if {@link groupTime} is more than a guess. */
+/** Returns true if {@link groupTime} is based on recent information. */
 export function knowsTime({ role, clocks }: Core, now: number): boolean {
   return role === 'leader' || now < clocks.toldAt + KNOWN_MS;
 }

@@ -10,7 +10,7 @@ import { handleRemoved } from './reconfiguration.ts';
 import { handleAppendReply, handleHeartbeatReply, serveReader } from './replication.ts';
 import { mayTakeOver } from './transfer.ts';
 
-/** A message arrives: by its term it is adopted, answered or ignored (Raft §5.1), and then handled. */
+/** Checks a message's term (Raft §5.1), and then handles, rejects or ignores the message. */
 export function receive(core: Core, from: MemberKey, message: Message): void {
   if (from === core.options.self) return;
   if (isAbsurd(core, message.term)) {
@@ -29,18 +29,18 @@ export function receive(core: Core, from: MemberKey, message: Message): void {
   dispatch(core, from, message);
 }
 
-/** A message of a higher term. False if it is to be ignored. */
+/** Handles the higher term of a message. Returns false if the message must be ignored. */
 function adopts(core: Core, from: MemberKey, message: Message): boolean {
   if (message.type === 'pre-vote') return true;
   if (message.type === 'pre-vote-reply' && message.granted) return true;
-  // Thesis §4.2.3: who hears a leader does not let a stray candidate raise its term.
+  // Thesis §4.2.3: a node with a live leader does not let a disruptive candidate raise its term.
   if (message.type === 'vote' && !message.transfer && leaderIsAlive(core)) return false;
   const leads = message.type === 'append' || message.type === 'heartbeat' || message.type === 'catch-up';
   becomeFollower(core, message.term, leads ? from : null);
   return true;
 }
 
-/** A message of a lower term: whoever leads or campaigns there learns ours. */
+/** Answers a leader or candidate of a lower term, so that it learns ours. */
 function answerStale(core: Core, from: MemberKey, message: Message): void {
   const term = core.term;
   switch (message.type) {

@@ -8,17 +8,17 @@ import { addAnchor } from './session-state.ts';
 import { TermTable } from './term-table.ts';
 
 /*
- * Checkpoints that take the place of the log up to their marker. The state is the group's business: here it is decided
- * whether one may be installed, and what becomes of the log and of what is known about the disk.
+ * Installs checkpoints, which replace the log up to their marker. This file decides whether an install is allowed, and updates the log and
+ * the disk bookkeeping. The group replaces the state itself.
  */
 
-/** Why the disk can take no checkpoint now, or null. */
+/** Returns why no checkpoint can be written now, or null. */
 function refuseNow(core: Core): string | null {
   if (core.disk.full) return 'the disk is full';
   return core.disk.pending.some((write) => write.installs > 0) ? 'a checkpoint is being installed' : null;
 }
 
-/** May the session install that checkpoint? Why not, or null. */
+/** Returns why the session may not install the checkpoint, or null. */
 export function mayInstall(core: Core, epoch: number, anchor: Anchor): string | null {
   const session = openUnder(core, epoch);
   if (typeof session === 'string') return session;
@@ -33,7 +33,7 @@ export function mayInstall(core: Core, epoch: number, anchor: Anchor): string | 
   return core.log.termAt(at.index) === at.term ? null : `the log begins after the checkpoint at ${at.index}`;
 }
 
-/** A session asks for the install of a checkpoint that is whole in the store. Why not, or null: it is being written. */
+/** Starts to install a checkpoint that is complete in the store. Returns the reason for a refusal, or null. */
 export function install(
   core: Core,
   epoch: number,
@@ -59,8 +59,8 @@ export function install(
 }
 
 /**
- * The state is damaged, or has diverged: a session is opened though no leader asks for one, and ends when a checkpoint is
- * installed. The log is whole, and replication goes on. Why not, or null.
+ * Opens a session to repair a damaged or diverged state, without a request from the leader. It ends once a checkpoint is installed. The log
+ * is intact, so replication continues. Returns the reason for a refusal, or null.
  */
 export function beginRepair(core: Core, anchor: Anchor): string | null {
   const { log } = core;

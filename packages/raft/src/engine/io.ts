@@ -14,44 +14,44 @@ import type { ConfigurationAt } from './log.ts';
 import type { ChangeRefusal, MemberChange } from './membership.ts';
 import type { Message } from './messages.ts';
 
-/** What a log store knows of a log without reading it. The first configuration is in force at the base. */
+/** The metadata that a store has about a log without reading entries. The first configuration is the one in force at the base. */
 export type LogShape = LogExtent<ConfigurationAt>;
 
-/** What happens to an engine. Everything that it does follows from its options and the sequence of these. */
+/** An input to the engine. Its behaviour depends only on its options and the sequence of inputs. */
 export type Input =
   /** Time has passed. */
   | { readonly type: 'tick' }
-  /** What arrived in this turn was handled: what can wait for others to join it is sent now. */
+  /** This turn's inputs have been handled, so batched messages are sent now. */
   | { readonly type: 'turn-end' }
   | { readonly type: 'message'; readonly from: MemberKey; readonly message: Message }
-  /** `writers`: other members that wait for what comes of drafts among these. */
+  /** `writers` are the other members that wait for the results of these drafts. */
   | {
       readonly type: 'propose';
       readonly drafts: readonly EntryDraft[];
       readonly writers?: readonly MemberKey[];
     }
-  /** A strong read, under an id of the caller's. */
+  /** A strong read, with an id chosen by the caller. */
   | { readonly type: 'read'; readonly id: number }
-  /** The write of that sequence number, and all before it, are on disk. */
+  /** The write `seq` and all earlier writes are on disk. */
   | { readonly type: 'persisted'; readonly seq: number }
-  /** The write of that sequence number and all after it were refused for want of space; the log is what `shape` says. */
+  /** The write `seq` and all later writes failed because the disk is full. `shape` describes the remaining log. */
   | { readonly type: 'disk-full'; readonly seq: number; readonly shape: LogShape }
   | { readonly type: 'space-back' }
-  /** `pulses`: the bond can stand for heartbeats while nothing changes. */
+  /** `pulses` is true if the bond's keepalives can replace heartbeats while the group is idle. */
   | { readonly type: 'bonded'; readonly peer: MemberKey; readonly boot: string; readonly pulses?: boolean }
-  /** `departed`: the peer has announced that it stops. */
+  /** `departed` is true if the peer announced a clean stop. */
   | { readonly type: 'unbonded'; readonly peer: MemberKey; readonly departed?: boolean }
-  /** A peer was heard at that time, by pulses of the bond: the leader we rest under, or a follower that rests. */
+  /** A keepalive arrived at time `at`, from our leader or from a quiescent follower. */
   | { readonly type: 'heard'; readonly peer: MemberKey; readonly at: number }
-  /** A peer denies that it rests under us. */
+  /** A peer rejected our keepalive: it is not quiescent under this leader. */
   | { readonly type: 'objected'; readonly peer: MemberKey }
-  /** A session asks for something, under its epoch: answered by `session-answer` in the same step. */
+  /** Requests from the sync session with this epoch. `session-answer` replies in the same step. */
   | { readonly type: 'session-append'; readonly epoch: number; readonly entries: readonly Entry[] }
   | { readonly type: 'session-commit'; readonly epoch: number; readonly at: Cursor }
   | { readonly type: 'session-finish'; readonly epoch: number; readonly at: Cursor }
   /**
-   * A session asks that the log begin after a checkpoint, which is whole in the store. `configuration` is the entry in
-   * force there, `stamp` the group time.
+   * A session asks to reset the log to a checkpoint that is complete in the store. `configuration` is the entry in force there, and `stamp`
+   * is the group time.
    */
   | {
       readonly type: 'session-install';
@@ -60,17 +60,17 @@ export type Input =
       readonly configuration: Entry;
       readonly stamp: number;
     }
-  /** The state is damaged, or has diverged: a session is opened that installs. Answered by `session-answer` in the same step. */
+  /** The state is damaged or has diverged, so a repair session must install a checkpoint. `session-answer` replies in the same step. */
   | { readonly type: 'repair'; readonly anchor: Anchor }
-  /** The newest checkpoint that is whole on this node's disk and has an agreed root. */
+  /** The newest agreed checkpoint that is completely stored on this node. */
   | { readonly type: 'anchor'; readonly anchor: Anchor }
-  /** Entries up to there need not be kept. Not more goes than is committed, and in that checkpoint. */
+  /** Allows compaction up to `through`, but never beyond the commit index or the anchor. */
   | { readonly type: 'prune'; readonly through: Index }
-  /** What a `read-log` effect asked for; null if it cannot be read. */
+  /** The result of a `read-log` effect; null if the entries cannot be read. */
   | { readonly type: 'log-read'; readonly ticket: number; readonly entries: readonly Entry[] | null }
   /**
-   * A change of who counts: answered by `change-answer` in the same step. `force`: even if it is risky. `asOf`: a node asks to be
-   * added itself, and was told that it is no member as of that configuration; 0 if it was told nothing.
+   * A membership change. `change-answer` replies in the same step. `force` skips the risk checks. `asOf` is set if a node asks to be added
+   * itself: the configuration index at which it learned that it is not a member, or 0.
    */
   | {
       readonly type: 'change';
@@ -78,21 +78,21 @@ export type Input =
       readonly force: boolean;
       readonly asOf?: Index;
     }
-  /** Leadership is to go to that voter (an id, or a key), or to the best there is: answered by `transfer-answer` in the same step. */
+  /** Transfers leadership to the voter with this id or key, or to the best one if null. `transfer-answer` replies in the same step. */
   | { readonly type: 'transfer'; readonly to: string | null }
-  /** This node should not lead now. `lasting`: nor soon (its machine has failed). */
+  /** This node must step down. With `lasting`, as after a state machine failure, it also becomes reluctant to campaign. */
   | { readonly type: 'step-down'; readonly reason: string; readonly lasting: boolean }
   /**
-   * This node's data went back in time: `witness` remembers more of it, or null if the peer that does is none of this
-   * group. `term`: the peer's in this group, or 0.
+   * This node's data directory was rolled back. `witness` is the peer that reported it, or null if that peer is not in this group. `term`
+   * is the peer's term in this group, or 0.
    */
   | { readonly type: 'distrust'; readonly witness: MemberKey | null; readonly term: Term }
-  /** What made this node step down for lasting is over. */
+  /** The cause of a `lasting` step-down has ended. */
   | { readonly type: 'recovered' };
 
-/** What an engine wants done. Effects of one step are carried out in order. */
+/** An action that the engine requests. The effects of one step must be executed in order. */
 export type Effect =
-  /** Write all of it, or nothing; then say `persisted`. Writes are submitted in order and may overlap in time. */
+  /** Write this atomically, then report `persisted`. Writes are submitted in order and may overlap in time. */
   | {
       readonly type: 'persist';
       readonly seq: number;
@@ -101,8 +101,7 @@ export type Effect =
       readonly hardState: HardState | null;
     }
   /**
-   * A write like the others: make `cursor` the base of the log. What follows exactly that entry stays; without it the
-   * log is empty afterwards.
+   * A write that makes `cursor` the log's base. Later entries stay if the log holds exactly that entry; otherwise the log becomes empty.
    */
   | {
       readonly type: 'reset';
@@ -111,16 +110,16 @@ export type Effect =
       readonly hardState: HardState;
       readonly configuration: Entry;
     }
-  /** Send; may be lost. Nothing that leaves depends on a write that is not on disk. */
+  /** Send a message, which may be lost. It never depends on a write that is not on disk. */
   | { readonly type: 'send'; readonly to: MemberKey; readonly message: Message }
   /** Entries up to here are committed and on this node's disk. */
   | { readonly type: 'commit'; readonly index: Index }
-  /** The drafts of a `propose` have their places. */
+  /** The drafts of a `propose` have been appended. */
   | { readonly type: 'proposed'; readonly entries: readonly Entry[] }
-  /** This node does not lead; nothing of the `propose` was done. */
+  /** The `propose` was refused, because this node is not the leader or is transferring leadership. */
   | { readonly type: 'refused' }
   | { readonly type: 'read-ready'; readonly id: number; readonly index: Index; readonly stamp: number }
-  /** The read was not confirmed; it can be asked again. */
+  /** The read was not confirmed, and can be retried. */
   | { readonly type: 'read-failed'; readonly id: number }
   | {
       readonly type: 'read-log';
@@ -129,7 +128,7 @@ export type Effect =
       readonly last: Index;
       readonly maxBytes: number;
     }
-  /** This node lacks committed entries that its leader does not have at hand. `entries` follow `position`. */
+  /** This node lacks committed entries that the leader does not have in memory. `entries` follow `position`. */
   | {
       readonly type: 'session-opened';
       readonly epoch: number;
@@ -137,9 +136,9 @@ export type Effect =
       readonly ceiling: Index;
       readonly entries: readonly Entry[];
     }
-  /** Its position or its ceiling has risen, or another checkpoint may be installed. */
+  /** The session's position or ceiling has risen, or another checkpoint may be installed. */
   | { readonly type: 'session-moved'; readonly epoch: number }
-  /** What the leader sent meanwhile, right after `position`, is kept. */
+  /** Entries from the leader, starting right after `position`, have been buffered. */
   | {
       readonly type: 'session-buffered';
       readonly epoch: number;
@@ -148,20 +147,23 @@ export type Effect =
       readonly bytes: number;
     }
   | { readonly type: 'session-over'; readonly epoch: number; readonly why: SessionEnd }
-  /** Why not, or null. */
+  /** The reason for a refusal, or null. */
   | { readonly type: 'session-answer'; readonly refusal: string | null }
-  /** Why not, or the entry that brings the change; it is made when that configuration, or the one after it, is committed. */
+  /**
+   * A refusal, or the index of the configuration entry. The change is complete when that entry is committed or, if it is joint, the next
+   * one.
+   */
   | { readonly type: 'change-answer'; readonly answer: ChangeRefusal | Index }
-  /** Why not, or null: it has begun, and has succeeded when this node leads no more. */
+  /** The reason for a refusal, or null if the transfer has begun. It has succeeded when this node no longer leads. */
   | { readonly type: 'transfer-answer'; readonly refusal: string | null }
-  /** Another configuration is the newest in the log, or it is committed now. */
+  /** The newest configuration in the log has changed, or has been committed. */
   | {
       readonly type: 'configuration';
       readonly configuration: Configuration;
       readonly index: Index;
       readonly committed: boolean;
     }
-  /** This node is no member any more, by that entry. */
+  /** The configuration at index `at` removed this node. */
   | { readonly type: 'removed'; readonly at: Index }
   | {
       readonly type: 'role';
@@ -169,22 +171,22 @@ export type Effect =
       readonly term: Term;
       readonly leader: MemberKey | null;
     }
-  /** As a leader: the bond's pulses stand for heartbeats to that follower, for so many milliseconds from now. */
+  /** Leader only: replace heartbeats to this follower with keepalives for the next `forMs` milliseconds. */
   | { readonly type: 'beat'; readonly to: MemberKey; readonly forMs: number }
-  /** As a follower: pulses of that leader stand for its heartbeats, until the role, the term or the leader changes. */
+  /** Follower only: accept this leader's keepalives as heartbeats until the role, the term or the leader changes. */
   | { readonly type: 'rest'; readonly under: MemberKey }
-  /** This node was in doubt, and is no more: it has all that it may have forgotten. */
+  /** This node's doubt has ended: it has recovered every entry that it may have lost. */
   | { readonly type: 'sure' }
-  /** Something an operator should see. */
+  /** A message for the operator. */
   | { readonly type: 'note'; readonly level: 'info' | 'warn'; readonly text: string };
 
-/** Why a session is over, when it has not ended itself. */
+/** The reason why the engine ended a session. */
 export type SessionEnd =
-  /** This node was elected: it has all that is committed. */
+  /** This node was elected, so it has every committed entry. */
   | 'elected'
-  /** The leader has at hand what is missing. */
+  /** The leader can replicate the missing entries. */
   | 'replication'
-  /** The disk has no room. */
+  /** The disk is full. */
   | 'disk-full';
 
 export type EngineRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';

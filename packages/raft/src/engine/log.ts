@@ -24,7 +24,7 @@ export interface ConfigurationAt {
   readonly configuration: Configuration;
 }
 
-/** The configuration that an entry brings, or null. */
+/** Returns the configuration in an entry, or null if it has none. */
 export function configurationOf(entry: Entry): Configuration | null {
   if (entry.kind === EntryKind.genesis) return decodeGenesis(payloadOf(entry)).configuration;
   if (entry.kind === EntryKind.configuration) return decodeConfiguration(payloadOf(entry));
@@ -32,8 +32,8 @@ export function configurationOf(entry: Entry): Configuration | null {
 }
 
 /**
- * What the engine knows of the log: the term of every entry (a short table, since terms seldom change), every
- * configuration, and a window of recent entries in memory. Everything else is read from the store when needed.
+ * The engine's view of the log: a table of terms, which is short because terms rarely change, every configuration, and a window of recent
+ * entries. Other entries are read from the store on demand.
  */
 export class EngineLog {
   readonly #index: LogIndex<ConfigurationAt>;
@@ -56,19 +56,19 @@ export class EngineLog {
     return this.#index.last;
   }
 
-  /** The newest configuration in the log: in force as soon as it is there (Raft §6). */
+  /** The newest configuration in the log. It takes effect as soon as it is appended (Raft §6). */
   get configuration(): Configuration {
     const newest = this.#index.configurations.at(-1);
     invariant(newest !== undefined, 'a log has a configuration');
     return newest.configuration;
   }
 
-  /** Which entry brought it. */
+  /** The index of the newest configuration's entry. */
   get configurationIndex(): Index {
     return this.#index.configurations.at(-1)?.index ?? (0 as Index);
   }
 
-  /** The members of the newest configuration, and of the one before while the newest may still be cut. */
+  /** Returns the members of the newest configuration and, while that is uncommitted, of the previous one. */
   membersSince(commit: Index): Member[] {
     const all = this.#index.configurations;
     const newest = all.at(-1);
@@ -78,7 +78,7 @@ export class EngineLog {
     return [...membersOf(before.configuration), ...members];
   }
 
-  /** The newest configuration that is committed, and those after it. */
+  /** Returns the newest configuration at or before `commit`, and all later ones. */
   since(commit: Index): readonly { readonly index: Index; readonly configuration: Configuration }[] {
     const first = Math.max(
       0,
@@ -88,8 +88,8 @@ export class EngineLog {
   }
 
   /**
-   * True if a configuration names it that is committed: entry 1 is, as soon as it is there, and what is in force at the
-   * base. Older ones go with the entries that were pruned: whoever was removed since then gets no entries any more.
+   * Returns true if a committed configuration includes the member. Entry 1 and the configuration at the base always count as committed.
+   * Older ones are lost with compaction, which is safe because a removed member receives no further entries.
    */
   everNamed(key: MemberKey, commit: Index): boolean {
     const names = (configuration: Configuration): boolean =>
@@ -104,7 +104,7 @@ export class EngineLog {
     return this.#index.termAt(index);
   }
 
-  /** The greatest index, at most `from`, whose term is at most `term`: where a common prefix may end. */
+  /** Returns the last entry at or before `from` whose term is at most `term`. A common prefix may end there. */
   lastAtMost(from: Index, term: Term): Cursor {
     let index = Math.min(from, this.last.index) as Index;
     while (index > this.base.index) {
@@ -116,7 +116,7 @@ export class EngineLog {
     return this.base;
   }
 
-  /** Where each term begins from the index on, its own first; at most so many rows, and where they end if that cuts them. */
+  /** Returns the first index of each term from `from` on, up to `most` rows. `through` is the last index covered if rows were left out. */
   termRows(from: Index, most: number): { readonly rows: TermStart[]; readonly through: Index | null } {
     const rows: TermStart[] = [];
     const term = this.termAt(from);
@@ -136,7 +136,7 @@ export class EngineLog {
     this.#window.append(entries);
   }
 
-  /** Up to there all is committed, and may be kept in a way that is cheaper to keep and dearer to read. */
+  /** Packs committed entries into a form that is cheaper to keep and slower to read. */
   pack(commit: Index): void {
     this.#window.pack(commit);
   }
@@ -148,17 +148,16 @@ export class EngineLog {
     this.#index.truncate(index);
   }
 
-  /** Forgets the entries up to there. */
+  /** Drops the entries up to and including `base`. */
   pruneTo(base: Index): void {
     this.#window.prune(base + 1 - this.windowFirst);
     this.#index.prune(base);
   }
 
   /**
-   * Makes that the base, under the configuration in force there. What follows exactly that entry stays; if it is not
-   * here, nothing does.
+   * Makes `base` the log's base, with the configuration in force there. Later entries stay only if the log holds exactly that entry.
    *
-   * @returns whether it was here.
+   * @returns whether the log held it.
    */
   resetTo(base: Cursor, inForce: ConfigurationAt): boolean {
     const { windowFirst } = this;
@@ -176,7 +175,7 @@ export class EngineLog {
     return this.#window.at(index - this.windowFirst);
   }
 
-  /** Entries from `first` on, up to `last` and as many bytes, at least one; null if `first` is not in memory. */
+  /** Returns entries from `first` to `last`, limited to `maxBytes` but at least one; null if `first` is not in memory. */
   slice(first: Index, last: Index, maxBytes: number): Entry[] | null {
     const { windowFirst } = this;
     if (first < windowFirst) return null;

@@ -9,78 +9,76 @@ import {
 } from '@smalti/core';
 
 /**
- * One change of who counts. Several are made as one, which happens as a whole. A `node` is named by `id@incarnation`, or
- * by its id: then to promote means a learner of that id, to demote a voter, and to remove whatever has it.
+ * One membership change. Several can be applied together, atomically. `node` is either `id@incarnation` or an id. An id means the learner
+ * when promoting, the voter when demoting, and every member with that id when removing.
  */
 export type MemberChange =
-  /** Becomes a learner; a member stays what it is and gets the new address and preference. */
+  /** Adds a learner. An existing member keeps its role, and gets the new address and preference. */
   | { readonly type: 'add'; readonly member: Member }
-  /** A learner becomes a voter, in the place of another incarnation of its id if that is one. */
+  /** Makes a learner a voter, replacing any voter with the same id and another incarnation. */
   | { readonly type: 'promote'; readonly node: string }
-  /** A voter becomes a learner. */
+  /** Makes a voter a learner. */
   | { readonly type: 'demote'; readonly node: string }
-  /** It is a member no more. */
+  /** Removes a member. */
   | { readonly type: 'remove'; readonly node: string };
 
-/** Why a change is not made. Nothing was done. */
+/** The reason why a change was refused. Nothing has changed. */
 export interface ChangeRefusal {
   readonly reason: ChangeRefusalReason | OwnRefusalReason;
   readonly text: string;
-  /** To a node that asks for itself: the committed configuration by which that is so. */
+  /** For a node's request about itself: the index of the committed configuration on which the refusal is based. */
   readonly at?: Index;
 }
 
 /**
- * Told only to a node that asks to be named itself. `removed`: it was a member, and is none any more; `outdated`: another of
- * its id has come or gone since it was told of the members; `running`: another node of its id is a member, and is heard, which passes when that one is stopped.
+ * Reasons given only to a node that asks to be added itself.
+ *
+ * - `removed`: it was a member and has been removed.
+ * - `outdated`: another incarnation of its id has been added or removed since it last learned the membership.
+ * - `running`: a live member has the same id. This ends when that member is stopped.
  */
 export type OwnRefusalReason = 'removed' | 'outdated' | 'running';
 
 /**
- * Why a change of the members is not made. The first six pass by themselves, so the request is repeated until its deadline; callers
- * are told the others at once.
+ * The reason why a membership change was refused. The first six are temporary, so the request is retried until its timeout. The others are
+ * returned to the caller immediately.
  */
 export type ChangeRefusalReason =
-  /** This node does not lead. */
+  /** This node is not the leader. */
   | 'not-leader'
-  /** The leader has not committed anything of its own term yet. */
+  /** The leader has not yet committed an entry of its own term. */
   | 'not-ready'
-  /** Another change is under way. */
+  /** Another change is in progress. */
   | 'pending'
-  /** Leadership is being handed over. */
+  /** A leadership transfer is in progress. */
   | 'transferring'
-  /** The leader would not vote any more, and hands leadership over first. */
+  /** The change would remove the leader's vote, so it transfers leadership first. */
   | 'leader-leaves'
-  /** A new voter still lacks too much of the log. */
+  /** A new voter is still too far behind. */
   | 'not-caught-up'
-  /**
-   * The leader would not vote any more, and no other voter has enough of the log to lead. Wait until one has caught up.
-   */
+  /** The change would remove the leader's vote, and no other voter is ready to lead. Wait until one has caught up. */
   | 'no-successor'
   /**
-   * Too few of the new voters answer: the group could write nothing afterwards. Start those that are down, or remove them first. Use
-   * `--force` (`force: true`) only if they are sure to come back.
+   * Too few of the new voters are responding, so the group could not commit afterwards. Start those that are down, or remove them first.
+   * Use `--force` (`force: true`) only if they are sure to return.
    */
   | 'quorum-at-risk'
   /** The group would have no voter. */
   | 'no-voters'
-  /** The named node is no member, or has yet to become a learner before it can vote. */
+  /** The node is not a member, or must become a learner before it can vote. */
   | 'not-a-member'
   /** The node was started as an observer, which never votes. */
   | 'observer'
-  /**
-   * Two nodes were started with that name, and both run. Name one of them, as `ID@INCARNATION`; with `--force` (`force: true`) both are
-   * removed.
-   */
+  /** Two running nodes have that id. Specify one as `ID@INCARNATION`, or use `--force` (`force: true`) to remove both. */
   | 'ambiguous'
-  /** The group would have more members than it can. */
+  /** The group would exceed the maximum number of members. */
   | 'too-many'
-  /** Such a list of members cannot be. The message says why. */
+  /** The resulting configuration is invalid. The message gives the reason. */
   | 'invalid';
 
 /**
- * The configuration that a change leads to, or why it leads nowhere. Pure; `outgoing` is empty in what comes out. Equal
- * memberships come out equal, whatever led to them: every list is ordered by key.
+ * Returns the configuration that results from the changes, or a refusal. The function is pure, and `outgoing` is empty in its result. Every
+ * list is sorted by key, so equal memberships give equal configurations.
  */
 export function targetOf(
   from: Configuration,
@@ -110,7 +108,7 @@ function apply(voters: Members, learners: Members, change: MemberChange): Change
   }
   const { node } = change;
   if (change.type === 'remove') {
-    // That it is gone already is what was wanted.
+    // Removing a node that is not a member succeeds.
     for (const list of [voters, learners]) for (const key of keysOf(list, node)) list.delete(key);
     return null;
   }
@@ -123,7 +121,7 @@ function apply(voters: Members, learners: Members, change: MemberChange): Change
     const member = voter === undefined ? undefined : voters.get(voter);
     if (voter === undefined || member === undefined) return null;
     voters.delete(voter);
-    // What has the same id and learns already is what it has become since.
+    // A learner with the same id is the node's newer incarnation, and must not be replaced.
     const isKnown = [...learners.values()].some((other) => other.id === member.id);
     if (!isKnown) replace(learners, member);
     return null;
@@ -138,17 +136,17 @@ function apply(voters: Members, learners: Members, change: MemberChange): Change
   return null;
 }
 
-/** Who of a list is meant. */
+/** Returns the keys in the list that `node` refers to. */
 function keysOf(list: Members, node: string): MemberKey[] {
   return [...list].filter(([key, member]) => isNamed(key, member.id, node)).map(([key]) => key);
 }
 
-/** True if that is a name of the node: its key, or its id. */
+/** Returns true if `node` is this key or this id. */
 export function isNamed(key: MemberKey, id: PeerId, node: string): boolean {
   return key === node || id === node;
 }
 
-/** Of one id, one incarnation is in a list. */
+/** Adds a member, replacing any other incarnation of its id in the list. */
 function replace(list: Members, member: Member): void {
   for (const [key, other] of list) if (other.id === member.id) list.delete(key);
   list.set(keyOf(member), member);
@@ -164,22 +162,22 @@ export function sameVoters(a: Configuration, b: Configuration): boolean {
   return keys.size === b.voters.length && b.voters.every((member) => keys.has(keyOf(member)));
 }
 
-/** True if it is between two configurations: both have a say (Raft §6). */
+/** Returns true for a joint configuration, in which the old and the new voters both need a majority (Raft §6). */
 export function isJoint(configuration: Configuration): boolean {
   return configuration.outgoing.length > 0;
 }
 
-/** Where a change begins: both configurations have a say if the voters change, else the new one alone. */
+/** Returns the first configuration of a change: a joint one if the voters differ, and otherwise the target itself. */
 export function entering(from: Configuration, target: Configuration): Configuration {
   return sameVoters(from, target) ? target : { ...target, outgoing: from.voters };
 }
 
-/** Where a joint configuration leads. */
+/** Returns the final configuration that follows a joint one. */
 export function leaving(joint: Configuration): Configuration {
   return { ...joint, outgoing: [] };
 }
 
-/** True if both say the same of everybody. */
+/** Returns true if both have the same members, with the same roles, addresses and preferences. */
 export function sameMembership(a: Configuration, b: Configuration): boolean {
   const same = (one: readonly Member[], other: readonly Member[]): boolean => {
     const known = new Map(one.map((member) => [keyOf(member), member]));

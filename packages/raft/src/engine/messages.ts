@@ -1,7 +1,7 @@
 import type { Entry } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 
-/** A message as engines have it: with entries that were verified, in place of their frames. */
+/** A wire message in the engine's form, with verified entries instead of raw frames. */
 type Opened<M> = M extends { readonly entries: Uint8Array }
   ? { readonly [K in keyof M]: K extends 'entries' ? readonly Entry[] : M[K] }
   : M;
@@ -20,7 +20,7 @@ export type ReadIndex = Of<'read-index'>;
 export type ReadIndexReply = Of<'read-index-reply'>;
 export type Removed = Of<'removed'>;
 
-/** What engines say to each other. */
+/** A message between engines. */
 export type Message =
   | Append
   | AppendReply

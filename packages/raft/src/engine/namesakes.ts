@@ -5,17 +5,17 @@ import { isVoter } from './quorum.ts';
 import { isHeard } from './transfer.ts';
 
 /*
- * A node that lost its disk comes back as another incarnation of its id, and takes the place of what it was, which is never
- * heard again. Two that are heard under one id are two nodes, of which one was given the wrong name.
+ * Detects duplicate node ids. A node that lost its disk returns as a new incarnation and replaces the old one, which stays silent. If two
+ * incarnations of one id both respond, they are two nodes, and one has the wrong id.
  */
 
-/** Members of that id that this leader hears. */
+/** Returns the members with this id that have recently answered this leader. */
 function running(core: Core, id: string): Member[] {
   const members = membersOf(core.log.configuration);
   return members.filter((member) => member.id === id && isHeard(core, keyOf(member)));
 }
 
-/** Why a node that asks to be a member is none yet: it has the name of one that runs. Null if it has not. */
+/** Refuses a joining node whose id belongs to a running member. Returns null otherwise. */
 export function takenName(core: Core, member: Member): ChangeRefusal | null {
   const others = running(core, member.id);
   const isNamed = membersOf(core.log.configuration).some((each) => keyOf(each) === keyOf(member));
@@ -27,7 +27,7 @@ export function takenName(core: Core, member: Member): ChangeRefusal | null {
   return { reason: 'running', text };
 }
 
-/** Why it is not clear which node is to be removed; null if it is. */
+/** Refuses a removal whose id matches two running members. Returns null otherwise. */
 export function unclearName(core: Core, changes: readonly MemberChange[]): ChangeRefusal | null {
   for (const change of changes) {
     const named = change.type === 'remove' ? running(core, change.node) : [];

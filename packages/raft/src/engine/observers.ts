@@ -3,16 +3,15 @@ import type { Core } from './core.ts';
 import type { Progress } from './progress.ts';
 
 /*
- * Observers read, by the dozen. A message to each of them for every batch of commands, and one more when it is
- * committed, would cost a leader more than its voters do. So what there is for them waits for a moment and goes out
- * together: the same bytes for all. One that asks for strong reads, or that forwards commands, is sent everything at once
- * for a while, since somebody there waits for what it is to see.
+ * A group may have dozens of read-only observers. Sending each one a message per batch, and another per commit, would cost the leader more
+ * than its voters do. Their messages are therefore delayed briefly and sent together, with the same bytes for all. An observer that
+ * requests strong reads or forwards commands is served immediately for a while, because a caller is waiting there.
  */
 
-/** Observers are sent what there is so often in the time between two heartbeats, at most. */
+/** Observers are served at most this many times per heartbeat interval. */
 const SERVED_IN_A_HEARTBEAT = 4;
 
-/** Puts off what there is to be sent to an observer. False if it has to go now. */
+/** Delays the messages to an observer. Returns false if they must be sent now. */
 export function putsOff(core: Core, progress: Progress): boolean {
   if (!progress.paced || progress.mode !== 'replicate' || core.now < progress.eagerUntil) return false;
   const { heartbeatMs } = core.options;
@@ -20,16 +19,13 @@ export function putsOff(core: Core, progress: Progress): boolean {
   return true;
 }
 
-/** As a leader: somebody at that peer waits. From now on it is sent everything at once for a while. */
+/** Serves a peer without delays for one heartbeat interval, because a caller is waiting there. */
 export function makeEager(core: Core, peer: MemberKey): void {
   const progress = core.peers.get(peer);
   if (progress !== undefined) progress.eagerUntil = core.now + core.options.heartbeatMs;
 }
 
-/**
- * Puts off telling a follower that more is committed: the next entries tell it as well, and then two messages less are sent. False if
- * it is to be told now.
- */
+/** Delays sending a new commit index. If the next append carries it, two messages are saved. Returns false if it must be sent now. */
 export function putsOffCommit(core: Core, progress: Progress): boolean {
   const { commitDelayMs = 0 } = core.options;
   if (progress.paced || commitDelayMs === 0) return putsOff(core, progress);

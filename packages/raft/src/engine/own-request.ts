@@ -3,13 +3,12 @@ import type { EngineLog } from './log.ts';
 import type { ChangeRefusal } from './membership.ts';
 
 /*
- * A node asks by itself to be named. Its request may be long on its way, arrive twice, or be repeated while the node does
- * not know yet what came of it; meanwhile an operator may have removed it. So a request says as of which configuration its
- * sender knows that it is no member, and is taken only if nothing was said of the node's id since then. Who is refused is
- * told as of when, and asks anew if it still wants to: what was on its way before that cannot say so.
+ * A node's request to be added may be delayed, duplicated or retried, and an operator may remove the node in the meantime. The request
+ * therefore carries the configuration index at which the node knew that it was not a member. It is accepted only if no later configuration
+ * has changed that id. A refusal carries the current index, with which the node can ask again. A stale request cannot contain that index.
  */
 
-/** Why a node that asks by itself, and knows of the members as of that entry, does not become one now; or null. */
+/** Returns why a node's own request, based on the configuration at `asOf`, is refused; or null. */
 export function outdated(log: EngineLog, member: Member, asOf: Index): ChangeRefusal | null {
   const { id } = member;
   const key = keyOf(member);
@@ -21,7 +20,7 @@ export function outdated(log: EngineLog, member: Member, asOf: Index): ChangeRef
   }
   const since = log.since(asOf);
   const first = since[0]?.index ?? at;
-  // What is older than the first configuration in the log is forgotten; nothing is older than entry 1.
+  // History before the log's first configuration is unknown, unless that is entry 1.
   const isKnown = first <= Math.max(asOf, 1);
   const then = first <= asOf ? keysOf(since[0]?.configuration, id) : [];
   const isSame = since.every(({ configuration }) => keysOf(configuration, id).join() === then.join());

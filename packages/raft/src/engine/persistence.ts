@@ -6,18 +6,15 @@ import type { LogShape } from './io.ts';
 import { type ConfigurationAt, EngineLog } from './log.ts';
 import { endSession } from './session-state.ts';
 
-/**
- * How many messages may wait for the newest term and vote to be on disk. A leader's never wait, so none of them carries
- * entries.
- */
+/** The maximum number of messages that wait for the term and vote to reach the disk. A leader's never wait, so none carries entries. */
 const MAX_WAITING = 1024;
 
-/** Adds entries to the log; they are written with everything else of this step. */
+/** Appends entries to the log. They are written together at the end of this step. */
 export function stageEntries(core: Core, entries: readonly Entry[]): void {
   if (entries.length === 0) return;
   core.log.append(entries);
   core.log.pack(core.commit);
-  // What was made of the shorter log in this step has none of them: sent again, it would lead nowhere, for ever.
+  // An append cached earlier in this step lacks these entries. Reusing it would loop forever without progress.
   core.memo = null;
   for (const entry of entries) core.disk.staged.entries.push(entry);
   const last = entries.at(-1);
@@ -27,8 +24,8 @@ export function stageEntries(core: Core, entries: readonly Entry[]): void {
 }
 
 /**
- * Removes entries that were proven wrong, from the index on. Writes under way vouch for nothing from there on any
- * more: that the same index and term may be written there again proves nothing about them.
+ * Truncates conflicting entries from `from` on. Pending writes no longer prove durability for those indices, even if the same index and
+ * term are appended again.
  */
 export function stageTruncation(core: Core, from: Index): void {
   expectKept(from > core.commit, `the leader, ${core.leader}, has another entry ${from}, which is committed`);
@@ -42,11 +39,11 @@ export function stageTruncation(core: Core, from: Index): void {
 }
 
 /**
- * Makes a committed entry the base of the log, under the configuration in force there: a write of its own. What follows
- * exactly that entry stays. If the entry is not here, all of the log goes: what is not committed of it contradicts what
- * is. Of the writes under way, and of what is on disk, nothing counts then but what is known to be committed, `held`.
+ * Makes a committed entry the log's base, in a write of its own. Later entries stay if the log holds exactly that entry. Otherwise the
+ * whole log is dropped, because its uncommitted part conflicts with committed entries. Pending and completed writes then count only up to
+ * `held`, which is known to be committed.
  *
- * @param entry the one that brought the configuration.
+ * @param entry the entry that holds the configuration in force at the base.
  */
 export function stageReset(
   core: Core,
@@ -78,12 +75,12 @@ export function stageReset(
   disk.softDirty = false;
 }
 
-/** At the end of a step: one write of all that the step wants on disk. */
+/** Emits one write for everything that this step has staged. */
 export function flushWrites(core: Core): void {
   const { disk } = core;
   const { truncateFrom, entries } = disk.staged;
   if (truncateFrom === null && entries.length === 0) {
-    // A full disk is not asked again and again for a term alone: `space-back` does, and nothing leaves before.
+    // Do not retry a full disk just for the hard state. `space-back` triggers the write, and no message is sent before it.
     if (disk.full || (!disk.hardDirty && !disk.softDirty)) return;
   }
   disk.seq += 1;
@@ -103,8 +100,8 @@ export function flushWrites(core: Core): void {
 }
 
 /**
- * After {@link flushWrites}: lets go of every message whose term and vote are on disk, in order. If they cannot even
- * be written, for want of space, what was to be said is dropped.
+ * Sends, in order, the messages whose term and vote are on disk. Call it after {@link flushWrites}. If a full disk prevents writing the
+ * term and vote, the messages are dropped.
  */
 export function flushOutbox(core: Core): void {
   const { disk, outbox } = core;
@@ -121,12 +118,12 @@ export function flushOutbox(core: Core): void {
   }
   if (gone === outbox.length) core.outbox = [];
   else outbox.splice(0, gone);
-  // A disk may hang for hours while every heartbeat is answered. What is dropped could as well be lost on its way.
+  // A disk may hang for hours while heartbeat replies pile up. Dropping them is safe, because the network could lose them too.
   if (core.outbox.length > MAX_WAITING) core.outbox.splice(0, core.outbox.length - MAX_WAITING);
   for (const letter of core.outbox) if (letter.needs < 0) letter.needs = disk.hardSeq;
 }
 
-/** A write, and all before it, is on disk. Returns false if that was known, or is void. */
+/** Records that write `seq` and all earlier ones are on disk. Returns false for a duplicate or voided completion. */
 export function completeWrite(core: Core, seq: number): boolean {
   const { disk } = core;
   if (seq <= disk.void || seq <= disk.durableSeq) return false;
@@ -145,9 +142,8 @@ export function completeWrite(core: Core, seq: number): boolean {
 }
 
 /**
- * The disk was full: nothing that was still under way is in the log. None of it was acknowledged, so dropping it is
- * what a crash would have done. Term and vote stay as they are in memory; they are written before anything of them
- * leaves.
+ * Discards all pending writes after the disk became full. None was acknowledged, so this is equivalent to a crash. The term and vote stay
+ * in memory, and are written before any message is sent.
  */
 export function voidWrites(core: Core, seq: number, shape: LogShape): boolean {
   const { disk } = core;
@@ -173,10 +169,10 @@ export function voidWrites(core: Core, seq: number, shape: LogShape): boolean {
 }
 
 /**
- * States what holds as long as a majority of the voters keeps what it had on disk. If it does not, a majority was put back
- * in time or lost, the others went on without what this node knows to be committed, and nobody was there to notice.
+ * Asserts a condition that holds as long as a majority of the voters keep their data. If it fails, a majority was rolled back or lost while
+ * this node was away, and the group continued without entries that this node knows to be committed.
  *
- * @throws SmaltiError `STORAGE_AHEAD`: final, and nothing of the log was changed.
+ * @throws SmaltiError `STORAGE_AHEAD`, which is fatal. The log is unchanged.
  */
 export function expectKept(condition: boolean, what: string): asserts condition {
   if (condition) return;

@@ -7,70 +7,67 @@ export interface Ration {
   bytesLeft: number;
 }
 
-/** What a leader knows of one follower (Raft figure 2: nextIndex, matchIndex), and how it sends to it. */
+/** The leader's replication state for one follower (`nextIndex` and `matchIndex` in Raft figure 2). */
 export interface Progress {
-  /** The follower's disk is known to hold the leader's log up to here, in this term and this life of its process. */
+  /** The follower has the leader's log on disk up to here. Valid only for this term and this run of the follower's process. */
   match: Index;
   /** The next index to send. */
   next: Index;
   /**
-   * `probe`: it is not known where the logs join, one question at a time. `replicate`: entries are streamed without
-   * waiting for answers, within the bound of what may be under way. `catch-up`: it fetches committed entries from
-   * others, and what comes after them is streamed as in `replicate`.
+   * - `probe`: the point where the logs match is unknown, so one append is in flight at a time.
+   * - `replicate`: entries are pipelined, up to the in-flight limit.
+   * - `catch-up`: the follower fetches committed entries from peers, and later entries are pipelined as in `replicate`.
    */
   mode: 'probe' | 'replicate' | 'catch-up';
-  /**
-   * In `catch-up`: what it was asked to reach, where the table begins that it was given, and whether that is so because
-   * it lacks what our log begins after.
-   */
+  /** In `catch-up`: the request's ticket and target, the start of its term table, and whether the follower is behind our log's base. */
   catchUp: {
     readonly ticket: number;
     readonly position: Index;
     readonly since: Index;
     readonly anchored: boolean;
   } | null;
-  /** In `probe`: the question under way, and the last entry that it carries (or asks for, if it carries none). */
+  /** In `probe`: the last index that the probe in flight carries, or its `prev` index if it is empty. */
   asked: { readonly end: Index } | null;
   /**
-   * In `catch-up`: the last append did not hold all that is committed, and the next one waits until a heartbeat is answered.
-   * The follower only keeps them for later, and all at once they would hold up commands for as long as they are encoded.
+   * In `catch-up`: true if committed entries remain to be sent, and the next append waits for a heartbeat reply. The follower only buffers
+   * them, and encoding them all at once would delay commands.
    */
   awaitsBeat: boolean;
-  /** A learner's, of committed entries, while the group is at work. Else null. */
+  /** A learner's send quota of committed entries while the group is busy; otherwise null. */
   ration: Ration | null;
-  /** Appends that were not answered: their last index and their bytes. */
+  /** The last index and the size of each unacknowledged append. */
   inflight: { last: Index; bytes: number }[];
   inflightBytes: number;
-  /** An observer: it is counted for nothing, so that what there is for it may wait a little and go together. */
+  /** True for an observer. No quorum includes it, so its messages may be delayed and batched. */
   paced: boolean;
-  /** Somebody there waits: it gets everything at once until then. */
+  /** Until this time messages are not delayed, because a caller is waiting on the peer. */
   eagerUntil: number;
   bonded: boolean;
   /** True if its last bond ended because it stopped cleanly. */
   departed: boolean;
   boot: string | null;
-  /** When anything came from it in this term. */
+  /** When the last message from the peer arrived in this term. */
   heardAt: number;
-  /** The highest round of confirmation that it answered. */
+  /** The highest heartbeat round that the peer has answered. */
   round: number;
-  /** The same, as it was when the newest round began. */
+  /** The value of `round` when the newest round began. */
   roundBefore: number;
-  /** The commit index it was last told. */
+  /** The commit index last sent to the peer. */
   toldCommit: Index;
   /**
-   * The oldest heartbeat that was not answered, and what had been sent before it: that must have come when it, or a
-   * later one, is answered. It stays until then, since on a long line the next one leaves before the answer comes.
+   * The oldest unanswered heartbeat, and what had been sent before it. Those entries must have arrived by the time this heartbeat or a
+   * later one is answered. It is kept until then, because on a slow link the next heartbeat leaves before the reply arrives.
    */
   beat: { readonly round: number; readonly next: Index; readonly asked: Progress['asked'] } | null;
-  /** Pulses of its bond can stand for heartbeats. */
+  /** True if the bond's keepalives can replace heartbeats. */
   pulses: boolean;
-  /** They do, as long as it has all that there is. */
+  /** True while keepalives replace heartbeats, which requires the peer to be up to date. */
   resting: boolean;
-  /** A read of old entries for it is under way under this ticket. */
+  /** The ticket of a pending disk read of old entries for this peer. */
   reading: number | null;
 }
 
-/** A follower of which nothing is known yet. */
+/** Creates the progress of a follower whose log is unknown. */
 export function newProgress(next: Index, now: number): Progress {
   return {
     match: 0 as Index,
@@ -98,7 +95,7 @@ export function newProgress(next: Index, now: number): Progress {
   };
 }
 
-/** Nothing that was sent counts as under way any more; begin again from `next` by asking. */
+/** Forgets everything in flight, and restarts probing at `next`. */
 export function probeFrom(progress: Progress, next: Index): void {
   progress.mode = 'probe';
   progress.catchUp = null;
@@ -111,7 +108,7 @@ export function probeFrom(progress: Progress, next: Index): void {
   progress.reading = null;
 }
 
-/** It is known where the logs join: entries are streamed from `next` on. */
+/** Starts pipelining entries from `next`, once the point where the logs match is known. */
 export function streamFrom(progress: Progress, next: Index): void {
   progress.mode = 'replicate';
   progress.catchUp = null;
@@ -121,8 +118,8 @@ export function streamFrom(progress: Progress, next: Index): void {
 }
 
 /**
- * What was sent counts as under way, with what it costs in memory: so that what a follower has not acknowledged is
- * always a part of the window, however small the entries are.
+ * Counts sent entries as in flight, including their memory overhead. Unacknowledged entries then always fit into the window, however small
+ * they are.
  */
 export function noteInflight(progress: Progress, entries: readonly Entry[]): void {
   const last = entries.at(-1);
@@ -133,7 +130,7 @@ export function noteInflight(progress: Progress, entries: readonly Entry[]): voi
   progress.inflightBytes += bytes;
 }
 
-/** The follower's disk holds the log up to `match`: what was under way up to there has arrived. */
+/** Removes the appends up to `match` from those in flight. */
 export function settleInflight(progress: Progress, match: Index): void {
   let settled = 0;
   for (const append of progress.inflight) {

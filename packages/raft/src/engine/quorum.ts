@@ -12,14 +12,14 @@ function holdsIn(members: readonly Member[], yes: (key: MemberKey) => boolean): 
 }
 
 /**
- * True if a majority of the configured voters says yes; in a joint configuration, of both (Raft §6). The denominator
- * is the configuration's: who is reachable has no say in it.
+ * Returns true if `yes` holds for a majority of the configured voters; in a joint configuration, of both sets (Raft §6). The size of a
+ * majority never depends on which nodes are reachable.
  */
 export function hasQuorum(configuration: Configuration, yes: (key: MemberKey) => boolean): boolean {
   return holdsIn(configuration.voters, yes) && holdsIn(configuration.outgoing, yes);
 }
 
-/** True if so many refuse that {@link hasQuorum} can no longer hold. */
+/** Returns true if `no` holds for so many voters that {@link hasQuorum} cannot become true. */
 export function quorumIsLost(configuration: Configuration, no: (key: MemberKey) => boolean): boolean {
   const lost = (members: readonly Member[]): boolean =>
     members.length > 0 &&
@@ -47,16 +47,16 @@ export function isVoter(configuration: Configuration, key: MemberKey): boolean {
   return [...configuration.voters, ...configuration.outgoing].some((member) => keyOf(member) === key);
 }
 
-/** True if it only reads: it votes in no configuration, and never will under this one. */
+/** Returns true if the member is a read-only observer, which this configuration never lets vote. */
 export function isObserver(configuration: Configuration, key: MemberKey): boolean {
   const member = configuration.learners.find((learner) => keyOf(learner) === key);
   return member?.preference === 'observer' && !isVoter(configuration, key);
 }
 
 /**
- * Whose votes a candidate needs that may have forgotten something, if there is no quorum beyond doubt: everybody's. What
- * it has forgotten may be a change of the voters. If there were several before it, another of them has it, and refuses.
- * A single one knew of it alone: whoever could have been made a voter has to be asked then.
+ * Returns the members whose votes make an election unanimous. A node in doubt may have lost a change of the voters. If there were several
+ * voters before that change, another one has it and rejects the candidate. A sole voter may have been the only one to store it, so every
+ * learner that could have been promoted must be asked too.
  */
 export function neededInDoubt(configuration: Configuration): MemberKey[] {
   const voters = votersOf(configuration);

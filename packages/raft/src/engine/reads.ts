@@ -6,12 +6,12 @@ import type { ReadIndex, ReadIndexReply } from './messages.ts';
 import { hasQuorum } from './quorum.ts';
 
 /*
- * Strong reads by ReadIndex (Thesis §6.4). A read waits for a round of heartbeats that began after it came, answered
- * by a quorum of voters: then this node led when the read was asked, and its commit index then is fresh. Clocks have
- * no say in it, unless leases are on. One round is under way at a time; all reads that come meanwhile share the next.
+ * Linearizable reads by ReadIndex (Thesis §6.4). A read waits until a quorum answers a heartbeat round that began after the read arrived.
+ * That proves that this node was still the leader, so its commit index was current. Clocks are not involved unless leases are on. One round
+ * is in flight at a time, and reads that arrive meanwhile share the next.
  */
 
-/** A read was asked on this node. */
+/** Handles a read that was requested on this node. */
 export function handleRead(core: Core, id: number): void {
   if (core.role === 'leader') {
     core.reads.waiting.push({ from: core.options.self, id });
@@ -23,7 +23,7 @@ export function handleRead(core: Core, id: number): void {
   }
 }
 
-/** A follower asks. Only a leader of that very term answers. */
+/** Handles a follower's ReadIndex request. Only the leader of the same term answers. */
 export function handleReadIndex(core: Core, from: MemberKey, message: ReadIndex): void {
   if (core.role !== 'leader') return;
   core.reads.waiting.push({ from, id: message.id });
@@ -33,7 +33,7 @@ export function handleReadIndexReply(core: Core, from: MemberKey, message: ReadI
   const asked = core.reads.remote.get(message.id);
   if (from !== core.leader || asked === undefined) return;
   noteFresh(core, asked, message.index);
-  // It holds for all that were asked before: their questions may have been replaced by this one on their way.
+  // The reply also covers earlier requests, which this one may have replaced in the send queue.
   for (const id of core.reads.remote.keys()) {
     core.reads.remote.delete(id);
     core.effects.push({ type: 'read-ready', id, index: message.index, stamp: message.stamp });
@@ -42,8 +42,8 @@ export function handleReadIndexReply(core: Core, from: MemberKey, message: ReadI
 }
 
 /**
- * Starts a round for all reads that wait: the next one. True if its heartbeats have to go out. Reads wait as long
- * as no entry of this term is committed: until then the commit index may be stale (Raft §8).
+ * Assigns the waiting reads to the next round. Returns true if heartbeats must be sent for it. Reads wait until an entry of this term is
+ * committed, because the commit index may be stale before then (Raft §8).
  */
 export function startRound(core: Core): boolean {
   const { reads } = core;
@@ -67,7 +67,7 @@ export function startRound(core: Core): boolean {
   return reads.asked !== null;
 }
 
-/** Answers the reads of the round under way, if a quorum of voters has answered it. */
+/** Answers the reads of the round in flight, once a quorum has confirmed it. */
 export function confirmReads(core: Core): void {
   const { asked } = core.reads;
   if (core.role !== 'leader' || asked === null) return;
@@ -85,7 +85,7 @@ function answer(core: Core, to: MemberKey, id: number, index: Index, stamp: numb
   else send(core, to, { type: 'read-index-reply', term: core.term, id, index, stamp });
 }
 
-/** The leader changed, or this node's role: nothing that was asked will be answered. */
+/** Fails all pending reads after a change of leader or role. */
 export function forgetReads(core: Core): void {
   const { reads } = core;
   const { self } = core.options;
@@ -96,8 +96,8 @@ export function forgetReads(core: Core): void {
 }
 
 /**
- * The bond to a follower ended, and so did what it asked: ids begin anew with each life of a process, and an answer to
- * the last one must not be taken for one of this, which may have begun after more was committed.
+ * Drops a follower's reads when its bond ends. Read ids restart with each process, so a late reply could be mistaken for the reply to a
+ * newer read, and miss later commits.
  */
 export function forgetReadsOf(core: Core, peer: MemberKey): void {
   const { reads } = core;
@@ -106,13 +106,13 @@ export function forgetReadsOf(core: Core, peer: MemberKey): void {
   if (reads.asked !== null) reads.asked.reads = reads.asked.reads.filter(isKept);
 }
 
-/** The bond to the leader ended: what was asked of it will not be answered. */
+/** Fails the reads that were sent to the leader, after its bond has ended. */
 export function forgetRemoteReads(core: Core): void {
   for (const id of core.reads.remote.keys()) core.effects.push({ type: 'read-failed', id });
   core.reads.remote.clear();
 }
 
-/** Gives up on reads that the leader has not answered for an election timeout; they can be asked again. */
+/** Fails the reads that the leader has not answered within an election timeout. They can be retried. */
 export function expireReads(core: Core): void {
   for (const [id, at] of core.reads.remote) {
     if (core.now < at + core.options.electionMinMs) break;

@@ -30,17 +30,17 @@ import { broadcastAppends, broadcastCommit, newPeer, trackedPeers } from './repl
 import { beginTransfer, isHeard } from './transfer.ts';
 
 /*
- * Who counts, changed by entries of the log (Raft §6, Thesis §4). A change of voters goes through a joint configuration,
- * in which both the old and the new voters have a say; the leader leaves it by itself when it is committed. One change
- * is under way at a time, and none begins before the leader has committed an entry of its own term.
+ * Membership changes through the log (Raft §6, Thesis §4). A change of voters goes through a joint configuration, which the leader leaves
+ * automatically once it is committed. Only one change is in progress at a time, and none starts before the leader has committed an entry of
+ * its own term.
  */
 
-/** How far behind the commit a learner may be that is to vote, in entries. */
+/** The maximum number of entries by which a learner may trail the commit index when it is promoted. */
 const MAX_LAG = 1_000;
 
 /**
- * A change is asked for. Why not, or the index of the entry that brings it (or of the last, if nothing changes). `asOf`: by a
- * node that is to be added, which was told of the members as of there.
+ * Starts a membership change. Returns a refusal or the index of the configuration entry, which is the current one if nothing changes.
+ * `asOf` is set if a node asks to be added itself; see `own-request.ts`.
  */
 export function change(
   core: Core,
@@ -75,7 +75,7 @@ export function change(
   return core.log.configurationIndex;
 }
 
-/** What a node asked for before it knew better, or may have only when another is gone. */
+/** Refuses a node's own request if it is outdated, or if a running member has the same id. */
 function lateFor(core: Core, changes: readonly MemberChange[], asOf: Index): ChangeRefusal | null {
   for (const wanted of changes) {
     if (wanted.type !== 'add') continue;
@@ -85,12 +85,12 @@ function lateFor(core: Core, changes: readonly MemberChange[], asOf: Index): Cha
   return null;
 }
 
-/** What nobody may do, be it by force. */
+/** Refuses changes that are invalid even with `force`. */
 function unfitFor(from: Configuration, target: Configuration): ChangeRefusal | null {
   const known = new Set(membersOf(from).map(keyOf));
   const stranger = target.voters.find((member) => !known.has(keyOf(member)));
   if (stranger !== undefined) {
-    // A voter that forgets its last change would not know whom to ask.
+    // Otherwise a voter that lost this change would not know that it needs the new voter's vote.
     return { reason: 'not-a-member', text: `${stranger.id} has to be a learner before it votes` };
   }
   try {
@@ -101,7 +101,7 @@ function unfitFor(from: Configuration, target: Configuration): ChangeRefusal | n
   }
 }
 
-/** What would go wrong at once. */
+/** Refuses changes that would stall the group immediately. */
 function risk(core: Core, from: Configuration, target: Configuration): ChangeRefusal | null {
   for (const member of target.voters) {
     const key = keyOf(member);
@@ -118,7 +118,7 @@ function risk(core: Core, from: Configuration, target: Configuration): ChangeRef
   return { reason: 'quorum-at-risk', text };
 }
 
-/** A leader that would vote no more hands over first: whoever leads then is asked again. */
+/** If the change removes the leader's vote, starts a leadership transfer. The request is then retried on the new leader. */
 function farewell(core: Core, target: Configuration): ChangeRefusal | null {
   if (isVoter(target, core.options.self)) return null;
   const stays = (key: MemberKey): boolean => isVoter(target, key);
@@ -137,19 +137,19 @@ function appendConfiguration(core: Core, configuration: Configuration): void {
   broadcastAppends(core);
 }
 
-/** Follows, as a leader, everybody whom the log names now. Whoever is named no more is dropped when that is committed. */
+/** Starts replicating to every member of the new configuration. Removed members are dropped once it is committed. */
 function adoptPeers(core: Core): void {
   for (const key of trackedPeers(core)) if (!core.peers.has(key)) newPeer(core, key);
   for (const [key, progress] of core.peers) progress.paced = isObserver(core.log.configuration, key);
   liftRations(core);
 }
 
-/** At the end of a leader's step: what follows from the newest configuration's being committed. Done once for each. */
+/** Acts on the commit of the newest configuration, once per configuration. Called at the end of each step. */
 export function settleConfiguration(core: Core): void {
   const { configuration, configurationIndex } = core.log;
   if (core.role !== 'leader' || core.settled === configurationIndex) return;
   if (configurationIndex > core.commit || core.commit < core.termStart) return;
-  // Whoever is to lead has all of this log: it must not grow until it is known what came of that.
+  // A successor needs the whole log, so the log must not grow until the transfer has ended.
   if (isJoint(configuration) && core.transfer !== null) return;
   core.settled = configurationIndex;
   if (isJoint(configuration)) {
@@ -163,12 +163,12 @@ export function settleConfiguration(core: Core): void {
     if (core.bonded.has(key)) tell(core, key);
   }
   if (isSelfVoter(core)) return;
-  // The last words of this leader: what it has committed is not committed a second time.
+  // Announce the commit index before leaving, so that the change need not be committed again.
   broadcastCommit(core, true);
   handOver(core, 'it votes no more');
 }
 
-/** Tells nodes that are bonded and no members what they are: they may have missed it. Called now and then. */
+/** Sends a removal notice to connected non-members, which may have missed it. Called periodically. */
 export function tellRemoved(core: Core): void {
   if (core.settled !== core.log.configurationIndex) return;
   for (const key of core.bonded.keys()) if (!core.peers.has(key)) tell(core, key);
@@ -178,10 +178,7 @@ function tell(core: Core, to: MemberKey): void {
   send(core, to, { type: 'removed', term: core.term, at: core.log.configurationIndex });
 }
 
-/**
- * The leader says that this node is no member, by a committed configuration. That is believed by one that was: a node
- * that the log has not named until then waits to be.
- */
+/** Handles a removal notice. Only a former member accepts it; a node that was never a member keeps waiting to be added. */
 export function handleRemoved(core: Core, { term, at }: Removed): void {
   if (!outweighs({ at, term }, core.log) || !core.log.everNamed(core.options.self, at)) return;
   const known = isRemoved(core);

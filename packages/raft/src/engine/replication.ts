@@ -30,8 +30,8 @@ import { timeAck, timeHeartbeatReply } from './slow-leader.ts';
 import { pursueTransfer } from './transfer.ts';
 
 /**
- * Whom a leader sends the log: every member (also those that an uncommitted change removes), and a bonded node that has
- * the id of a member but another incarnation (it lost its disk). The latter is counted for nothing.
+ * Returns the peers to which a leader replicates: all members, including those that an uncommitted change removes, and connected nodes with
+ * a member's id but a new incarnation. The latter have lost their disk, and count for no quorum.
  */
 export function trackedPeers(core: Core): Set<MemberKey> {
   const members = core.log.membersSince(core.commit);
@@ -42,7 +42,7 @@ export function trackedPeers(core: Core): Set<MemberKey> {
   return keys;
 }
 
-/** A follower that this leader begins to follow: nothing is known of its log. */
+/** Starts tracking a follower whose log is unknown. */
 export function newPeer(core: Core, key: MemberKey): Progress {
   const progress = newProgress((core.log.last.index + 1) as Index, core.now);
   progress.boot = core.bonded.get(key) ?? null;
@@ -54,7 +54,7 @@ export function newPeer(core: Core, key: MemberKey): Progress {
   return progress;
 }
 
-/** A bond came to be. A new boot nonce means that the peer may have lost what it had: its match is forgotten. */
+/** Handles a new bond. A new boot nonce means that the peer may have lost entries, so its match index is reset. */
 export function peerBonded(core: Core, peer: MemberKey, boot: string, pulses = false): void {
   core.bonded.set(peer, boot);
   if (pulses) core.pulsing.add(peer);
@@ -90,27 +90,27 @@ export function peerUnbonded(core: Core, peer: MemberKey, departed = false): voi
   probeFrom(progress, (progress.match + 1) as Index);
 }
 
-/** Reads that were asked over a bond end with it, in both directions. */
+/** Drops the reads that were requested over a bond, in both directions. */
 function forgetReadsWith(core: Core, peer: MemberKey): void {
   forgetReadsOf(core, peer);
   if (peer === core.leader) forgetRemoteReads(core);
 }
 
-/** Sends to every follower what it lacks, as far as its bounds allow. */
+/** Sends every follower its missing entries, within its limits. */
 export function broadcastAppends(core: Core): void {
-  // Called in every turn: a loop over the entries would make an array for each peer.
+  // This runs in every turn, and `for...of` would allocate an array per peer.
   core.peers.forEach((progress, key) => {
     sendAppends(core, key, progress);
   });
 }
 
-/** Sends observers what was put off. */
+/** Sends the delayed messages to observers. */
 export function serveObservers(core: Core): void {
   core.observersAt = Number.POSITIVE_INFINITY;
   for (const [key, progress] of core.peers) if (progress.paced) serve(core, key, progress);
 }
 
-/** As a leader: a peer asks for a read. If it is an observer, it gets now what was put off, before the read's own round. */
+/** Handles a peer's read request on the leader. An observer gets its delayed messages now, before the read's heartbeat round. */
 export function serveReader(core: Core, from: MemberKey): void {
   const progress = core.peers.get(from);
   if (core.role !== 'leader' || progress === undefined) return;
@@ -123,7 +123,7 @@ function serve(core: Core, to: MemberKey, progress: Progress): void {
   tellCommit(core, to, progress, true);
 }
 
-/** Sends one follower what it lacks: one question in `probe`, else a stream within its bound and its ration. */
+/** Sends one follower its missing entries: a single append in `probe`, and otherwise up to its in-flight limit and quota. */
 export function sendAppends(core: Core, to: MemberKey, progress: Progress, atOnce = false): void {
   if (!progress.bonded || progress.reading !== null) return;
   if (progress.mode === 'probe') {
@@ -143,7 +143,7 @@ export function sendAppends(core: Core, to: MemberKey, progress: Progress, atOnc
   }
 }
 
-/** False if there is nothing to be sent now. */
+/** Returns false if nothing can be sent now. */
 function sendOne(core: Core, to: MemberKey, progress: Progress): boolean {
   const { log, options } = core;
   const next = Math.max(progress.next, log.base.index + 1) as Index;
@@ -156,7 +156,7 @@ function sendOne(core: Core, to: MemberKey, progress: Progress): boolean {
   const entries = log.slice(next, log.last.index, appendBytesFor(core, progress));
   if (entries === null) {
     if (next <= core.commit) {
-      // Others have it too. Only what is not committed yet has to come from here, be it from the disk.
+      // Other peers can serve committed entries. Only uncommitted ones must come from the leader, even if that needs a disk read.
       if (progress.mode === 'catch-up') return false;
       sendCatchUp(core, to, progress);
       return true;
@@ -173,7 +173,7 @@ function sendOne(core: Core, to: MemberKey, progress: Progress): boolean {
     return true;
   }
   const message = appendOf(core, next, entries);
-  // Followers that are equally far get the same object, so that it is encoded once.
+  // Followers at the same position share one message object, so that it is encoded once.
   core.memo = { next, message };
   sendAppend(core, to, progress, message);
   return true;
@@ -197,22 +197,22 @@ function sendAppend(core: Core, to: MemberKey, progress: Progress, message: Appe
     progress.next = (last.index + 1) as Index;
   }
   progress.toldCommit = message.commit;
-  // Something happens: rounds of heartbeats tell how fresh everybody's state is, until there is nothing new for a while.
+  // The group is active, so resume heartbeat rounds, which keep the staleness bounds current.
   progress.resting = false;
   beatSoon(core);
   send(core, to, message);
 }
 
-/** Old entries have been read for whoever waits for them under that ticket. */
+/** Sends old entries that were read from disk to the follower that holds the ticket. */
 export function handleLogRead(core: Core, ticket: number, entries: readonly Entry[] | null): void {
   for (const [key, progress] of core.peers) {
     if (progress.reading !== ticket) continue;
     progress.reading = null;
     const first = entries?.[0];
     const stillThere = entries?.every((entry) => core.log.termAt(entry.index) === entry.term) ?? false;
-    // What cannot be read now is tried again when the next heartbeat is answered.
+    // A failed read is retried after the next heartbeat reply.
     if (entries === null || first === undefined || !stillThere) return;
-    // It may have told meanwhile that it has some of it.
+    // The follower may have acknowledged some of these entries in the meantime.
     if (first.index === progress.next) sendAppend(core, key, progress, appendOf(core, first.index, entries));
     sendAppends(core, key, progress);
     return;
@@ -228,17 +228,17 @@ export function handleAppendReply(core: Core, from: MemberKey, message: AppendRe
   if (refused !== null && lacksBase(core, progress, refused.prev, message.session)) {
     sendCatchUp(core, from, progress, true);
   } else if (settleCatchUp(progress, message.session)) {
-    // While it catches up, what it refuses is what it could not keep.
+    // During catch-up, a rejection only means that the follower could not buffer the entries.
   } else if (refused !== null) {
     const { prev, hint } = refused;
     const stale = progress.mode === 'probe' ? prev !== progress.next - 1 : prev <= progress.match;
     if (stale) return;
-    // Raft §5.3, the accelerated way back: the hint tells where to ask next, and proves nothing.
+    // Fast backtracking (Raft §5.3). The hint only suggests where to probe next, and proves no match.
     const join = core.log.lastAtMost(hint.index, hint.term);
     const next = Math.min(prev, join.index + 1);
     probeFrom(progress, Math.max(next, progress.match + 1) as Index);
   } else {
-    // Less than the question carries is news of older writes, and not its answer.
+    // A lower match index acknowledges earlier writes, and does not answer the probe.
     const answered = message.match >= (progress.asked?.end ?? 0);
     if (progress.mode === 'probe' && answered) streamFrom(progress, (progress.match + 1) as Index);
   }
@@ -255,17 +255,17 @@ function noteMatch(core: Core, from: MemberKey, progress: Progress, match: Index
   if (progress.next <= match) progress.next = (match + 1) as Index;
   settleInflight(progress, match);
   timeAck(core, from, match);
-  // What is committed already is not committed by it.
+  // An acknowledgement of committed entries cannot advance the commit index.
   if (match > core.commit) advanceCommit(core);
   pursueTransfer(core);
 }
 
-/** What was sent has to be followed by a heartbeat, also where the group was at rest. */
+/** Ensures that a heartbeat follows within one interval, even if the group was quiescent. */
 function beatSoon(core: Core): void {
   core.heartbeatAt = Math.min(core.heartbeatAt, core.now + core.options.heartbeatMs);
 }
 
-/** The time of heartbeats has come: to all that do not rest. */
+/** Sends the periodic heartbeats to all followers that are not quiescent. */
 export function beatOrRest(core: Core): void {
   core.heartbeatAt = core.now + core.options.heartbeatMs;
   renewRations(core);
@@ -275,12 +275,12 @@ export function beatOrRest(core: Core): void {
   }
   const peers = [...core.peers].filter(([, progress]) => progress.bonded);
   const awake = peers.filter(([key, progress]) => !rests(core, key, progress));
-  // A leader without followers begins rounds, too: that it knows how fresh its state is comes from them.
+  // A leader without followers also starts rounds, because its staleness bound comes from them.
   if (awake.length > 0 || peers.length === 0) broadcastHeartbeats(core, awake);
   else core.heartbeatAt = core.now + lookMs(core);
 }
 
-/** Tells every follower that we lead, and asks for a sign of life that began now: each time is a round of its own. */
+/** Starts a new heartbeat round, which asserts leadership and asks the followers to confirm it. */
 export function broadcastHeartbeats(core: Core, to: Iterable<[MemberKey, Progress]> = core.peers): void {
   core.round += 1;
   beginRound(core);
@@ -294,9 +294,9 @@ export function broadcastHeartbeats(core: Core, to: Iterable<[MemberKey, Progres
 }
 
 /**
- * Tells those who have everything that more of it is committed, if no append has told them.
+ * Sends the new commit index to followers that have the entries, unless an append has carried it.
  *
- * @param isLast no entries follow that could tell it.
+ * @param isLast true if no further append will follow.
  */
 export function broadcastCommit(core: Core, isLast = false): void {
   const isDue = isLast || core.now >= core.commitAt;
@@ -349,12 +349,12 @@ export function handleHeartbeatReply(core: Core, from: MemberKey, message: Heart
   progress.beat = null;
   progress.awaitsBeat = false;
   if (settleCatchUp(progress, message.session)) {
-    // It did not get the request, or its session is over and left something out: begin again.
+    // The follower missed the request, or its session ended with a gap. Start again.
     if (message.session !== progress.catchUp?.ticket) probeFrom(progress, (progress.match + 1) as Index);
   } else if (progress.mode === 'probe') {
     const { asked } = progress;
     if (asked !== null && asked === beat.asked) {
-      // It came before this heartbeat and waits for the disk, or it was lost and is asked again.
+      // The probe either arrived before this heartbeat and is waiting for the disk, or was lost and must be resent.
       if (message.received >= asked.end) streamFrom(progress, (message.received + 1) as Index);
       else progress.asked = null;
     }

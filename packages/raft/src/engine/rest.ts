@@ -4,23 +4,22 @@ import type { Heartbeat } from './messages.ts';
 import type { Progress } from './progress.ts';
 
 /*
- * A group in which nothing happens rests: pulses of the bonds stand for heartbeats and their answers. A pulse says no
- * more than "I still lead, in the term in which we agreed on it", and its confirmation "I still follow you in it";
- * both end with that term, role or leader at the latest. A follower rests only if it has all that the leader has. What
- * is more than that is said by messages: rounds of confirmation for reads are never answered by a pulse.
+ * Quiescence. In an idle group, the bonds' keepalives (pulses) replace heartbeats and their replies. A pulse means only "I still lead in
+ * the agreed term", and its confirmation "I still follow you in it". Both stop when the term, role or leader changes. A follower becomes
+ * quiescent (rests) only if it has the leader's whole log. Everything else needs messages: in particular, a pulse never confirms a read.
  */
 
-/** A leader looks at a resting group so often in the shortest election timeout. */
+/** A leader checks a quiescent group this many times per minimum election timeout. */
 const LOOKS = 4 / 3;
-/** Without a look pulses go on for so long: a part of the shortest election timeout, longer than between two looks. */
+/** Pulses continue for this share of the minimum election timeout after a check, which is longer than the time between checks. */
 const BEAT = 9 / 10;
 
-/** Milliseconds between two looks of a leader at a group that rests. */
+/** Returns the milliseconds between a leader's checks of a quiescent group. */
 export function lookMs(core: Core): number {
   return Math.max(core.options.heartbeatMs, core.options.electionMinMs / LOOKS);
 }
 
-/** It has all that there is: a heartbeat would tell it nothing. */
+/** Returns true if the follower is fully up to date, so that a heartbeat would carry nothing new. */
 function isSettled(core: Core, progress: Progress): boolean {
   const { last } = core.log;
   return (
@@ -34,16 +33,16 @@ function isSettled(core: Core, progress: Progress): boolean {
   );
 }
 
-/** As a leader: true if the next heartbeat should ask that follower whether it rests. */
+/** Returns true if the next heartbeat should ask the follower to become quiescent. */
 export function mayRest(core: Core, progress: Progress): boolean {
-  // Leases rest on rounds.
+  // Leases need heartbeat rounds.
   return progress.pulses && core.options.leaseMs === 0 && isSettled(core, progress);
 }
 
-/** As a leader: true if no heartbeat is needed now, since pulses stand for it. */
+/** Returns true if pulses replace the heartbeat that is due, and extends them. */
 export function rests(core: Core, to: MemberKey, progress: Progress): boolean {
   if (!progress.resting) return false;
-  // Pulses that are not confirmed may be lost on the way, or the follower may be stuck: messages find out.
+  // Unconfirmed pulses may be lost, or the follower may be stuck. Fall back to heartbeats to find out.
   const confirmed = core.now < progress.heardAt + core.options.electionMinMs / 2;
   if (!confirmed || !isSettled(core, progress) || progress.beat !== null) {
     progress.resting = false;
@@ -53,7 +52,7 @@ export function rests(core: Core, to: MemberKey, progress: Progress): boolean {
   return true;
 }
 
-/** As a leader: a follower agrees to rest. */
+/** Handles a follower's agreement to become quiescent. */
 export function beginRest(core: Core, from: MemberKey, progress: Progress): void {
   progress.resting = true;
   beat(core, from);
@@ -63,7 +62,7 @@ function beat(core: Core, to: MemberKey): void {
   core.effects.push({ type: 'beat', to, forMs: core.options.electionMinMs * BEAT });
 }
 
-/** As a follower: true if it rests from now on under the leader that asks. */
+/** Returns true if the leader asks this follower to become quiescent, and the follower is up to date. */
 export function agreesToRest(core: Core, message: Heartbeat): boolean {
   const { last } = core.log;
   return (
@@ -76,7 +75,7 @@ export function agreesToRest(core: Core, message: Heartbeat): boolean {
   );
 }
 
-/** Pulses were heard, or confirmed. They are counted for the time at which they came. */
+/** Records a pulse or its confirmation, with the time at which it arrived. */
 export function heard(core: Core, peer: MemberKey, at: number): void {
   if (core.role === 'leader') {
     const progress = core.peers.get(peer);
@@ -87,7 +86,7 @@ export function heard(core: Core, peer: MemberKey, at: number): void {
   }
 }
 
-/** A follower denies that it rests: it may follow another, and is asked by a message. */
+/** Handles a rejected pulse. The follower may have another leader, so it is sent a heartbeat. */
 export function objected(core: Core, peer: MemberKey): void {
   const progress = core.peers.get(peer);
   if (core.role !== 'leader' || !progress?.resting) return;

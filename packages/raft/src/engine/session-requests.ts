@@ -4,12 +4,9 @@ import { type Core, note } from './core.ts';
 import type { Session } from './core-parts.ts';
 import { stageEntries, stageTruncation } from './persistence.ts';
 
-/*
- * What sessions ask for. Everything is checked here, against what leaders have announced and what is on disk; what is
- * refused has changed nothing.
- */
+/* Requests from sync sessions. Each is validated against the leaders' announcements and the disk. A refused request changes nothing. */
 
-/** The session that is open under that number, or why it is not. */
+/** Returns the open session with this epoch, or the reason why there is none. */
 export function openUnder(core: Core, epoch: number): Session | string {
   const { session } = core;
   if (session !== null && session.epoch === epoch) return session;
@@ -18,7 +15,7 @@ export function openUnder(core: Core, epoch: number): Session | string {
     : `session ${epoch} is over, session ${session.epoch} is open`;
 }
 
-/** A session asks to append committed entries. Why not, or null. */
+/** Appends committed entries for a session. Returns the reason for a refusal, or null. */
 export function appendCommitted(core: Core, epoch: number, entries: readonly Entry[]): string | null {
   const session = openUnder(core, epoch);
   if (typeof session === 'string') return session;
@@ -30,7 +27,7 @@ export function appendCommitted(core: Core, epoch: number, entries: readonly Ent
   for (const [i, entry] of fresh.entries()) {
     if (entry.index <= log.last.index) {
       if (log.termAt(entry.index) === entry.term) continue;
-      // The table shows another term at this index: what stands there was never committed, and never will be.
+      // The term table shows another term at this index, so our entry was never committed and never will be.
       stageTruncation(core, entry.index);
     }
     stageEntries(core, fresh.slice(i));
@@ -54,7 +51,7 @@ function refuseRun(core: Core, session: Session, entries: readonly Entry[]): str
     if (entry.index !== index + 1) return `entry ${entry.index} does not follow ${index}`;
     index = entry.index;
     if (index > session.ceiling) return `entry ${index} is above the ceiling ${session.ceiling}`;
-    // What is held already is passed over, if it is the same.
+    // Entries that we already hold are skipped if their terms match.
     const term = index > session.end.index ? session.table.termAt(entry.index) : core.log.termAt(entry.index);
     if (term === undefined && index < core.log.base.index) continue;
     if (term === undefined) return `the leader gave no term for entry ${index}`;
@@ -64,7 +61,7 @@ function refuseRun(core: Core, session: Session, entries: readonly Entry[]): str
   return null;
 }
 
-/** A session asks that everything up to there be applied. Why not, or null. */
+/** Raises the commit index for a session. Returns the reason for a refusal, or null. */
 export function commitInSession(core: Core, epoch: number, at: Cursor): string | null {
   const session = openUnder(core, epoch);
   if (typeof session === 'string') return session;
@@ -76,7 +73,7 @@ export function commitInSession(core: Core, epoch: number, at: Cursor): string |
   return null;
 }
 
-/** A session says that it is done. Why not, or null; then the leader's entries that were kept follow, if they join. */
+/** Ends a session and appends the buffered entries from the leader, if they fit. Returns the reason for a refusal, or null. */
 export function finishSession(core: Core, epoch: number, at: Cursor): string | null {
   const session = openUnder(core, epoch);
   if (typeof session === 'string') return session;
@@ -105,7 +102,7 @@ export function finishSession(core: Core, epoch: number, at: Cursor): string | n
   return null;
 }
 
-/** The state is whole again. The log went on meanwhile, and goes on. */
+/** Ends a repair session. Replication has continued throughout. */
 function finishRepair(core: Core, session: Session, at: Cursor): string | null {
   const { log, disk } = core;
   const term = log.termAt(at.index);

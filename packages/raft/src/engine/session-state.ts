@@ -3,22 +3,22 @@ import type { Core } from './core.ts';
 import type { Session } from './core-parts.ts';
 import type { SessionEnd } from './io.ts';
 
-/** So many checkpoints stay good for an install: whoever fetches one is not overtaken by the next at once. */
+/** This many announced checkpoints stay installable, so that a new one does not invalidate a download in progress. */
 const MAX_ANCHORS = 3;
 
-/** A checkpoint may be installed from now on. */
+/** Allows the session to install a checkpoint. */
 export function addAnchor(session: Session, anchor: Anchor): void {
   if (session.anchors.some(({ at }) => at.index === anchor.at.index)) return;
   const all = [...session.anchors, anchor].sort((a, b) => a.at.index - b.at.index);
   session.anchors = all.slice(-MAX_ANCHORS);
 }
 
-/** True if nothing but an install ends the session. */
+/** Returns true if the session can finish only by installing a checkpoint. */
 export function mustInstall(session: Session): boolean {
   return session.repairs || session.end.index < session.since;
 }
 
-/** The leader has committed more. Its table holds for that too, if it has no end and is of this very leader. */
+/** Raises the ceiling to the leader's commit index, if the term table is open-ended and comes from this leader. */
 export function raiseCeiling(core: Core, term: Term, leaderCommit: Index): void {
   const { session } = core;
   if (session === null || session.term !== term || !session.table.isOpen) return;
@@ -27,14 +27,14 @@ export function raiseCeiling(core: Core, term: Term, leaderCommit: Index): void 
   core.effects.push({ type: 'session-moved', epoch: session.epoch });
 }
 
-/** Another term, or another leader: what the last one sent may never be committed. The session goes on. */
+/** Drops the buffered entries after a change of term or leader, because they may never be committed. The session continues. */
 export function forgetKept(core: Core): void {
   if (core.session === null) return;
   core.session.kept = null;
   core.session.ticket = 0;
 }
 
-/** What was missing came by replication. What is to be repaired still is. */
+/** Ends the session because replication has closed the gap, unless the state still needs repair. */
 export function endLack(core: Core): void {
   const { session } = core;
   if (session?.repairs !== true) {
@@ -46,7 +46,7 @@ export function endLack(core: Core): void {
   session.ticket = 0;
 }
 
-/** The end of the log is replication's again. */
+/** Ends the session, and returns the end of the log to replication. */
 export function endSession(core: Core, why: SessionEnd): void {
   const { session } = core;
   if (session === null) return;

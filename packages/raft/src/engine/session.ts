@@ -7,9 +7,9 @@ import { addAnchor, endLack, raiseCeiling } from './session-state.ts';
 import { TermTable } from './term-table.ts';
 
 /*
- * The catch-up gate, as a follower. A session is open while this node lacks committed entries that its leader does not
- * have at hand. Meanwhile the end of the log is the session's: it takes committed entries from whoever has them, and
- * what the leader sends is kept aside. Only the functions here change hands.
+ * The follower's side of catching up. A sync session is open while this node lacks committed entries that the leader does not have in
+ * memory. The session then owns the end of the log: it appends committed entries from any peer, and the leader's appends are buffered. Only
+ * the engine's session functions transfer that ownership.
  */
 
 function newSession(core: Core, message: CatchUp, table: TermTable, end: Cursor): Session {
@@ -35,19 +35,19 @@ function ceilingOf(message: CatchUp, table: TermTable): Index {
 }
 
 /**
- * The leader says that this node lacks committed entries which it does not have at hand. False if that is not so any
- * more: then its entries can be handled as usual.
+ * Opens or updates a session for a catch-up request. Returns false if no entries are missing any more, in which case the request's entries
+ * can be appended as usual.
  *
- * @param joins that `since` is in our log. Without it, nothing shows how far our log joins the leader's.
+ * @param joins true if `since` is in our log. Otherwise the table cannot show how far our log matches the leader's.
  */
 export function takeCatchUp(core: Core, message: CatchUp, table: TermTable, joins: boolean): boolean {
   const end = joins ? commonEnd(core, table, ceilingOf(message, table)) : heldEnd(core);
   if (end.index > core.verified) core.verified = end.index;
   const old = core.session;
-  // It may have been filled meanwhile.
+  // The gap may have been closed in the meantime.
   if (old?.lacks !== true && end.index >= message.position.index) return false;
   if (old === null) {
-    // All that it fetched would be fetched for nothing. The leader asks again until there is room.
+    // Fetched entries could not be stored. The leader repeats its request until there is space.
     if (core.disk.full) return true;
     core.session = newSession(core, message, table, end);
   } else {
@@ -57,7 +57,7 @@ export function takeCatchUp(core: Core, message: CatchUp, table: TermTable, join
     old.since = message.since.index;
     old.lacks = true;
     old.ceiling = Math.max(old.ceiling, ceilingOf(message, table)) as Index;
-    // Nobody can get as far as no table reaches: the leader asks again from there.
+    // A target beyond every table is unreachable, so adopt the new one. The leader will ask again from there.
     const isTold = old.table.termAt(old.position.index) !== undefined;
     if (message.position.index > old.position.index || !isTold) old.position = message.position;
     if (end.index > old.end.index) old.end = end;
@@ -74,15 +74,15 @@ export function takeCatchUp(core: Core, message: CatchUp, table: TermTable, join
   return true;
 }
 
-/** The table of a session that goes on: what was committed by an older one stays so. */
+/** Merges a new table with the session's. Entries that the older table showed as committed stay committed. */
 function tableWith(session: Session, table: TermTable): TermTable {
   const older = session.table.upTo(session.ceiling);
-  // It was cut long before what is fetched already, and says nothing of what comes next.
+  // The new table was cut off before the entries already fetched, so it says nothing about the next ones.
   const isBehind = older.since.index > table.through && session.end.index > table.through;
   return isBehind ? older : table.over(older);
 }
 
-/** As far as our log is known to join any leader's. */
+/** Returns the last entry that is known to match every leader's log. */
 function heldEnd(core: Core): Cursor {
   const { log } = core;
   const index = Math.max(core.verified, log.base.index) as Index;
@@ -90,8 +90,8 @@ function heldEnd(core: Core): Cursor {
 }
 
 /**
- * Where our log and the table part. What it shows of ours proves all before it, since index and term name one entry.
- * The caller knows that `since` joins.
+ * Returns the last entry on which our log and the table agree. A matching index and term proves that all earlier entries match too. The
+ * caller has checked that `since` is in our log.
  */
 function commonEnd(core: Core, table: TermTable, ceiling: Index): Cursor {
   const { log } = core;
@@ -108,7 +108,7 @@ function commonEnd(core: Core, table: TermTable, ceiling: Index): Cursor {
   return end;
 }
 
-/** Keeps what the leader sends, within the bound; what does not fit is dropped, and sent again when it is asked for. */
+/** Buffers the leader's entries up to the limit. The rest is dropped, and resent later. */
 function keep(core: Core, session: Session, prev: Cursor, entries: readonly Entry[]): void {
   const { kept } = session;
   if (kept === null || entries.length === 0) return;
@@ -128,8 +128,8 @@ function keep(core: Core, session: Session, prev: Cursor, entries: readonly Entr
 }
 
 /**
- * An append of the leader while a session is open. False if it is to be handled as usual: when it joins our log, and
- * then, if it brings something, the leader has at hand what is missing and the session is over.
+ * Handles an append during a session. Returns false if it matches our log and must be processed as usual. If it then also adds entries,
+ * replication has closed the gap, and the session stops fetching.
  */
 export function appendInSession(core: Core, from: MemberKey, message: Append, joins: boolean): boolean {
   const { session } = core;
@@ -160,7 +160,7 @@ export function appendInSession(core: Core, from: MemberKey, message: Append, jo
   return true;
 }
 
-/** The table that a message carries. */
+/** Returns the term table of a catch-up request. */
 export function tableOf(message: CatchUp): TermTable {
   return new TermTable(message.since, message.rows, message.through ?? Number.POSITIVE_INFINITY);
 }

@@ -47,7 +47,7 @@ export function beginMeasuring({ slowness, now }: Core): void {
   slowness.loop = newLoopWindow(now);
 }
 
-/** Records that a leader has told this node to take over. */
+/** Records that this node is taking over by a leadership transfer. */
 export function noteSuccession(core: Core): void {
   core.slowness.successor = { term: core.term, holdUntil: core.now + scaled(core, SUCCESSOR_HOLD_MS) };
 }

@@ -1,17 +1,17 @@
 import type { Cursor, Index, Term, TermStart } from '@smalti/core';
 
-/** The most rows in one message: 16 bytes each on the wire, or less. */
+/** The maximum number of rows in one message. Each takes at most 16 bytes on the wire. */
 export const MAX_TERM_ROWS = 4096;
 
 /**
- * What a leader says of the terms of committed entries. Index and term name one entry, so whoever has the table can
- * tell a committed entry from a deposed leader's, whoever sent it.
+ * The terms of committed entries, as announced by a leader. An index and a term identify one entry, so the table distinguishes committed
+ * entries from those of a deposed leader, whichever peer sends them.
  */
 export class TermTable {
-  /** The entry before the first that the table speaks of. */
+  /** The entry just before the first one that the table covers. */
   readonly since: Cursor;
   readonly rows: readonly TermStart[];
-  /** The last index that it speaks of; beyond every index if its last row has no end. */
+  /** The last index covered, or infinity if the last row is open-ended. */
   readonly through: number;
 
   constructor(since: Cursor, rows: readonly TermStart[], through: number) {
@@ -20,7 +20,7 @@ export class TermTable {
     this.through = through;
   }
 
-  /** True if the last row has no end: whatever its leader commits later is of that term. */
+  /** True if the last row is open-ended: everything that its leader commits later has that term. */
   get isOpen(): boolean {
     return this.through === Number.POSITIVE_INFINITY;
   }
@@ -39,13 +39,13 @@ export class TermTable {
     return this.rows[low - 1]?.term;
   }
 
-  /** The last index of that row. */
+  /** Returns the last index of a row. */
   endOf(row: number): number {
     const next = this.rows[row + 1];
     return next === undefined ? this.through : next.first - 1;
   }
 
-  /** The same up to an index: what is committed up to there stays so, whoever leads. */
+  /** Returns this table cut off at `through`. If that index is committed, the result holds under any leader. */
   upTo(through: Index): TermTable {
     if (through >= this.through) return this;
     return new TermTable(
@@ -55,7 +55,7 @@ export class TermTable {
     );
   }
 
-  /** This table, and what an older one says before it begins and after its end, where the two meet. */
+  /** Returns this table, extended at both ends with an older one where the two adjoin. */
   over(older: TermTable): TermTable {
     const { since, rows } = this.#begunBy(older);
     if (older.through <= this.through || older.since.index > this.through) {
@@ -72,19 +72,19 @@ export class TermTable {
     const { since, rows } = this;
     if (older.since.index >= since.index || older.termAt(since.index) !== since.term) return this;
     const before = older.rows.filter((row) => row.first <= since.index);
-    // A run of one term is one row.
+    // Adjacent rows of the same term are merged.
     const goesOn = rows[0]?.term === before.at(-1)?.term;
     return { since: older.since, rows: [...before, ...rows.slice(goesOn ? 1 : 0)] };
   }
 
-  /** Why it cannot be the table of a leader of that term, or null. */
+  /** Returns why this table is invalid for a leader of `term`, or null. */
   fault(term: Term): string | null {
     let before = { first: this.since.index, term: this.since.term };
     for (const [i, row] of this.rows.entries()) {
       if (i === 0 ? row.first !== before.first + 1 : row.first <= before.first) {
         return `its row of term ${row.term} begins at ${row.first}, after ${before.first}`;
       }
-      // The first row may go on with the term before it.
+      // The first row may continue the term of `since`.
       if (row.term < before.term || (i > 0 && row.term === before.term) || row.term > term) {
         return `its row at ${row.first} is of term ${row.term}, after ${before.term} and under ${term}`;
       }

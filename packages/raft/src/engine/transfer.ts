@@ -4,18 +4,18 @@ import { endLease } from './lease.ts';
 import { isNamed } from './membership.ts';
 
 /*
- * Leadership handed over (Thesis §3.10): the leader takes no more proposals, waits until its successor has all of its
- * log, and tells it to campaign at once. If that does not come to pass within an election timeout, it leads on.
+ * Leadership transfer (Thesis §3.10). The leader stops accepting proposals, waits until the successor has its whole log, and asks it to
+ * campaign immediately. If that takes longer than an election timeout, the leader carries on.
  */
 
-/** True if that voter has answered lately, or is this node. */
+/** Returns true if the member is this node, or is connected and has answered within the minimum election timeout. */
 export function isHeard(core: Core, key: MemberKey): boolean {
   if (key === core.options.self) return true;
   const progress = core.peers.get(key);
   return progress?.bonded === true && core.now < progress.heardAt + core.options.electionMinMs;
 }
 
-/** Who could lead next, the best first: those that like to before those that are reluctant, then by what they hold. */
+/** Returns the possible successors, best first: those with preference `normal` before the others, then by match index. */
 export function successors(core: Core, may: (key: MemberKey) => boolean): MemberKey[] {
   const { voters } = core.log.configuration;
   return voters
@@ -33,7 +33,7 @@ export function successors(core: Core, may: (key: MemberKey) => boolean): Member
     .map(({ key }) => key);
 }
 
-/** Begins to hand over, to the best there is if nobody is named (by id or by key). Why not, or null. */
+/** Starts a transfer to the voter with this id or key, or to the best one if null. Returns the reason for a refusal, or null. */
 export function beginTransfer(
   core: Core,
   node: string | null,
@@ -58,19 +58,19 @@ export function beginTransfer(
   return null;
 }
 
-/** The successor may have got all that it lacked. */
+/** Asks the successor to campaign once it has the whole log. */
 export function pursueTransfer(core: Core): void {
   const { transfer } = core;
   if (transfer === null || transfer.told) return;
   const progress = core.peers.get(transfer.to);
   if (progress === undefined || progress.match < core.log.last.index) return;
   transfer.told = true;
-  // Its voters will not stand by this leader any more.
+  // Voters ignore the lease in a transfer election.
   endLease(core);
   send(core, transfer.to, { type: 'timeout-now', term: core.term });
 }
 
-/** It took too long: this node leads on. What was told may still come true; that is an election like another. */
+/** Abandons a transfer that has timed out. The successor may still campaign, which is an ordinary election. */
 export function expireTransfer(core: Core): void {
   const { transfer } = core;
   if (transfer === null || core.now < transfer.until) return;
@@ -78,7 +78,7 @@ export function expireTransfer(core: Core): void {
   core.transfer = null;
 }
 
-/** The leader of this term wants this node to lead: it campaigns without asking first whether it could win. */
+/** Returns true if this node may follow its leader's request to campaign without a pre-vote. */
 export function mayTakeOver(core: Core, from: MemberKey): boolean {
   return (
     core.role === 'follower' &&

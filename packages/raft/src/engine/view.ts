@@ -9,7 +9,7 @@ import { mustInstall } from './session-state.ts';
 import { slownessOf } from './slow-leader.ts';
 import { isHeard } from './transfer.ts';
 
-/** What can be seen of an engine. */
+/** A read-only view of an engine. */
 export interface EngineView {
   readonly role: EngineRole;
   readonly term: Term;
@@ -18,66 +18,66 @@ export interface EngineView {
   readonly last: Cursor;
   readonly durable: Index;
   readonly doubt: boolean;
-  /** While it is in doubt: with whose votes together its own counts. */
+  /** While this node is in doubt: the members that must all vote for its own vote to count. */
   readonly neededInDoubt: readonly MemberKey[];
   readonly full: boolean;
   /** Why this node was recently found to be a slow leader, and what it did; or null. */
   readonly slowness: string | null;
   readonly configuration: Configuration;
-  /** The entry that brought it. */
+  /** The index of the configuration's entry. */
   readonly configurationIndex: Index;
-  /** A change of the members is under way: the newest configuration is joint, or is not committed. */
+  /** True while a membership change is in progress: the newest configuration is joint or uncommitted. */
   readonly changing: boolean;
-  /** As a leader: to whom leadership is being handed over. */
+  /** Leader only: the target of the leadership transfer in progress. */
   readonly transferTo: MemberKey | null;
   /** This node was removed from the group. */
   readonly removed: boolean;
-  /** As a follower: where this leader's log is known to be joined, up to. */
+  /** Follower only: our log is known to match the leader's up to here. */
   readonly verified: Index;
-  /** As a follower: the highest commit index that the leader announced. */
+  /** Follower only: the highest commit index that the leader announced. */
   readonly announced: Index;
-  /** As a follower that catches up. */
+  /** Follower only: the open sync session. */
   readonly session: SessionView | null;
-  /** The newest moment as of which it is known what was committed, or null. */
+  /** The newest known bound on staleness, or null. */
   readonly fresh: Fresh | null;
-  /** As a leader: what each follower has on its disk. */
+  /** Leader only: returns a follower's match index. */
   matchOf(key: MemberKey): Index | null;
-  /** As a leader: how it stands with a follower; null if it does not follow it. */
+  /** Leader only: returns a follower's replication state, or null if it is not tracked. */
   peerOf(key: MemberKey): PeerView | null;
-  /** True if a committed configuration names it, or one did. */
+  /** Returns true if a committed configuration includes the member, or once did. */
   everNamed(key: MemberKey): boolean;
-  /** As a follower: when its leader was heard last, in the time of the engine's `now`; or null. */
+  /** Follower only: when the leader was last heard, on the engine's monotonic clock; or null. */
   readonly leaderHeardAt: number | null;
 }
 
-/** What can be seen of how a leader sends to a follower. */
+/** A read-only view of the replication to one follower. */
 export interface PeerView {
   readonly match: Index;
   readonly mode: Progress['mode'];
-  /** Sent and not acknowledged, with what it costs in memory. */
+  /** The unacknowledged bytes, including memory overhead. */
   readonly inflightBytes: number;
-  /** When it was heard last in this term, or when the term began, in the time of the engine's `now`. */
+  /** When the peer was last heard in this term, or else when tracking began, on the engine's monotonic clock. */
   readonly heardAt: number;
   /** True if it is bonded and has answered within the shortest election timeout. */
   readonly heard: boolean;
 }
 
-/** What can be seen of an open session. */
+/** A read-only view of an open sync session. */
 export interface SessionView {
   readonly epoch: number;
   readonly position: Cursor;
   readonly ceiling: Index;
-  /** Up to here our log holds what is committed. */
+  /** Our log is known to hold the committed entries up to here. */
   readonly end: Cursor;
-  /** The term that leaders gave for a committed index. */
+  /** Returns the term that leaders announced for a committed index. */
   termAt(index: Index): Term | undefined;
-  /** The youngest checkpoint that was announced in this session, or null. */
+  /** The newest checkpoint announced in this session, or null. */
   readonly anchor: Anchor | null;
-  /** False if no entries are missing: the session repairs the state alone, and the log goes on with its leader's. */
+  /** False if no entries are missing. The session then only repairs the state, and replication continues. */
   readonly lacks: boolean;
-  /** True if nothing but an install ends the session. */
+  /** True if the session can finish only by installing a checkpoint. */
   readonly mustInstall: boolean;
-  /** What is kept of what the leader sent meanwhile, with what it costs in memory. */
+  /** The buffered bytes from the leader, including memory overhead. */
   readonly keptBytes: number;
 }
 
@@ -131,7 +131,7 @@ export function sessionOf(core: Core): SessionView | null {
     const termAt = (index: Index): Term | undefined => (index > ceiling ? undefined : table.termAt(index));
     return { ...common, ceiling, end, termAt };
   }
-  // Its log goes on with its leader's.
+  // In a repair session, the log keeps growing through replication.
   const { commit, log } = core;
   const term = log.termAt(commit);
   const end = term === undefined ? session.end : { index: commit, term };

@@ -31,30 +31,30 @@ import type { RuntimeOptions } from '../group/runtime-options.ts';
 import { isPlace } from '../members/members.ts';
 import { foundingOf, type Met } from './founding.ts';
 
-/** Everything that is fixed by entry 1. */
+/** The genesis entry (entry 1) and the values derived from it. */
 export interface Born {
   readonly genesis: Genesis;
   readonly entry: Entry;
   readonly framer: Framer;
 }
 
-/** How long a full disk is left alone before the birth is tried again, in milliseconds. */
+/** The delay before writing the genesis entry is retried on a full disk, in milliseconds. */
 const AGAIN_MS = 1_000;
 
-/** What a birth needs besides. */
+/** The other dependencies of {@link Birth}. */
 export interface BirthParts {
-  /** True if this node may found a cluster. */
+  /** True if this node may bootstrap a cluster. */
   readonly founds: boolean;
-  /** The version of the machine that a cluster founded here begins with. */
+  /** The initial machine version of a cluster that this node bootstraps. */
   readonly machineVersion: number;
-  /** Who is bonded. */
+  /** Returns the connected peers. */
   met(): readonly Met[];
-  /** True if nothing is to begin any more. */
+  /** Returns true once the group has ended. */
   over(): boolean;
   born(born: Born): void;
 }
 
-/** Reads entry 1 and checks that it is a birth. @throws DecodeError if it is not. */
+/** Decodes and verifies a genesis entry. @throws DecodeError if the bytes are not one. */
 export function openBirth(bytes: Uint8Array, hasher: Hasher): Born {
   const [entry, ...more] = readFrames(bytes);
   if (
@@ -73,12 +73,11 @@ export function openBirth(bytes: Uint8Array, hasher: Hasher): Born {
 }
 
 /**
- * The time before a node belongs to a cluster. A cluster is born once: one of those who are to found it waits until every
- * named member is bonded and blank, and writes entry 1; all others copy it before they take part in anything.
+ * Bootstrap: the phase before a node belongs to a cluster. One of the initial members waits until all listed members are connected and
+ * uninitialized, and then writes entry 1. The others copy that entry before they take part.
  *
- * A node cannot tell an empty directory that is new from one whose disk is not there. If it belonged to a cluster, the
- * members of that one know its address, and dial it. So it listens for as long as that may take before it founds anything,
- * and whoever belongs to a cluster already is believed, whatever this node was told.
+ * A node cannot distinguish a new directory from a disk that failed to mount. If it belonged to a cluster, that cluster's members still
+ * dial its address. It therefore listens long enough for them before it bootstraps, and an existing cluster always overrides its options.
  */
 export class Birth {
   readonly #options: RuntimeOptions;
@@ -87,7 +86,7 @@ export class Birth {
   readonly #listensUntil: number;
   #timer: Timer | null = null;
   #writing = false;
-  /** The birth that this node was told of, until it is written. */
+  /** The genesis entry received from a peer, until it is written. */
   #told: Born | null = null;
   #founding: FoundingStatus | null = null;
 
@@ -102,12 +101,12 @@ export class Birth {
     this.#listensUntil = options.platform.clock.now() + options.listenMs;
   }
 
-  /** What keeps this node from founding a cluster; null if it is to found none. */
+  /** The reason why this node has not bootstrapped yet; null if it is not meant to. */
   get founding(): FoundingStatus | null {
     return this.#founding;
   }
 
-  /** Called whenever a bond came or went. */
+  /** Bootstraps if the conditions are met. Called whenever a bond starts or ends. */
   check(): void {
     const { preference, bootstrap, named, platform, listenMs } = this.#options;
     const { self } = this.#context;
@@ -149,7 +148,7 @@ export class Birth {
     });
   }
 
-  /** Nothing is to begin any more. */
+  /** Cancels any pending attempt. */
   close(): void {
     this.#timer?.cancel();
   }
@@ -157,7 +156,7 @@ export class Birth {
   #found(founders: readonly Member[]): void {
     const { groups, platform, transport } = this.#options;
     const { hasher, random } = platform;
-    // What is no address of one node is not written down: whoever finds out where it is reached has the list put right.
+    // A wildcard address is not recorded. The member updates the configuration once it learns its real address.
     const members = founders.map((each) =>
       isPlace(transport, each.address) ? each : { ...each, address: '' },
     );
@@ -170,15 +169,15 @@ export class Birth {
     };
     const framer = new Framer(cluster, hasher);
     const draft = { kind: EntryKind.genesis, payload: encodeGenesis(genesis) };
-    // Group time begins with the first leader, who has heard more clocks than this one.
+    // The stamp is 0: group time starts with the first leader, which has heard a quorum of clocks.
     const [entry] = framer.seal([draft], 1 as Index, 1 as Term, 0);
     if (entry !== undefined) this.#write({ genesis, entry, framer });
   }
 
   /**
-   * A bonded node that is born sends entry 1.
+   * Handles a genesis entry from an initialized peer.
    *
-   * @param isMember true if it says that its cluster has a member of this node's id by now.
+   * @param isMember true if the peer's cluster now has a member with this node's id.
    */
   received(sender: PeerId, group: GroupId, bytes: Uint8Array, isMember: boolean): void {
     if (this.#writing) return;
@@ -197,7 +196,7 @@ export class Birth {
       return;
     }
     if (this.#options.holds(genesis.cluster)) {
-      // Same incarnation, empty log: it would be counted for what it has forgotten.
+      // With the same incarnation and an empty log, this node would be counted for entries that it lacks.
       const text =
         `the directory of ${memberId(self)} has the log of cluster ${genesis.cluster} already, as group ` +
         `${genesis.group}, which the given keys do not lead to: give the key that it was born with too, or name the group`;
@@ -219,7 +218,7 @@ export class Birth {
       return;
     }
     if (members.some((member) => member.id === memberId(self) && keyOf(member) !== self)) {
-      // Whoever sends it may not know of the newest members, or be of a release that does not say.
+      // The sender may not know the newest members, or may run a release that does not report them.
       const unless = isMember ? '' : ', unless it has removed that node';
       const text = `takes the place of a node that lost its data: it catches up, and is counted once the group says so${unless}`;
       this.#context.note('warn', text);
@@ -249,7 +248,7 @@ export class Birth {
     });
   }
 
-  /** Nobody sends it again while the bonds last. */
+  /** Retries the write, because peers do not resend the entry on an existing bond. */
   #later(error: SmaltiError): void {
     this.#context.note('warn', `cannot write the birth: ${error.message}`);
     this.#again(AGAIN_MS, () => {
@@ -266,7 +265,7 @@ function alreadyBorn(self: PeerId, peer: PeerId, cluster: ClusterId): SmaltiErro
   return new SmaltiError('ALREADY_BORN', text, { details: { peer, cluster } });
 }
 
-/** The birth of the cluster whose log this is. @throws SmaltiError `STORAGE_CORRUPT` if the log does not hold it. */
+/** Returns the genesis entry of the log. @throws SmaltiError `STORAGE_CORRUPT` if the log does not hold it. */
 export function birthIn(options: {
   readonly log: Pick<GroupLog, 'base' | 'configurations'>;
   readonly platform: { readonly hasher: Hasher };

@@ -1,39 +1,39 @@
 import { invariant, type Member, type PeerId, type PeerIdentity, type Preference } from '@smalti/core';
 
-/** A blank node that would found a cluster. */
+/** An uninitialized node that may bootstrap a cluster. */
 export interface Founder {
   readonly id: PeerId;
   readonly incarnation: Member['incarnation'];
   readonly preference: Preference;
-  /** True if it was told to found one, and not only with whom. */
+  /** True if it has the `bootstrap` option, and not only a list of peers. */
   readonly bootstrap: boolean;
-  /** With whom, itself among them, and where they can be dialled. */
+  /** The initial members, including itself, with their addresses. */
   readonly named: ReadonlyMap<PeerId, string>;
 }
 
-/** A peer that is bonded now. */
+/** A connected peer. */
 export interface Met {
   readonly peer: PeerIdentity;
-  /** With whom it is to found a cluster, in the order of their bytes; null if it does not say. */
+  /** The sorted ids of the initial members that it lists; null if it does not report them. */
   readonly founders: readonly string[] | null;
 }
 
-/** What a blank node makes of whom it has met. */
+/** The bootstrap decision of an uninitialized node. */
 export type Founding =
-  /** It is this node's part to found the cluster, of these members. */
+  /** This node must bootstrap a cluster with these members. */
   | { readonly type: 'founds'; readonly members: readonly Member[] }
-  /** Not now, and perhaps never: another one founds it, or who is missing, or something has to be put right. */
+  /** This node must wait, possibly forever: another node bootstraps, a peer is missing, or the options conflict. */
   | { readonly type: 'waits'; readonly missing: readonly PeerId[]; readonly why: string }
-  /** There is a cluster: this node founds none. */
+  /** A cluster already exists, so this node does not bootstrap. */
   | { readonly type: 'born'; readonly why: string };
 
 /**
- * Who founds a cluster: one node alone, though all may have been started with the same flags. Everybody whom it names has
- * to be there and blank. If one node was told to bootstrap, it is that one, whatever the others name. If several were, or
- * nobody, they have to name the same ids, and the lowest of them founds.
+ * Selects the single node that bootstraps, even if all were started with the same flags. Every peer that it lists must be connected and
+ * uninitialized. If exactly one node has `bootstrap`, that node is selected, whatever the others list. If several or none have it, they
+ * must list the same ids, and the lowest id is selected.
  *
- * Nobody agrees to anything. Whoever founds by this rule names the incarnation of each member, and a node belongs to one
- * cluster alone: of two births that name the same nodes, which takes flags that change in between, one gets no quorum.
+ * No agreement protocol is needed. The genesis entry names each member's incarnation, and a node belongs to only one cluster. If changing
+ * flags produce two genesis entries for the same nodes, at most one gets a quorum.
  */
 export function foundingOf(me: Founder, met: readonly Met[]): Founding {
   const member = met.find(({ peer }) => peer.cluster !== null)?.peer;
@@ -42,7 +42,7 @@ export function foundingOf(me: Founder, met: readonly Met[]): Founding {
     return { type: 'born', why };
   }
   const missing = [...me.named.keys()].filter(
-    // Two directories under one id: one of them is on its way out.
+    // If two incarnations of one id are connected, one of them is about to disappear.
     (id) => id !== me.id && met.filter(({ peer }) => peer.id === id).length !== 1,
   );
   if (missing.length > 0) {
@@ -65,7 +65,7 @@ export function foundingOf(me: Founder, met: readonly Met[]): Founding {
   return { type: 'waits', missing, why: `leaves it to ${first.id} to found the cluster` };
 }
 
-/** Who is there to found a cluster and was not named: it may be one of those that are missing, by another name. */
+/** Describes connected peers that want to bootstrap but are not listed. They may be the missing ones under other ids. */
 function strangersAmong({ named }: Founder, met: readonly Met[]): string {
   const strangers = met.filter(({ peer, founders }) => !named.has(peer.id) && founders?.length);
   if (strangers.length === 0) return '';
@@ -73,7 +73,7 @@ function strangersAmong({ named }: Founder, met: readonly Met[]): string {
   return `, and has met ${ids}, which it was not told of: name each node as it names itself`;
 }
 
-/** Why these cannot tell who of them founds, and what to do; null if they can. */
+/** Returns why these nodes cannot select one to bootstrap, and how to fix that; or null. */
 function disagreement(
   mine: readonly string[],
   able: readonly { readonly id: PeerId; readonly founders: readonly string[] | null }[],
@@ -92,7 +92,7 @@ function disagreement(
 
 function membersOf({ id: self, incarnation, preference, named }: Founder, met: readonly Met[]): Member[] {
   return [...named].map(([id, address]) => {
-    // Somebody has to vote in the beginning. Whoever is to observe says so as soon as there is a leader to hear it.
+    // The initial members all vote. An observer requests its role as soon as there is a leader.
     if (id === self) {
       return { id, incarnation, address, preference: preference === 'observer' ? 'normal' : preference };
     }

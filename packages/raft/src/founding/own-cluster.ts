@@ -18,21 +18,24 @@ import { Birth, type Born, birthIn } from './birth.ts';
 
 type BirthBody = Extract<GroupMessage, { type: 'birth' }>;
 
-/** What the cluster of a node needs of its group besides. */
+/** The other dependencies of {@link OwnCluster}. */
 export interface OwnClusterParts {
   readonly bonds: Bonds;
   readonly wire: PeerWire;
-  /** The oldest version of the machine that is known here: what a cluster founded here begins with. */
+  /** The oldest supported machine version, with which a cluster bootstrapped here starts. */
   readonly oldestVersion: number;
-  /** With whom that peer is to found a cluster; null if it does not say. */
+  /** Returns the initial members that the peer lists, or null if it does not report them. */
   foundersOf(bond: Bond): readonly string[] | null;
-  /** It belongs to a cluster: from its log, or as of now. */
+  /** Called when the node belongs to a cluster, either from its log or after bootstrap. */
   begin(born: Born): void;
-  /** True if nothing is to begin any more. */
+  /** Returns true once the group has ended. */
   over(): boolean;
 }
 
-/** Whether this node belongs to a cluster, and how it comes to: what it says of itself, and what it tells the blank. */
+/**
+ * Tracks which cluster this node belongs to. It runs bootstrap, provides the handshake identity, and sends the genesis entry to
+ * uninitialized peers.
+ */
 export class OwnCluster {
   readonly #options: RuntimeOptions;
   readonly #context: Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>;
@@ -51,7 +54,7 @@ export class OwnCluster {
     this.#parts = parts;
   }
 
-  /** A node that is to belong to a cluster by name, or to join one, founds none, and by itself only one that was told to. */
+  /** A node with `cluster` or `join` never bootstraps. A node without other peers does so only with `bootstrap`. */
   get #founds(): boolean {
     const { bootstrap, cluster, joins, named, identity } = this.#options;
     if (cluster !== null || joins || !named.has(identity.node)) return false;
@@ -62,7 +65,10 @@ export class OwnCluster {
     return this.#born;
   }
 
-  /** This process has founded it, and is its only member. After a restart others may be, of whom an old directory knows nothing. */
+  /**
+   * True if this process bootstrapped the cluster as its only member. After a restart, the directory could be an old copy that lacks later
+   * members.
+   */
   get isFoundedAlone(): boolean {
     return this.#isFoundedAlone;
   }
@@ -71,21 +77,21 @@ export class OwnCluster {
     return this.#born?.genesis.group ?? (this.#options.groups[0] as GroupId);
   }
 
-  /** With whom this node would found a cluster, itself among them, in the order of their bytes; nobody once it is born. */
+  /** The sorted ids with which this node would bootstrap, including its own. Empty once it belongs to a cluster. */
   get founders(): readonly string[] {
     return this.#born === null && this.#founds ? [...this.#options.named.keys()].sort() : [];
   }
 
-  /** What this node waits for before it founds a cluster; null if it is to found none. */
+  /** The condition that bootstrap is waiting for; null if this node is not meant to bootstrap. */
   get founding(): FoundingStatus | null {
     return this.#birth?.founding ?? null;
   }
 
   /**
-   * Called once, before anybody is bonded.
+   * Called once, before any bond exists.
    *
-   * @param restored the birth, if it is known from elsewhere than the log; else null.
-   * @throws SmaltiError `STORAGE_CORRUPT` if the log is not a cluster's.
+   * @param restored the genesis entry if it was found outside the log, or null.
+   * @throws SmaltiError `STORAGE_CORRUPT` if the log has no valid genesis entry, or `STORAGE_FOREIGN` if it is another cluster's.
    */
   start(restored: Born | null): void {
     const { log, bootstrap } = this.#options;
@@ -106,17 +112,17 @@ export class OwnCluster {
     this.#become(born);
   }
 
-  /** A bond came or went. */
+  /** Called whenever a bond starts or ends. */
   check(): void {
     this.#birth?.check();
   }
 
-  /** Somebody sends entry 1. */
+  /** Handles a genesis entry from a peer. */
   received(bond: Bond, { entry, member = false }: BirthBody): void {
     this.#birth?.received(bond.peer.id, bond.group, entry, member);
   }
 
-  /** A blank node gets entry 1, and decides by itself what to make of it: the cluster may name it, or it wants to join. */
+  /** Sends the genesis entry to an uninitialized peer, which accepts it if it is a member or wants to join. */
   tell(bond: Bond): void {
     const born = this.#born;
     if (born === null || bond.peer.cluster !== null) return;
@@ -127,7 +133,7 @@ export class OwnCluster {
     });
   }
 
-  /** The members are others now: a blank node may have become one, which entry 1 does not say. */
+  /** Resends the genesis entry after a membership change, because an uninitialized peer may have become a member. */
   tellMembers(): void {
     for (const [, bond] of this.#parts.bonds.entries()) if (this.#has(bond.peer.id)) this.tell(bond);
   }
@@ -136,7 +142,7 @@ export class OwnCluster {
     return membersOf(this.#context.consensus.configuration).some((member) => member.id === id);
   }
 
-  /** Nothing is to begin any more. */
+  /** Cancels a pending bootstrap. */
   close(): void {
     this.#birth?.close();
   }
@@ -148,7 +154,7 @@ export class OwnCluster {
       network,
       keys: () => keys,
       groups: () => {
-        // Asked at every handshake of every group: it is made anew only after the birth.
+        // This runs for every handshake of every group, so the list is rebuilt only when the group id changes.
         if (known[0] !== this.group) known = [...new Set([this.group, ...groups])];
         return known;
       },

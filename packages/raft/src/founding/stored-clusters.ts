@@ -10,12 +10,12 @@ import {
 import { settled } from '../group/settled.ts';
 
 /**
- * Whose logs a store has. A group is found by an id that is derived from its keys; with other keys its log is not
- * found, and its node must not pass for a blank one: under its old incarnation it would be counted for what it forgot.
+ * Records which clusters a store has logs of. A log is found by a group id that is derived from the keys, so changed keys hide it. The node
+ * must not then act as uninitialized: under its old incarnation, it would be counted for entries that it lacks.
  */
 export class StoredClusters {
   readonly #store: LogStore;
-  /** Of groups that are open it may yet come to be known. */
+  /** These are functions because an open group may learn its cluster later. */
   readonly #known = new Map<GroupId, () => ClusterId | null>();
 
   constructor(store: LogStore) {
@@ -31,7 +31,7 @@ export class StoredClusters {
     this.#known.set(slot, () => cluster);
   }
 
-  /** Looks into the logs that are not open. `passed` are about to be opened: they will tell. */
+  /** Reads the cluster ids of the logs that are not open. Those for which `passed` is true are about to be opened, and are skipped. */
   async look(passed: (slot: GroupId) => boolean): Promise<void> {
     for (const slot of this.#store.groups) {
       if (this.#known.has(slot) || passed(slot)) continue;
@@ -43,7 +43,7 @@ export class StoredClusters {
     }
   }
 
-  /** True if the log of that cluster is here under another id than `own`. */
+  /** Returns true if the store has this cluster's log under a group id other than `own`. */
   holds(cluster: ClusterId, own: GroupId): boolean {
     return [...this.#known].some(([slot, known]) => slot !== own && known() === cluster);
   }

@@ -5,13 +5,13 @@ import { bondedOf, keyOfBond } from './bonds.ts';
 import type { GroupParts } from './parts.ts';
 import { messageOf } from './peer-wire.ts';
 
-/** What only a member can make something of. */
+/** The messages that only an initialized node can process. */
 type MemberBody = Exclude<
   GroupMessage,
   { type: 'birth' | 'greeting' | 'mark' | 'memory' | 'question' | 'question-reply' }
 >;
 
-/** Peers come and go, and what they say reaches whom it is for. */
+/** Handles the start and end of bonds, and routes incoming messages to the group's components. */
 export class Arrivals implements BondEvents {
   readonly #group: GroupParts;
 
@@ -23,14 +23,14 @@ export class Arrivals implements BondEvents {
     if (!this.#group.greetings.greet(bond)) this.#met(bond);
   }
 
-  /** A peer is there, and has said what comes first. */
+  /** Registers a peer once its greeting has arrived. */
   #met(bond: Bond): void {
     const { bonds, nodeState, proposals, platform, marks, memory, membership, events, ownCluster } =
       this.#group;
     const key = bonds.add(bond);
     marks.tell(bond);
     memory.tell(bond);
-    // The end of an older bond that this one replaces may never be told.
+    // The end of an older bond that this one replaces may never be reported.
     if (key === nodeState.followed) this.#group.leaderLost();
     membership.bonded(key);
     proposals.forget(key);
@@ -59,7 +59,7 @@ export class Arrivals implements BondEvents {
     const key = keyOfBond(bond);
     const was = bonds.remove(bond);
     this.#group.questions.left(bond);
-    // It is not this process that a peer turns away if there is another bond with it.
+    // If another bond with the peer exists, the peer has not rejected this process.
     if (reason.code === 'ALREADY_BONDED' && bonds.get(key) === undefined)
       this.#group.fail(startedTwice(bond.peer.id, reason.detail));
     if (!was) return;
@@ -68,9 +68,9 @@ export class Arrivals implements BondEvents {
     platform.logger.info(`the bond with ${peer} ended: ${detail}`, { code });
     events.emit({ type: 'unbonded', peer, incarnation, code, reason: detail });
     memory.left(key);
-    // It may never come back, and would be owed an answer for as long as this node leads.
+    // The peer may never return, and its pending replies would otherwise be kept for as long as this node leads.
     proposals.forget(key);
-    // Another incarnation under the same id may be there still.
+    // Another incarnation with the same id may still be connected.
     if (bonds.of(peer) === undefined) this.#group.sync?.unbonded(peer);
     if (key === nodeState.followed) this.#group.leaderLost();
     const { replica } = this.#group;
@@ -94,7 +94,7 @@ export class Arrivals implements BondEvents {
     const { health, wire, greetings, marks, memory, ownCluster } = this.#group;
     if (health.over) return;
     const body = wire.open(bond, bytes);
-    // Transfers have a lane of their own, and nothing else is on it.
+    // Sync messages use the bulk lane, and no other message does.
     if (body === null || (lane === 'bulk') !== (body.type === 'sync')) return;
     if (body.type === 'greeting') {
       if (!greetings.received(bond, body)) return;
@@ -114,7 +114,7 @@ export class Arrivals implements BondEvents {
     const { bonds, forwarding, proposals, membership, wire, sync, replica } = this.#group;
     const from = keyOfBond(bond);
     if (body.type === 'forward') {
-      // What an older bond brings late would come after what was sent again over this one.
+      // A late forward from an older bond would arrive after the commands resent over the current one.
       if (bonds.get(from) !== bond) return;
       proposals.receive(from, body.term, body.id, body.envelopes);
     } else if (body.type === 'forward-reply') {
@@ -124,7 +124,7 @@ export class Arrivals implements BondEvents {
     } else if (body.type === 'sync-offers') {
       sync?.offered(bond.peer.id, body.offers, body.ask);
     } else if (body.type === 'checkpoint-report') {
-      // What an older bond brings late may be of another program.
+      // A late report from an older bond may come from another program.
       if (bonds.get(from) === bond) replica?.reported(from, body);
     } else {
       try {

@@ -12,12 +12,12 @@ import type { Input } from '../engine/io.ts';
 /** How many refusals are remembered for `status`. */
 const REFUSALS = 16;
 
-/** The bonds of a group, by who is counted, and what was refused lately. */
+/** A group's bonds by member key, and its recently refused connections. */
 export class Bonds {
   readonly #bonds = new Map<MemberKey, Bond>();
-  /** The latest last. */
+  /** Oldest first. */
   #refusals: readonly RefusalStatus[] = [];
-  /** In the order of bonding; another array after each change. */
+  /** Cached in order of connection. Each change produces a new array. */
   #peers: readonly PeerIdentity[] | null = null;
   #byId: readonly PeerIdentity[] | null = null;
 
@@ -29,7 +29,7 @@ export class Bonds {
     return key;
   }
 
-  /** False if another bond has taken its place. */
+  /** Returns false if another bond has already replaced this one. */
   remove(bond: Bond): boolean {
     const key = keyOfBond(bond);
     if (this.#bonds.get(key) !== bond) return false;
@@ -45,7 +45,7 @@ export class Bonds {
     return [...this.#bonds];
   }
 
-  /** Tells an engine of all there are. */
+  /** Reports all existing bonds to an engine. */
   tell(step: (input: Input) => void): void {
     for (const bond of this.#bonds.values()) step(bondedOf(bond));
   }
@@ -55,19 +55,19 @@ export class Bonds {
     return this.#peers;
   }
 
-  /** The same, ordered by id: of one id, the last to bond. */
+  /** The peers sorted by id, with only the most recently connected one for each id. */
   get byId(): readonly PeerIdentity[] {
     const last = (): PeerIdentity[] => [...new Map(this.peers.map((peer) => [peer.id, peer])).values()];
     this.#byId ??= last().sort((a, b) => (a.id < b.id ? -1 : 1));
     return this.#byId;
   }
 
-  /** With the last of that id to bond. */
+  /** Returns the most recent bond with this id. */
   of(id: PeerId): Bond | undefined {
     return this.entries().findLast(([, bond]) => bond.peer.id === id)?.[1];
   }
 
-  /** @param at of the wall clock. */
+  /** @param at the wall clock time. */
   refused(refusal: Refusal, at: number): void {
     const before = this.#refusals.find((each) => isSame(each, refusal));
     const others = this.#refusals.filter((each) => each !== before);
@@ -79,7 +79,7 @@ export class Bonds {
     return this.#refusals;
   }
 
-  /** The last one of somebody with whom there is no bond; null if there is none. */
+  /** The latest refusal that involves a peer which is not connected, or null. */
   get lastRefusal(): Refusal | null {
     const isBonded = (refusal: Refusal): boolean => this.peers.some((peer) => isOf(refusal, peer));
     return this.#refusals.findLast((refusal) => !isBonded(refusal)) ?? null;
@@ -90,7 +90,7 @@ function isOf({ claimed, address }: Refusal, peer: PeerIdentity): boolean {
   return peer.id === claimed || peer.address === address;
 }
 
-/** True if the same happened to the same node, which dials from another port each time. */
+/** Returns true if two refusals have the same reason and node. Ports are ignored, because a node dials from a new one each time. */
 function isSame(one: Refusal, other: Refusal): boolean {
   if (one.code !== other.code || one.detail !== other.detail || one.claimed !== other.claimed) return false;
   return one.address === other.address || (one.claimed !== null && hostOf(one) === hostOf(other));
@@ -100,7 +100,7 @@ function hostOf({ address }: Refusal): string {
   return address.slice(0, Math.max(0, address.lastIndexOf(':')));
 }
 
-/** What an engine is told of a bond. */
+/** Returns the engine input for a new bond. */
 export function bondedOf(bond: Bond): Input {
   const { boot } = bond.peer;
   return { type: 'bonded', peer: keyOfBond(bond), boot, pulses: bond.pulse !== undefined };

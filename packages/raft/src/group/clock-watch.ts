@@ -1,11 +1,11 @@
 import type { ClockStatus } from '../api/status.ts';
 
-/** A clock that is so far from group time is wrong, or was: no network and no drift makes that much. */
+/** A difference this large cannot come from latency or drift, so a clock is or was wrong. */
 const FAR_MS = 10_000;
-/** Milliseconds between two looks. */
+/** The interval between checks, in milliseconds. */
 const LOOK_MS = 1_000;
 
-/** Says once when this node's wall clock and group time are far from each other, and once when they are not any more. */
+/** Logs once when this node's wall clock moves far from group time, and once when they agree again. */
 export class ClockWatch {
   readonly #note: (level: 'info' | 'warn', text: string) => void;
   #far = false;
@@ -15,7 +15,7 @@ export class ClockWatch {
     this.#note = note;
   }
 
-  /** At the end of a turn, at that time of the monotonic clock. */
+  /** Called at the end of a turn, with the monotonic time. */
   look(now: number, clock: () => ClockStatus): void {
     if (now < this.#nextAt) return;
     this.#nextAt = now + LOOK_MS;

@@ -14,40 +14,40 @@ import type { Platform } from '../api/options.ts';
 import type { ChangeRefusal, MemberChange } from '../engine/membership.ts';
 import type { EngineView, PeerView } from '../engine/view.ts';
 
-/** Consensus as this node sees it now, and what can be asked of it. */
+/** This node's current view of consensus, and the requests that it can make. */
 export interface Consensus {
-  /** All that can be seen of the engine; null while this node belongs to no cluster. */
+  /** The engine's view; null until this node belongs to a cluster. */
   readonly view: EngineView | null;
   /** True if this node leads. */
   readonly leads: boolean;
-  /** Whoever leads, if it is another node. */
+  /** The leader, if it is another node. */
   readonly leader: MemberKey | null;
   readonly term: Term;
-  /** The newest in the log, committed or not. */
+  /** The newest configuration in the log, committed or not. */
   readonly configuration: Configuration;
-  /** A change of the members is under way: the newest configuration is joint, or is not committed. */
+  /** True while a membership change is in progress: the newest configuration is joint or uncommitted. */
   readonly changing: boolean;
   /** Entries up to here are committed. */
   readonly commit: Index;
-  /** Group time, in milliseconds; as a follower, the best guess at it. */
+  /** Group time, in milliseconds. On a follower it is an estimate. */
   readonly groupTime: number;
-  /** Of the entry at that index of the log; undefined where nothing is known. */
+  /** Returns the term of the entry at `index`, or undefined if it is unknown. */
   termAt(index: Index): Term | undefined;
-  /** As a leader: how it stands with a follower; null if it does not follow. */
+  /** Leader only: returns a follower's replication state, or null if it is not tracked. */
   peerOf(key: MemberKey): PeerView | null;
   /**
-   * A change of the members. Why not, or the entry that brings it.
+   * Starts a membership change. Returns a refusal, or the index of the configuration entry.
    *
-   * @param asOf a node asks to be added itself, and was told that it is no member as of that configuration; 0 if nothing.
+   * @param asOf set if a node asks to be added itself: the configuration index at which it learned that it is not a member, or 0.
    */
   change(changes: readonly MemberChange[], force: boolean, asOf?: Index): ChangeRefusal | Index;
-  /** Leadership is to go to that voter, or to the best there is. Why not, or null: it has begun. */
+  /** Starts a leadership transfer to this voter, or to the best one if null. Returns the reason for a refusal, or null. */
   transfer(to: string | null): string | null;
 }
 
 const NO_MEMBER = 'this node is blank';
 
-/** What is there to see while a node belongs to no cluster. */
+/** The consensus view of a node that belongs to no cluster. */
 export const BLANK: Consensus = {
   view: null,
   leads: false,
@@ -63,31 +63,28 @@ export const BLANK: Consensus = {
   transfer: () => NO_MEMBER,
 };
 
-/**
- * What every part of a group may know and ask: consensus and input and output, and no other part. Each takes a `Pick` of
- * what it uses.
- */
+/** The services that all components of a group share: consensus and I/O, but no other component. Each takes a `Pick` of what it uses. */
 export interface GroupContext {
-  /** This node, as a member. */
+  /** This node's member key. */
   readonly self: MemberKey;
   readonly platform: Platform;
   readonly limits: GroupLimits;
   readonly consensus: Consensus;
   /** The last entry that was applied on this node. */
   applied(): Cursor;
-  /** Why it may be that this node hears no leader; null if it does, or nothing is known. */
+  /** Returns the likely reason why this node has no leader; null if it has one, or the reason is unknown. */
   hindrance(): SmaltiError | null;
   /**
-   * The entries that were made of the drafts, or null if this node does not lead, or is about to hand over.
+   * Appends the drafts and returns their entries, or null if this node does not lead or is transferring leadership.
    *
-   * @param writers other members that wait for what comes of them.
+   * @param writers the other members that wait for the results.
    */
   propose(drafts: readonly EntryDraft[], writers?: readonly MemberKey[]): readonly Entry[] | null;
-  /** False if there is no bond with that member, or no room: then nothing was sent. */
+  /** Returns false, without sending, if the member is not connected or its send buffer is full. */
   send(to: MemberKey, body: GroupMessage): boolean;
   note(level: 'info' | 'warn', text: string): void;
-  /** Final: the node has to stop. */
+  /** Stops the node with a fatal error. */
   fail(error: SmaltiError): void;
-  /** Something is to be done at the end of this turn. */
+  /** Schedules the group's end-of-turn work. */
   wake(): void;
 }

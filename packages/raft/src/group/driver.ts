@@ -30,56 +30,56 @@ import type { Consensus } from './context.ts';
 import { Pulses } from './pulses.ts';
 import { Retry } from './retry.ts';
 
-/** A group is looked at before so many of its longest election timeouts have passed, however quiet it is. */
+/** Even an idle group is checked within this many maximum election timeouts. */
 const QUIET_TIMEOUTS = 4;
-/** While a group rests its bonds pulse so often in its shortest election timeout: several may be lost. */
+/** The pulses per minimum election timeout while a group is quiescent. Several may be lost without causing an election. */
 const PULSES_IN_A_TIMEOUT = 6;
 
-/** How often a full disk is asked whether it has room again, and for how much. */
+/** The interval at which a full disk is probed for free space, and the amount requested. */
 const PROBE_MS = 1_000;
 const PROBE_BYTES = 64 * 1024;
 
 const STOPPED = 'the node has stopped';
 
-/** What becomes of sessions of catching up. */
+/** An event of a sync session. */
 export type SyncSessionEvent = Extract<
   Effect,
   { type: 'session-opened' | 'session-moved' | 'session-buffered' | 'session-over' }
 >;
 
-/** Which configuration is the newest in the log. */
+/** Reports the newest configuration in the log. */
 export type ConfigurationEvent = Extract<Effect, { type: 'configuration' }>;
 
-/** What a session asks for. */
+/** A request from a sync session. */
 export type SyncSessionRequest = Extract<
   Input,
   { type: 'session-append' | 'session-commit' | 'session-finish' | 'session-install' | 'repair' }
 >;
 
-/** What the engine has decided that is for its group, and what became of the log. */
+/** An engine effect or a log change that the driver passes on to the group. */
 export type DriverEvent =
   | SyncSessionEvent
   | ConfigurationEvent
   | Extract<Effect, { type: 'commit' | 'read-ready' | 'read-failed' | 'role' | 'removed' | 'sure' | 'note' }>
-  /** Entries were added to the log: they are being written. */
+  /** Entries were appended to the log, and are being written. */
   | { readonly type: 'written'; readonly entries: readonly Entry[] }
-  /** The log ends there now. */
+  /** The end of the log has moved. */
   | { readonly type: 'end'; readonly at: Cursor };
 
-/** What a driver needs of its group. */
+/** The driver's interface to its group. */
 export interface DriverPort {
-  /** Called in the midst of a step: what asks for another one waits for the end of the turn. */
+  /** Called during an engine step. Anything that needs another step must wait for the end of the turn. */
   tell(event: DriverEvent): void;
   send(to: MemberKey, message: Message): void;
-  /** Of the bond with that peer, or null. */
+  /** Returns the keepalive of the bond with this peer, or null. */
   pulseOf(peer: MemberKey): BondPulse | null;
-  /** Final: the node has to stop. */
+  /** Stops the node with a fatal error. */
   fail(error: SmaltiError): void;
-  /** Something happened: the turn's end has work to do. */
+  /** Schedules the group's end-of-turn work. */
   wake(): void;
 }
 
-/** What a log store knows of a log, in the engine's words. */
+/** Converts a stored log's metadata into the engine's form. */
 export function shapeOf(log: GroupLog): LogShape {
   const configurations = log.configurations.flatMap((entry) => {
     const configuration = configurationOf(entry);
@@ -89,8 +89,7 @@ export function shapeOf(log: GroupLog): LogShape {
 }
 
 /**
- * Carries out what an engine decides: writes, sends, timers. Completions of the log come back as inputs; nothing
- * here decides anything about consensus.
+ * Executes an engine's effects: writes, messages and timers. It feeds completed writes back as inputs, and makes no consensus decisions.
  */
 export class Driver implements Consensus {
   readonly #engine: Engine;
@@ -101,14 +100,14 @@ export class Driver implements Consensus {
   readonly #pulses: Pulses;
   #timer: Timer | null = null;
   #timerAt = Number.POSITIVE_INFINITY;
-  /** Asks a full disk again whether it has room. */
+  /** Probes a full disk for free space. */
   readonly #probe: Retry;
   #proposing = 0;
-  /** Nothing has been done since this was set. */
+  /** True if the current timer tick has had no effect except extending pulses. */
   #quiet = false;
-  /** What the engine has answered to what was asked in this step. */
+  /** The engine's answer to the request in the current step. */
   #answer: unknown = null;
-  /** Whom the reset of this step tells that it is durable. */
+  /** The callback for the current step's log reset, called once that is durable. */
   #resetDone: StoreCallback | null = null;
   #last: Cursor;
   #closed = false;
@@ -170,12 +169,12 @@ export class Driver implements Consensus {
     return this.#engine.view.peerOf(key);
   }
 
-  /** True while this node may have forgotten what it has promised. */
+  /** True while this node may have lost entries that it acknowledged. */
   get doubt(): boolean {
     return this.#engine.doubt;
   }
 
-  /** The newest term that is known to be on disk: what may be told of it. */
+  /** The newest term that is known to be on disk, and so may be sent to peers. */
   get durableTerm(): Term {
     return this.#engine.durableTerm;
   }
@@ -184,17 +183,17 @@ export class Driver implements Consensus {
     return this.#engine.commit;
   }
 
-  /** The end of the log, on disk or not yet. */
+  /** The end of the log, including entries that are not on disk yet. */
   get last(): Cursor {
     return this.#engine.last;
   }
 
-  /** The newest moment as of which it is known what was committed, or null. */
+  /** The newest known bound on staleness, or null. */
   get fresh(): Fresh | null {
     return this.#engine.fresh;
   }
 
-  /** Group time now, in milliseconds; as a follower, the best guess at it. */
+  /** The current group time, in milliseconds. On a follower it is an estimate. */
   get groupTime(): number {
     return this.#engine.groupTime(this.#clock.now(), this.#clock.wallNow());
   }
@@ -205,7 +204,7 @@ export class Driver implements Consensus {
     return { groupTime, aheadMs: Math.floor(this.#clock.wallNow()) - groupTime };
   }
 
-  /** A batch that was proposed here is being written. */
+  /** True while a batch proposed on this node is being written. */
   get proposing(): boolean {
     return this.#proposing > 0;
   }
@@ -218,7 +217,7 @@ export class Driver implements Consensus {
     return this.#engine.recent(first, last, maxBytes);
   }
 
-  /** Gives the engine an input, and carries out what follows. */
+  /** Passes an input to the engine and executes the resulting effects. */
   step(input: Input): void {
     if (this.#closed) return;
     try {
@@ -239,7 +238,7 @@ export class Driver implements Consensus {
     let under: MemberKey | null = null;
     for (const effect of effects) {
       if (effect.type !== 'beat') this.#quiet = false;
-      // The leader may be new: what was agreed with the last one ends first.
+      // Handle this last, because a `role` effect for a new leader must first end the previous quiescence.
       if (effect.type === 'rest') under = effect.under;
       else this.#run(effect);
     }
@@ -247,15 +246,15 @@ export class Driver implements Consensus {
   }
 
   /**
-   * The entries that were made of the drafts, or null if this node does not lead.
+   * Appends the drafts and returns their entries, or null if this node does not lead.
    *
-   * @param writers other members that wait for what comes of them.
+   * @param writers the other members that wait for the results.
    */
   propose(drafts: readonly EntryDraft[], writers: readonly MemberKey[] = []): readonly Entry[] | null {
     return this.#ask<readonly Entry[] | null>({ type: 'propose', drafts, writers }, null);
   }
 
-  /** @param stopped the answer of a node that has stopped. */
+  /** @param stopped the answer to return if the node has stopped. */
   #ask<Answer>(input: Input, stopped: Answer): Answer {
     this.#answer = stopped;
     this.step(input);
@@ -264,7 +263,7 @@ export class Driver implements Consensus {
     return answer;
   }
 
-  /** The message with the time at which it leaves, which may be long after it was decided on. */
+  /** Adds the time of sending, which may be long after the engine created the message. */
   #dated(message: Message): Message {
     switch (message.type) {
       case 'heartbeat':
@@ -277,7 +276,7 @@ export class Driver implements Consensus {
     }
   }
 
-  /** The open session, if there is one. */
+  /** The open sync session, or null. */
   get syncSession(): SessionView | null {
     return this.#engine.session;
   }
@@ -287,19 +286,19 @@ export class Driver implements Consensus {
     return this.#engine.durable;
   }
 
-  /** A session asks for something. Why not, or null. */
+  /** Passes a session's request to the engine. Returns the reason for a refusal, or null. */
   ask(request: SyncSessionRequest): string | null {
     return this.#ask<string | null>(request, STOPPED);
   }
 
-  /** The newest checkpoint that is whole on this node's disk and has an agreed root: a leader tells of it. */
+  /** Sets the newest agreed checkpoint on this node's disk, which a leader announces to lagging followers. */
   announce(anchor: Anchor): void {
     this.step({ type: 'anchor', anchor });
   }
 
   /**
-   * Prunes the log up to there, or less: what is committed, and in the announced checkpoint. The log as the engine sees
-   * it is shorter at once. A full disk refuses (`STORAGE_FULL`): then it is worth asking again later.
+   * Compacts the log up to `through`, but never beyond the commit index or the announced checkpoint. The engine's view of the log shrinks
+   * immediately. A full disk fails with `STORAGE_FULL`, after which the call can be retried.
    */
   prune(through: Index, done: StoreCallback): void {
     this.step({ type: 'prune', through });
@@ -309,17 +308,17 @@ export class Driver implements Consensus {
     });
   }
 
-  /** May the session install that checkpoint? Why not, or null. */
+  /** Returns why the session may not install the checkpoint, or null. */
   mayInstall(epoch: number, anchor: Anchor): string | null {
     return this.#closed ? STOPPED : this.#engine.mayInstall(epoch, anchor);
   }
 
   /**
-   * The log is to begin after a checkpoint that is whole in the store and marked as agreed there. Why not, or null.
+   * Resets the log to a checkpoint that is complete and marked as agreed in the store. Returns the reason for a refusal, or null.
    *
-   * @param configuration the entry in force at the anchor.
-   * @param stamp group time at the anchor.
-   * @param done called when it is durable, right after the anchor has become committed; or when it failed.
+   * @param configuration the configuration entry in force at the anchor.
+   * @param stamp the group time at the anchor.
+   * @param done called when the reset has failed, or is durable and the anchor is committed.
    */
   install(
     epoch: number,
@@ -334,7 +333,7 @@ export class Driver implements Consensus {
     return refusal;
   }
 
-  /** The state is damaged: a session is to install that checkpoint, or a younger one. Why not, or null. */
+  /** Opens a session that repairs the state with this checkpoint or a newer one. Returns the reason for a refusal, or null. */
   repair(anchor: Anchor): string | null {
     return this.ask({ type: 'repair', anchor });
   }
@@ -348,7 +347,7 @@ export class Driver implements Consensus {
     return this.#ask<string | null>({ type: 'transfer', to }, STOPPED);
   }
 
-  /** Sets the timer for the next thing that is due. Called at the end of each turn. */
+  /** Sets the timer for the engine's next deadline. Called at the end of each turn. */
   arm(): void {
     if (this.#closed) return;
     const at = this.#pulses.look(this.#engine.nextDeadline());
@@ -360,7 +359,7 @@ export class Driver implements Consensus {
       this.#timerAt = Number.POSITIVE_INFINITY;
       this.#quiet = true;
       this.step({ type: 'tick' });
-      // A look at a group that rests is no reason to look at everything else of it.
+      // A routine check of a quiescent group need not wake its other components.
       if (!this.#quiet) this.#port.wake();
       this.arm();
     });
@@ -449,7 +448,7 @@ export class Driver implements Consensus {
     this.#port.wake();
   }
 
-  /** What is cut is told, even if as much is appended in the same step. */
+  /** Reports a truncation, even if the same step appends as many entries again. */
   #cut(index: Index): void {
     const term = this.#engine.termAt(index);
     if (term === undefined) return;

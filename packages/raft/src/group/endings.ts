@@ -11,10 +11,10 @@ import {
 import type { Explain } from '../calls/commands.ts';
 import type { GroupEndings, GroupParts } from './parts.ts';
 
-/** How often it is looked whether another leads, in milliseconds. */
+/** The interval at which a closing leader checks for a successor, in milliseconds. */
 const LOOK_MS = 10;
 
-/** Ends what a group does on this node; whoever waits is told why. */
+/** Handles closing, removal, fatal errors and quarantine of a group on this node, and fails pending calls with the reason. */
 export class Endings implements GroupEndings {
   readonly #group: GroupParts;
   #closing: Promise<void> | null = null;
@@ -23,7 +23,7 @@ export class Endings implements GroupEndings {
     this.#group = group;
   }
 
-  /** Leaves the group on this node. */
+  /** Closes the group on this node. */
   close(): Promise<void> {
     if (this.#closing !== null) return this.#closing;
     const { health, events, options } = this.#group;
@@ -47,8 +47,8 @@ export class Endings implements GroupEndings {
   }
 
   /**
-   * A leader that stops lets another lead first, if one is ready, so that nobody has to wait for a timeout. Calls `then` when
-   * another leads, at once if this node does not, and when an election timeout is over in any case.
+   * Transfers leadership before closing, if a successor is ready, to save an election timeout. Calls `then` when another node leads,
+   * immediately if no transfer starts, and at the latest after an election timeout.
    */
   #stopLeading(then: () => void): void {
     const { self, health, nodeState, consensus, platform, options } = this.#group;
@@ -79,7 +79,7 @@ export class Endings implements GroupEndings {
     events.close(why);
   }
 
-  /** Final: nothing is done here any more. */
+  /** Stops the group permanently after a fatal error. */
   fail(error: SmaltiError): void {
     const { health, events, platform, options } = this.#group;
     if (health.over) return;

@@ -3,12 +3,12 @@ import type { Greeting } from '@smalti/wire';
 import type { GroupMarks } from '../marks/group-marks.ts';
 import type { PeerWire } from './peer-wire.ts';
 
-/** Since this version of the group protocol peers greet each other. */
+/** The first group protocol version that has greetings. */
 const GREETING_SINCE = 2;
 
 /**
- * The first thing that is said on every bond, by both sides. A peer is nobody to this node before it has greeted: nothing
- * is sent to it and nothing is taken from it.
+ * Exchanges the hello message with which both sides open every bond. Until a peer's greeting arrives, nothing else is sent to it or
+ * accepted from it.
  */
 export class Greetings {
   readonly #wire: Pick<PeerWire, 'sendControl'>;
@@ -16,7 +16,7 @@ export class Greetings {
   readonly #marks: Pick<GroupMarks, 'greeting'>;
   readonly #heard = new WeakMap<Bond, Greeting>();
 
-  /** @param founders with whom this node is to found a cluster, in the order of their bytes. */
+  /** @param founders returns the sorted ids with which this node would bootstrap. */
   constructor(
     wire: Pick<PeerWire, 'sendControl'>,
     founders: () => readonly string[],
@@ -27,7 +27,7 @@ export class Greetings {
     this.#founders = founders;
   }
 
-  /** @returns true if the peer will greet, too; one of an older release does not. */
+  /** @returns true if the peer will send a greeting too. Older releases do not. */
   greet(bond: Bond): boolean {
     if (bond.protocol < GREETING_SINCE) return false;
     const greeting = { type: 'greeting', ...this.#marks.greeting(bond), founders: this.#founders() } as const;
@@ -35,19 +35,19 @@ export class Greetings {
     return true;
   }
 
-  /** @returns false if the peer has greeted before. */
+  /** @returns false if the peer has already sent a greeting. */
   received(bond: Bond, greeting: Greeting): boolean {
     if (this.#heard.has(bond)) return false;
     this.#heard.set(bond, greeting);
     return true;
   }
 
-  /** True if that peer has greeted, or never will. */
+  /** Returns true if the peer has sent its greeting, or never will. */
   areOver(bond: Bond): boolean {
     return bond.protocol < GREETING_SINCE || this.#heard.has(bond);
   }
 
-  /** With whom that peer is to found a cluster; null if it does not say. */
+  /** Returns the initial members that the peer lists, or null if it does not report them. */
   foundersOf(bond: Bond): readonly string[] | null {
     return this.#heard.get(bond)?.founders ?? null;
   }

@@ -29,10 +29,10 @@ import { statusOf } from '../status/status.ts';
 import { GroupWhen } from '../status/when.ts';
 import type { GroupRuntime } from './runtime.ts';
 
-/** What became of a command is known, though it has no result. */
+/** The error codes that settle a command's outcome without a result. */
 const KNOWN: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAND_SKIPPED', 'REPLY_GONE']);
 
-/** A group, as its users see it. */
+/** The public API of a group. */
 export class GroupFacade<Command, Query, Result>
   extends Handle<Command, Query, Result>
   implements Group<Command, Query, Result>
@@ -133,7 +133,7 @@ export class GroupFacade<Command, Query, Result>
     const runtime = this.#runtime;
     const refusal = runtime.health.refusal('unknown');
     if (refusal !== null) throw refusal;
-    // What became of a command is not known better by a question that cannot be asked.
+    // An invalid request leaves the command's outcome unknown.
     checkTimeout(options, 'unknown');
     runtime.commands.send([], kind, null, options, settle);
   }

@@ -33,8 +33,8 @@ import type { Retry } from './retry.ts';
 import type { RuntimeOptions } from './runtime-options.ts';
 
 /**
- * All parts of a group on this node, for the files here that concern nearly every one of them: what arrives, what the
- * engine says, what ends. A part itself takes a {@link GroupContext}, and the few others that it needs.
+ * All components of a group on this node, for the few files that need most of them: message routing, engine events and shutdown. A
+ * component itself takes a {@link GroupContext} and the few others that it needs.
  */
 export interface GroupParts extends GroupContext {
   readonly options: RuntimeOptions;
@@ -60,42 +60,42 @@ export interface GroupParts extends GroupContext {
   readonly watches: Watches;
   readonly age: Age;
   readonly endings: GroupEndings;
-  /** Null while this node is blank, as the next one. */
+  /** Null while this node is uninitialized, as is `sync`. */
   readonly replica: ReplicaParts | null;
-  /** The host of the ways to catch up. */
+  /** The host of the sync strategies. */
   sync: SyncHost | null;
-  /** How old what is applied may be, in milliseconds; null if it is not known. */
+  /** Returns an upper bound on the staleness of the applied state, in milliseconds, or null if unknown. */
   ageMs(): number | null;
-  /** What was sent to the leader may be nowhere: it is sent again. */
+  /** Resends the commands that were sent to the previous leader, because they may be lost. */
   leaderLost(): void;
-  /** Something has changed: what could not be sent or asked is tried again. */
+  /** Retries the forwards and reads that were held back. */
   release(): void;
 }
 
-/** A member of a cluster at work. */
+/** The components that exist once this node belongs to a cluster. */
 export interface ReplicaParts {
   readonly born: Born;
   readonly driver: Driver;
   readonly applier: Applier;
-  /** Null if this node keeps no checkpoints of the group, as the next one. */
+  /** Null if this node keeps no checkpoints of the group, as is `installer`. */
   readonly checkpoints: Checkpointer | null;
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
   bonded(peer: MemberKey): void;
   unbonded(peer: MemberKey): void;
-  /** What a peer can write and has cut, and where its machine has failed. */
+  /** Receives a peer's report on its checkpoints and state machine. */
   reported(from: MemberKey, report: CheckpointReport): void;
-  /** @param bonded whether the message's bond is there still: a read that waits for a tick ends with it. */
+  /** @param bonded returns whether the message's bond still exists. A read that waits for a tick is dropped otherwise. */
   receive(from: MemberKey, message: Message, bonded: () => boolean): void;
   close(why: SmaltiError): void;
 }
 
-/** The ways in which a group's part on this node ends, wholly or but for its machine. */
+/** The ways in which a group, or only its state machine, stops on this node. */
 export interface GroupEndings {
-  /** This node is no member any more. The log stays, for whoever wants to look. */
+  /** Ends the group because this node was removed. The log is kept for inspection. */
   leave(at: Index): void;
-  /** The machine applies no more. This node goes on replicating and voting; another may be able to apply, and should lead. */
+  /** Stops applying. This node keeps replicating and voting, but steps down, because another node may be able to apply. */
   machineFailed(cause: unknown, at: Cursor): void;
-  /** The state is not relied on; with null, it is again. This node goes on replicating and voting. */
+  /** Quarantines the state, or ends the quarantine if null. This node keeps replicating and voting. */
   quarantine(distrust: Distrust | null): void;
 }

@@ -13,18 +13,18 @@ import { decodeMessage, encodeMessage, type GroupMessage } from '@smalti/wire';
 import type { Message } from '../engine/messages.ts';
 import type { Bonds } from './bonds.ts';
 
-/** A number that tells clusters apart at a glance: never 0, which is a blank node's. */
+/** Returns a short tag that distinguishes clusters in messages. It is never 0, which marks an uninitialized node. */
 export function clusterTag(cluster: ClusterId, hasher: Hasher): number {
   return hasher.crc32(fromHex(cluster)) || 1;
 }
 
-/** What makes sense between two of whom one or both belong to no cluster yet. */
+/** The messages that are valid while either side belongs to no cluster. */
 const BEFORE_BIRTH: ReadonlySet<GroupMessage['type']> = new Set(['birth', 'greeting', 'mark', 'memory']);
 
-/** Of these, the newest to a peer says all that older ones did that are still on their way. */
+/** A newer message of these types supersedes older ones that are still queued for the same peer. */
 const TOPICS: ReadonlySet<Message['type']> = new Set(['heartbeat', 'heartbeat-reply', 'read-index']);
 
-/** The group's messages on their way to bonds and from them. */
+/** Encodes and decodes the group's messages on bonds. */
 export class PeerWire {
   readonly #bonds: Bonds;
   #tag = 0;
@@ -34,28 +34,28 @@ export class PeerWire {
     this.#bonds = bonds;
   }
 
-  /** From now on this node speaks as a member of that cluster. */
+  /** Tags all further messages with this cluster. */
   born(framer: Framer, hasher: Hasher): void {
     this.#tag = clusterTag(framer.cluster, hasher);
   }
 
-  /** False if there is no bond, or no room: then nothing was sent. */
+  /** Returns false, without sending, if the member is not connected or its send buffer is full. */
   send(to: MemberKey, body: GroupMessage): boolean {
     const bond = this.#bonds.get(to);
     return bond?.send('control', encodeMessage(this.#tag, body)) ?? false;
   }
 
-  /** False if there is no room. */
+  /** Sends on the control lane. Returns false if the send buffer is full. */
   sendControl(bond: Bond, body: GroupMessage): boolean {
     return bond.send('control', encodeMessage(this.#tag, body));
   }
 
-  /** The same, on the lane of transfers, which delays no consensus. */
+  /** Sends on the bulk lane, which does not delay consensus. Returns false if the send buffer is full. */
   sendBulk(bond: Bond, body: GroupMessage): boolean {
     return bond.send('bulk', encodeMessage(this.#tag, body));
   }
 
-  /** The same message object is encoded once, to however many it goes in a row. */
+  /** Sends an engine message. One object sent to several peers in a row is encoded only once. */
   sendMessage(to: MemberKey, message: Message): void {
     const bond = this.#bonds.get(to);
     if (bond === undefined) return;
@@ -65,15 +65,12 @@ export class PeerWire {
     bond.send('control', this.#encoded.bytes, TOPICS.has(message.type) ? message.type : undefined);
   }
 
-  /**
-   * What a peer says; null if it cannot be meant for us. A bond on which nonsense or another cluster's message came
-   * is ended, with the reason.
-   */
+  /** Decodes a peer's message, or returns null if it must be ignored. A malformed message, or one from another cluster, closes the bond. */
   open(bond: Bond, bytes: Uint8Array): GroupMessage | null {
     try {
       const { cluster, body } = decodeMessage(bytes);
       if (cluster === this.#tag || BEFORE_BIRTH.has(body.type)) return body;
-      // One of us is not born yet: nothing but a birth makes sense between us.
+      // One side is uninitialized, so only the messages in `BEFORE_BIRTH` are valid.
       if (cluster === 0 || this.#tag === 0) return null;
       bond.close(
         'WRONG_CLUSTER',
@@ -85,21 +82,21 @@ export class PeerWire {
     return null;
   }
 
-  /** @throws what is not a {@link DecodeError}. */
+  /** Closes the bond after a malformed message. @throws the error itself unless it is a {@link DecodeError}. */
   nonsense(bond: Bond, error: unknown): void {
     if (!(error instanceof DecodeError)) throw error;
     bond.close('BAD_MESSAGE', `${bond.peer.id} sent what is not a message of this group: ${error.message}`);
   }
 }
 
-/** The messages of the group that are the engine's, with entries as frames. */
+/** The engine's messages in wire form, with entries as frames. */
 type EngineBody = Extract<GroupMessage, { type: Message['type'] }>;
 
-/** An engine's message as it travels. Frames of entries are handed on as they are. */
+/** Converts an engine message to its wire form. Entry frames are not re-encoded. */
 export function bodyOf(message: Message): EngineBody {
   switch (message.type) {
     case 'append': {
-      // A message for each batch of commands: a copy by its fields costs half of what a spread does.
+      // This runs for every batch, and copying the fields costs half as much as a spread.
       const { type, term, prev, commit, logEnd } = message;
       return { type, term, prev, commit, logEnd, entries: joinFrames(message.entries) };
     }
@@ -111,9 +108,9 @@ export function bodyOf(message: Message): EngineBody {
 }
 
 /**
- * The engine's message in a body. Entries are verified one by one, and keep nothing in memory of what else came with them.
+ * Converts a wire message for the engine. Each entry is verified, and does not retain the rest of the receive buffer.
  *
- * @throws DecodeError if an entry is damaged or of another cluster.
+ * @throws DecodeError if an entry is damaged or belongs to another cluster.
  */
 export function messageOf(body: EngineBody, framer: Framer): Message {
   if (body.type !== 'append' && body.type !== 'catch-up') return body;

@@ -1,6 +1,6 @@
 import type { BondPulse, Clock, MemberKey } from '@smalti/core';
 
-/** What was heard of a peer by pulses. */
+/** The time at which a peer's pulse or confirmation arrived. */
 export interface Heard {
   readonly peer: MemberKey;
   readonly at: number;
@@ -8,18 +8,18 @@ export interface Heard {
 
 interface Rest {
   readonly pulse: BondPulse;
-  /** Up to here the engine was told. */
+  /** The latest arrival time that was reported to the engine. */
   told: number;
 }
 
-/** Groups that rest are looked at so often in the time between two pulses, at most. */
+/** The granularity of timers in quiescent groups, as a share of the pulse interval. */
 const GRAIN = 1 / 2;
 
 const NOTHING: readonly Heard[] = [];
 
 /**
- * Where pulses of bonds stand for a group's heartbeats. The engine is told what they said when it has to know: before
- * each of its steps. So a group in which nothing happens costs nothing but its looks.
+ * Manages the bond keepalives (pulses) that replace heartbeats in a quiescent group. The engine learns of them only just before each step,
+ * so an idle group costs nothing except its periodic checks.
  */
 export class Pulses {
   readonly #clock: Clock;
@@ -31,8 +31,8 @@ export class Pulses {
   #under: { readonly leader: MemberKey; readonly rest: Rest } | null = null;
 
   /**
-   * @param everyMs between two pulses.
-   * @param confirmMs how long pulses are confirmed without this group's doing anything: longer than it ever does nothing.
+   * @param everyMs the interval between pulses.
+   * @param confirmMs how long the transport confirms pulses without any action by this group. It must exceed the group's longest idle time.
    */
   constructor(
     clock: Clock,
@@ -47,7 +47,7 @@ export class Pulses {
     this.#pulseOf = pulseOf;
   }
 
-  /** As a leader: pulses stand for heartbeats to that follower. */
+  /** Leader only: replaces heartbeats to this follower with pulses. */
   beat(to: MemberKey, forMs: number): void {
     const pulse = this.#pulseOf(to);
     if (pulse === null) return;
@@ -56,7 +56,7 @@ export class Pulses {
     pulse.beat(this.#everyMs, now + forMs);
   }
 
-  /** As a follower: pulses of that leader stand for its heartbeats. */
+  /** Follower only: accepts this leader's pulses as heartbeats. */
   rest(under: MemberKey): void {
     const pulse = this.#pulseOf(under);
     if (pulse === null) return;
@@ -65,7 +65,7 @@ export class Pulses {
     pulse.confirm(now + this.#confirmMs);
   }
 
-  /** The role, the term or the leader has changed, or the group is over: what was agreed is not true any more. */
+  /** Ends the quiescence after a change of role, term or leader, or when the group ends. */
   end(): void {
     for (const { pulse } of this.#beating.values()) pulse.still();
     this.#beating.clear();
@@ -74,17 +74,17 @@ export class Pulses {
   }
 
   /**
-   * When to look at something that is due at that time. Groups that rest are looked at together, a little late: what it
-   * costs to wake up is more than what there is to do. What is due before the next pulse is no matter of a rest.
+   * Returns the timer for a deadline. In a quiescent group it is rounded up, so that many groups wake together: waking costs more than the
+   * work. A deadline before the next pulse is left as it is.
    */
   look(dueMs: number): number {
     if (this.#under === null && this.#beating.size === 0) return dueMs;
     if (dueMs < this.#clock.now() + this.#everyMs) return dueMs;
-    // The product can fall short of what was divided: a look that comes too early would be due again at once, for ever.
+    // Floating-point rounding could give a time before the deadline, and the timer would then fire in an endless loop.
     return Math.max(dueMs, Math.ceil(dueMs / this.#grainMs) * this.#grainMs);
   }
 
-  /** What pulses have told since this was last asked. */
+  /** Returns the pulses and confirmations that have arrived since the last call. */
   news(): readonly Heard[] {
     if (this.#under !== null) {
       const { leader, rest } = this.#under;

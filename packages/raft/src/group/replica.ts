@@ -24,13 +24,13 @@ import { Driver, type DriverEvent } from './driver.ts';
 import type { GroupParts, ReplicaParts } from './parts.ts';
 import { Retry } from './retry.ts';
 
-/** This part of the time between two heartbeats a new commit index waits for entries to go with. */
+/** The share of the heartbeat interval for which a new commit index waits to travel with entries. */
 const COMMIT_DELAY = 1 / 20;
 
-/** How often what may have been lost is said again, in heartbeats. */
+/** The interval at which possibly lost messages are repeated, in heartbeats. */
 const REPEAT_BEATS = 4;
 
-/** A member of a cluster at work: its engine and what drives it, and what applies the committed entries. */
+/** The components of a node that belongs to a cluster: the engine with its driver, and those that apply committed entries. */
 export class Replica implements ReplicaParts {
   readonly born: Born;
   readonly driver: Driver;
@@ -44,7 +44,7 @@ export class Replica implements ReplicaParts {
   readonly #versions: VersionRaiser;
   readonly #ticker: Ticker;
   readonly #clockWatch: ClockWatch;
-  /** For what could not be sent or proposed. */
+  /** Retries failed sends and proposals. */
   readonly #again: Retry;
 
   constructor(group: GroupParts, born: Born, restored: Restored, lastStamp: number) {
@@ -161,7 +161,7 @@ export class Replica implements ReplicaParts {
       applier: this.applier,
       installed: (loaded) => {
         this.checkpoints?.installed(loaded);
-        // What waits may have been passed over: it is sent again.
+        // The install may have skipped the entries of pending commands, so resend them.
         group.leaderLost();
         group.release();
       },
@@ -169,7 +169,7 @@ export class Replica implements ReplicaParts {
     });
   }
 
-  /** What the engine has decided. It comes in the midst of a step: what may ask for another one waits for the turn's end. */
+  /** Handles a driver event. It arrives during an engine step, so anything that may need another step waits for the end of the turn. */
   #told(event: DriverEvent): void {
     const group = this.#group;
     const { scheduler } = group.platform;
@@ -247,13 +247,13 @@ export class Replica implements ReplicaParts {
     this.#group.endings.machineFailed(cause, at);
   }
 
-  /** What this node reports of its machine. */
+  /** Returns the state machine's fields of this node's report. */
   #about(): Pick<CheckpointReport, 'machine' | 'failed'> {
     const { version, failure } = this.applier;
     return { machine: version.known.newest, failed: failure?.command ?? null };
   }
 
-  /** At the end of a turn. */
+  /** Called at the end of a turn. */
   look(): void {
     const { clock } = this.#group.platform;
     this.#clockWatch.look(clock.now(), () => this.driver.clock);
@@ -278,34 +278,34 @@ export class Replica implements ReplicaParts {
     this.#reports.received(from, report);
   }
 
-  /** A strong read is asked on this node. */
+  /** Starts a strong read that was requested on this node. */
   read(id: number): void {
     this.#ticker.read(() => this.driver.step({ type: 'read', id }));
   }
 
   receive(from: MemberKey, message: Message, bonded: () => boolean): void {
     const step = (): void => this.driver.step({ type: 'message', from, message });
-    // Whoever asks gives up after a while, and asks again.
+    // The request is dropped. The follower times out and asks again.
     if (message.type === 'read-index' && this.skips.holdsReads) return;
     if (message.type !== 'read-index') step();
     else this.#ticker.read(() => bonded() && step());
   }
 
   /**
-   * Takes the state that a restart begins with, and applies what is known to be committed from before, as soon as it is
-   * known what of that is skipped. Called once, when everybody knows of this replica.
+   * Installs the restored state, and applies the entries known to be committed once the log has been searched for skips. Called once, after
+   * the other components have been connected to this replica.
    */
   begin(restored: Restored): void {
     const { options, platform } = this.#group;
     if (restored.type !== 'log') this.applier.pause();
     if (restored.type === 'checkpoint') {
-      // All that it stands for is committed, which the log may not know yet.
+      // Everything in the checkpoint is committed, even if the log's commit index is lower.
       this.#moved('committed', restored.loaded.anchor.at);
       this.applier.install(restored.loaded);
       this.applier.resume();
     }
     if (restored.type === 'needs-state') this.checkpoints?.lacks(restored.anchor, restored.why);
-    // The search may take a while, and what this node has told others before is true meanwhile.
+    // Publish the stored commit index now, because the search may take a while.
     this.#tellCommitted(this.driver.commit);
     this.#skipsInLog.search({ ...platform, log: options.log }, this.applier.at.index, (error) => {
       if (error !== null) this.#group.fail(error);

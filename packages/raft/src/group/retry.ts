@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '@smalti/core';
 
-/** Tries again after a while, once however often it is asked. */
+/** Runs a callback after a delay. Requests made during the delay are coalesced. */
 export class Retry {
   readonly #clock: Clock;
   readonly #delayMs: number;

@@ -19,7 +19,7 @@ import type { DirectoryMarks } from '../marks/directory-marks.ts';
 import type { MembershipPolicy } from '../members/policy.ts';
 import type { TellOrder } from '../members/told-order.ts';
 
-/** What a group's runtime is made of. */
+/** The validated options and dependencies of a group's runtime. */
 export interface RuntimeOptions {
   readonly network: NetworkId;
   readonly identity: StoreIdentity;
@@ -27,36 +27,36 @@ export interface RuntimeOptions {
   readonly platform: Platform;
   readonly transport: Transport;
   readonly log: GroupLog;
-  /** Of the node's directory. */
+  /** The rollback marks of the node's data directory. */
   readonly marks: DirectoryMarks;
   readonly machine: AnyStateMachine;
   readonly sync: readonly AnyStateSync[];
   readonly keys: readonly Uint8Array[];
-  /** The ids that the keys give, in their order. */
+  /** The candidate group ids: the `group` option first, then those derived from the keys. */
   readonly groups: readonly GroupId[];
   readonly named: ReadonlyMap<PeerId, string>;
   readonly bootstrap: boolean;
-  /** How long a blank node listens before it founds a cluster, in milliseconds. */
+  /** How long an uninitialized node listens before it bootstraps, in milliseconds. */
   readonly listenMs: number;
-  /** Where members can be dialled, besides those that are named. */
+  /** Addresses of members to dial, in addition to `named`. */
   readonly contacts: readonly string[];
-  /** True if this node may become a member of a cluster that does not name it. */
+  /** True if this node may join a cluster of which it is not a member. */
   readonly joins: boolean;
   readonly preference: Preference;
-  /** What a leader does about the members by itself, or null. */
+  /** The leader's automatic membership policy, or null. */
   readonly policy: MembershipPolicy | null;
-  /** Told what was ordered on this node, and what has come of it; or null. */
+  /** The audit callback for administrative operations, or null. */
   readonly ordered: TellOrder;
-  /** True if this node's store has the log of that cluster under another id than this group's. */
+  /** Returns true if the store has this cluster's log under another group id. */
   readonly holds: (cluster: ClusterId) => boolean;
-  /** The cluster that this node is to belong to; null for any. */
+  /** The cluster that this node must belong to; null for any. */
   readonly cluster: ClusterId | null;
   readonly timing: Timing;
-  /** How long a leader's lease is, in milliseconds; 0 if there are none. */
+  /** The duration of a leader lease, in milliseconds; 0 if leases are off. */
   readonly leaseMs: number;
   readonly limits: GroupLimits;
   /** Null if this node keeps no checkpoints of the group. */
   readonly checkpoints: CheckedCheckpoints | null;
-  /** The node has to stop. */
+  /** Stops the node. */
   readonly onFault: (error: SmaltiError) => void;
 }

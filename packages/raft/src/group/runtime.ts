@@ -56,8 +56,8 @@ import type { RuntimeOptions } from './runtime-options.ts';
 import { syncPortOf } from './sync-port.ts';
 
 /**
- * One group on one node: makes the parts, and is what they may know and ask of each other. What arrives in one turn of the
- * event loop is handled as it comes; what can wait for others (proposals, reads, timers) is done once, at the turn's end.
+ * One group on one node. It creates the components and serves as their shared context. Inputs are handled as they arrive; work that can be
+ * batched (proposals, reads, timers) is done once, at the end of the event loop turn.
  */
 export class GroupRuntime implements GroupParts, GroupNow {
   readonly options: RuntimeOptions;
@@ -91,7 +91,7 @@ export class GroupRuntime implements GroupParts, GroupNow {
   replica: Replica | null = null;
   sync: SyncHost | null = null;
   readonly #news: ViewNews;
-  /** What it begins with, until it has. */
+  /** The restored state, kept until the replica takes it over. */
   #restored: Restored = { type: 'log' };
   #turnDue = false;
 
@@ -142,7 +142,7 @@ export class GroupRuntime implements GroupParts, GroupNow {
     });
   }
 
-  /** Takes part. Called once, when the log is open. @throws SmaltiError if the log is not one of a cluster. */
+  /** Starts the group. Called once, after the log is opened. @throws SmaltiError if the log is invalid or belongs to another cluster. */
   start(restored: Restored): void {
     this.#restored = restored;
     this.ownCluster.start(bornOf(restored));
@@ -151,7 +151,7 @@ export class GroupRuntime implements GroupParts, GroupNow {
     this.ownCluster.check();
   }
 
-  // What parts may know and ask
+  // The context for components
 
   get consensus(): Consensus {
     return this.replica?.driver ?? BLANK;
@@ -186,14 +186,14 @@ export class GroupRuntime implements GroupParts, GroupNow {
     this.endings.fail(error);
   }
 
-  /** Asks for a turn's end, once for each turn. */
+  /** Schedules the end-of-turn work, at most once per turn. */
   wake(): void {
     if (this.#turnDue || this.health.over) return;
     this.#turnDue = true;
     this.platform.scheduler.endOfTurn(() => this.#turn());
   }
 
-  /** Followers learn the same of what they have sent here. */
+  /** Resends this node's pending commands, and refuses the queued forwards so that followers resend theirs. */
   leaderLost(): void {
     this.forwarding.leaderLost();
     this.proposals.leaderLost();
@@ -205,7 +205,7 @@ export class GroupRuntime implements GroupParts, GroupNow {
     this.wake();
   }
 
-  // What users ask
+  // Public API
 
   get group(): GroupId {
     return this.ownCluster.group;
@@ -258,7 +258,7 @@ export class GroupRuntime implements GroupParts, GroupNow {
     });
   }
 
-  /** Leaves the group on this node. */
+  /** Closes the group on this node. */
   close(): Promise<void> {
     this.ownCluster.close();
     return this.endings.close();
@@ -271,15 +271,15 @@ export class GroupRuntime implements GroupParts, GroupNow {
     const { replica, health } = this;
     if (replica === null || health.over) return;
     const { driver } = replica;
-    // A tick that a read waits for comes before the commands that were sent after the read.
+    // Flush reads first, so that a tick for a read precedes the commands sent after that read.
     this.reads.flush();
     if (driver.leads) this.backlog.look(driver.last.index, driver.commit);
     this.admission.turn();
     this.proposals.turn(driver.proposing);
     this.forwarding.turn();
-    // Followers have nothing that would wait for it.
+    // A follower's engine has no end-of-turn work.
     if (driver.leads) driver.step({ type: 'turn-end' });
-    // Commands are on their way to disks and followers before all else is looked at.
+    // Defer the housekeeping until the commands are on their way to the disk and the followers.
     this.platform.scheduler.endOfTurn(() => this.#look(replica));
   }
 
@@ -298,7 +298,7 @@ export class GroupRuntime implements GroupParts, GroupNow {
     else this.#news.forget();
   }
 
-  // From blank to a member
+  // Starting the replica
 
   #begin(born: Born): void {
     lastStampOf(this.options.log, this.#restored, born, (error, stamp) => {

@@ -3,10 +3,10 @@ import { DrivenSession } from '../catch-up/engine-session.ts';
 import type { SyncPort } from '../catch-up/port.ts';
 import type { GroupParts, ReplicaParts } from './parts.ts';
 
-/** Bytes of a sync message's envelope, at most. */
+/** The maximum size of a sync message's envelope. */
 const ENVELOPE_BYTES = 256;
 
-/** What the host of strategies needs of a group that this node is a member of. */
+/** Builds the port through which the sync host uses an initialized group. */
 export function syncPortOf(group: GroupParts, { driver, installer, applier, born }: ReplicaParts): SyncPort {
   const { options, bonds, wire, nodeState, commands, health } = group;
   const { machine, log, network, identity, timing, transport, checkpoints } = options;

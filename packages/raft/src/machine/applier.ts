@@ -46,29 +46,29 @@ import type { SkipAt, SkipsInLog } from './skips-in-log.ts';
 import { VersionInForce } from './version-in-force.ts';
 import type { Watches } from './watches.ts';
 
-/** Milliseconds of applying in one turn, and bytes read at once. */
+/** The time limit for applying per turn, in milliseconds, and the bytes read at once. */
 const SLICE_MS = 8;
 const READ_BYTES = 1024 * 1024;
 /** The rest of a batch of expensive entries is left for a later turn after this time, so that heartbeats go on. */
 const MAX_BATCH_MS = 50;
 
-/** Where applying begins: a state, and the last entry in it. */
+/** The starting point for applying: the last applied entry and the client sessions there. */
 export interface AppliedState {
   readonly at: Cursor;
   readonly sessions: SessionTable;
 }
 
-/** Where a state machine has failed. */
+/** Describes where a state machine failed. */
 export interface MachineFailure {
   readonly at: Cursor;
-  /** The entry with the command at which it failed; null if a newer program is what is needed. */
+  /** The entry with the failing command; null if the cause is another, such as an outdated program. */
   readonly command: EntryName | null;
 }
 
-/** What an applier works with, and tells. */
+/** The dependencies and callbacks of the applier. */
 export interface ApplierParts {
   readonly machine: AnyStateMachine;
-  /** Default: nothing was applied. */
+  /** Default: the start of the log. */
   readonly from?: AppliedState;
   readonly framer: Framer;
   readonly names: { readonly group: GroupId; readonly network: NetworkId };
@@ -76,26 +76,24 @@ export interface ApplierParts {
   readonly watches: Watches;
   readonly skipsInLog: SkipsInLog;
   readonly platform: Pick<Platform, 'clock' | 'scheduler'>;
-  /** Gives committed entries that are in memory. */
+  /** Provides the committed entries that are in memory. */
   readonly driver: Pick<Driver, 'recent'>;
   readonly log: Pick<GroupLog, 'read'>;
-  /** An entry of a strategy's own kind is applied: the machine is as it was before it. */
+  /** Called when a sync strategy's entry is applied. It does not change the state machine. */
   fed(payload: Uint8Array, at: Cursor): void;
-  /** An entry was applied just now: nothing after it has been. */
+  /** Called right after an entry is applied, before the next one. */
   passed(entry: Entry): void;
-  /** More was applied. */
+  /** Called after a batch of entries has been applied. */
   applied(at: Cursor): void;
-  /** The machine threw: nothing more is applied on this node. */
+  /** Called when the state machine has thrown. Nothing more is applied on this node. */
   failed(error: unknown, at: Cursor): void;
-  /** Final: what is committed cannot be read, or is damaged. */
+  /** Called with a fatal error if a committed entry is unreadable or damaged. */
   fault(error: SmaltiError): void;
 }
 
-/**
- * Applies committed entries, in order, each once. The count is kept here and never by the machine.
- */
+/** Applies each committed entry once, in order. The applier, and not the state machine, tracks the applied index. */
 export class Applier {
-  /** Of the machine, as the applied entries made it. */
+  /** The machine version in force at the applied index. */
   readonly version: VersionInForce;
   readonly #parts: ApplierParts;
   readonly #machine: AnyStateMachine;
@@ -110,7 +108,7 @@ export class Applier {
   #stopped = false;
   readonly #runs = new RunAssembly();
   #paused = false;
-  /** How often it was paused: what was asked before means nothing any more. */
+  /** Counts pauses, so that callbacks scheduled before a pause are ignored. */
   #pause = 0;
   #failure: MachineFailure | null = null;
 
@@ -133,7 +131,7 @@ export class Applier {
     return this.#at;
   }
 
-  /** As the applied entries made it. */
+  /** The client session table at the applied index. */
   get sessions(): SessionTable {
     return this.#sessions;
   }
@@ -151,7 +149,7 @@ export class Applier {
     return this.#failure;
   }
 
-  /** Everything up to the index is committed. */
+  /** Applies entries up to `target`, which must be committed. */
   advance(target: Index): void {
     if (target > this.#target) this.#target = target;
     if (!this.#busy) this.#slice();
@@ -168,16 +166,16 @@ export class Applier {
     this.#busy = true;
   }
 
-  /** Applying goes on, from the state as it was, or as it was installed. */
+  /** Resumes applying, from the previous state or an installed one. */
   resume(): void {
     this.#paused = false;
     this.#resume();
   }
 
   /**
-   * The state becomes that of a checkpoint, which may be older than what was applied: entries after it are applied
-   * again. Requests whose entries were passed over end by its sessions, or as unknown. Called while applying is paused,
-   * which it stays: whoever else goes on from the checkpoint has to know of it before anything after it is applied.
+   * Replaces the state with a checkpoint. If it is older than the applied index, later entries are applied again. Requests whose entries
+   * were skipped settle from its session table, or as unknown. Applying must be paused and stays paused, so that other components learn of
+   * the checkpoint before any later entry is applied.
    */
   install({ anchor: { at }, root, sessions, machine: snapshot }: Loaded): void {
     const machine = this.#machine;
@@ -254,9 +252,9 @@ export class Applier {
   }
 
   /**
-   * False if no more can be applied now.
+   * Returns false if applying must stop for now.
    *
-   * @param read from the store: what is in memory was sealed here, or verified when it came.
+   * @param read true if the entries come from the store, and need verifying. Those in memory were created here or verified on arrival.
    */
   #applyAll(entries: readonly Entry[], read: boolean): boolean {
     const end = this.#clock.now() + MAX_BATCH_MS;
@@ -339,7 +337,7 @@ export class Applier {
     return true;
   }
 
-  /** A run that was interrupted has no effect, here as on every other replica. */
+  /** Discards an unfinished run if this entry does not continue it. Every replica does the same. */
   #interrupt(part: Part | null, entry: Entry): void {
     const interrupted = this.#runs.interrupt(part, entry);
     if (interrupted === null) return;
@@ -362,11 +360,11 @@ export class Applier {
     this.#waiting.settled(session, sequence, { type: 'filled' });
   }
 
-  /** Whoever waits here for what is not applied now learns why, or what became of it before. */
+  /** Settles local requests for an entry that is not applied, with the reason or the stored result. */
   #tell(place: SessionPlace, verdict: SessionVerdict): void {
     const { session, sequence } = place;
     if (verdict.type === 'unknown') this.#waiting.unknown(place);
-    // Results are decoded for somebody only.
+    // Decode a stored result only if a caller is waiting for it.
     else if (verdict.type !== 'replied' || this.#waiting.find(session, sequence) !== undefined) {
       const result = resultBy(verdict, this.#machine.results);
       if (result !== null) this.#waiting.settled(session, sequence, result);
@@ -383,10 +381,10 @@ export class Applier {
     }
     const own = this.#ownOf(first);
     own?.calls?.runBefore(own.readsBefore);
-    // Before anybody is told: what is asked of the machine from a callback is of this position.
+    // The position must be updated before callers are notified, because a callback may query the state machine.
     const at = { index: last.index, term: last.term };
     let results: readonly unknown[];
-    // What the version in force asks for is no fault of the command.
+    // An unsupported machine version is not the command's fault, so it must not be skippable.
     let begun = false;
     try {
       const contexts = this.#contextsOf(run.length, last);
@@ -411,7 +409,7 @@ export class Applier {
     return true;
   }
 
-  /** What the session keeps of the results, and whoever waits here gets. Their codec is not what is to stop a replica. */
+  /** Stores the results in the session, and returns them for local callers. An error in the result codec does not stop the replica. */
   #answer(
     { session }: SessionPlace,
     at: Cursor,
@@ -435,7 +433,7 @@ export class Applier {
     return part.origin === this.#waiting.origin ? this.#waiting.fed(part.request) : undefined;
   }
 
-  // Most runs are one command: what is made for each costs as much as applying it.
+  // Most runs have one command, for which extra allocations would cost as much as applying it.
 
   #contextsOf(length: number, last: Entry): ApplyContext[] {
     if (length === 1) return [this.#context(last.index, last)];
@@ -464,7 +462,7 @@ export class Applier {
   }
 }
 
-/** What becomes of a command that is skipped: the same on every replica. */
+/** Returns the result of a skipped command, which is the same on every replica. */
 function skipped({ skip }: SkipAt): RejectCommand {
   const text = `no replica applies the command, an operator said: ${skip.reason}`;
   return new RejectCommand(SKIPPED_REASON, text);

@@ -25,26 +25,26 @@ import type { SkipAt, SkipsInLog } from './skips-in-log.ts';
 
 type SkipContext = Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'propose'>;
 
-/** Somebody waits for a skip to be committed. */
+/** A caller that waits for a skip to be committed. */
 interface Waiter {
   readonly skip: SkipAt;
   readonly settle: (error: SmaltiError | null) => void;
 }
 
 /**
- * Has commands skipped. Whoever applied a command that others skip would have another state than they have; so a leader
- * writes the skip only when every member has told it, over the bond it has now, that its machine failed at exactly that
- * entry. A member that is not heard may have applied it: there is no way around it but to remove it.
+ * Skips commands on request. A replica that applied a skipped command would diverge. The leader therefore writes a skip only after every
+ * member has reported, over its current bond, that its state machine failed at exactly that entry. An unreachable member may have applied
+ * it, and must be removed first.
  */
 export class CommandSkipper {
   readonly #skipsInLog: SkipsInLog;
   readonly #context: SkipContext;
   readonly #applier: { readonly failure: MachineFailure | null };
   readonly #reports: Pick<Reports, 'present'>;
-  /** Told that a skip is committed. */
+  /** Called when a skip is committed. */
   readonly #tell: (skipped: SkippedCommand) => void;
   readonly #waiters = new Set<Waiter>();
-  /** The last skip that was told as committed. */
+  /** The index of the last skip that was reported as committed. */
   #shown = 0;
   #closed: SmaltiError | null = null;
 
@@ -63,14 +63,14 @@ export class CommandSkipper {
   }
 
   /**
-   * True if this leader has written a skip that is not committed. A member that has come back since with a program that can
-   * apply the command may not know of it yet: no read is confirmed for it before it has to.
+   * True while this leader has an uncommitted skip. A member that has restarted with a fixed program may not have the skip yet and could
+   * apply the command, so its reads are not confirmed until the skip is committed.
    */
   get holdsReads(): boolean {
     return this.#skipsInLog.isOpen && this.#context.consensus.leads;
   }
 
-  /** Commands that are skipped, by what is committed in this node's log. */
+  /** The commands that committed entries in this node's log skip. */
   get skipped(): readonly SkippedCommand[] {
     return this.#skipsInLog.committed.map(shown);
   }
@@ -83,7 +83,7 @@ export class CommandSkipper {
     return { at, skippable: command !== null, skippedBy: skip?.at ?? null };
   }
 
-  /** Entries up to there are committed. */
+  /** Reports the skips committed up to `index`, and settles their waiters. */
   committed(index: Index): void {
     for (const each of this.#skipsInLog.committed) {
       if (each.at.index <= this.#shown) continue;
@@ -99,7 +99,7 @@ export class CommandSkipper {
     }
   }
 
-  /** As {@link Group.skip}. */
+  /** Implements {@link Group.skip}. */
   skip(number: number, options: SkipOptions): Promise<SkippedCommand> {
     const { reason, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
     const late = (): SmaltiError => {
@@ -132,7 +132,7 @@ export class CommandSkipper {
     for (const { settle } of [...this.#waiters]) settle(why);
   }
 
-  /** Why it is not in the log now, or null. */
+  /** Proposes the skip. Returns the reason for a refusal, or null. */
   #write(index: Index, reason: string): SmaltiError | null {
     const entry = this.#check(index);
     if (entry instanceof SmaltiError) return entry;
@@ -141,7 +141,7 @@ export class CommandSkipper {
     return skipRefused('not-leader', 'this node is handing leadership over: ask again');
   }
 
-  /** The entry, if it may be skipped; else why not. */
+  /** Returns the entry if it may be skipped, and otherwise the refusal. */
   #check(index: Index): EntryName | SmaltiError {
     const { consensus } = this.#context;
     if (!consensus.leads) {
@@ -173,7 +173,7 @@ export class CommandSkipper {
     return this.#missing(command) ?? command;
   }
 
-  /** Who may have applied it, or may yet. */
+  /** Returns a refusal that lists the members which may have applied the command or may still do so; or null. */
   #missing(command: EntryName): SmaltiError | null {
     const missing = membersOf(this.#context.consensus.configuration)
       .map((member) => keyOf(member))

@@ -3,7 +3,7 @@ import { callError } from '../api/errors.ts';
 
 type Machine<Result> = Pick<StateMachine<never, never, Result>, 'results' | 'freshResults'>;
 
-/** Nobody can change it, and any codec gives it back as it was: not so -0, NaN and undefined, of which JSON has no text. */
+/** Returns true for a primitive that every codec round-trips. JSON cannot represent -0, NaN or undefined. */
 function isPlain(value: unknown): boolean {
   if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0);
   return value === null || ['string', 'boolean', 'bigint'].includes(typeof value);
@@ -16,16 +16,16 @@ function isConstant(value: object): boolean {
   return isData && Object.values(value).every(isPlain);
 }
 
-/** True if a caller can have it, though the machine may go on using it. */
+/** Returns true if a value can be returned to a caller even though the state machine may keep using it. */
 function isShareable(value: unknown): boolean {
   return isPlain(value) || (typeof value === 'object' && isConstant(value as object));
 }
 
 /**
- * What callers get of what commands gave: nothing that is a part of the state, and the same as when they ask again.
+ * Returns command results for callers. They share no mutable data with the state, and equal what a retry would return.
  *
- * @param bytes of the results, which the session keeps.
- * @throws what the codec throws.
+ * @param bytes the encoded results that the session stores.
+ * @throws any error from the codec.
  */
 export function resultsFor<Result>(
   { results: codec, freshResults = false }: Machine<Result>,
@@ -35,7 +35,7 @@ export function resultsFor<Result>(
   return freshResults || results.every(isShareable) ? results : repliedResults(bytes, codec);
 }
 
-/** What the session has kept. A codec may give views of what it reads: callers would change the session by them. */
+/** Decodes stored results from a copy, because a codec may return views through which callers could modify the session. */
 export function repliedResults<Result>(
   bytes: Uint8Array,
   codec: Machine<Result>['results'],
@@ -43,14 +43,14 @@ export function repliedResults<Result>(
   return decodeResults(bytes.slice(), codec);
 }
 
-/** The same of a query. @throws SmaltiError `ENCODING`. */
+/** Returns a query's answer in a form that shares no mutable data with the state. @throws SmaltiError `ENCODING`. */
 export function answerFor<Result>(
   { results: codec, freshResults = false }: Machine<Result>,
   answer: Result,
 ): Result {
   if (freshResults || isShareable(answer)) return answer;
   try {
-    // What a codec writes may be a part of the state as well.
+    // The encoded bytes may also be a view of the state.
     return decodeTrusted(codec, codec.encode(answer).slice());
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);

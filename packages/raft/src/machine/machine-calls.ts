@@ -10,10 +10,9 @@ import {
 const SYNCHRONOUS = ['apply', 'applyBatch', 'query', 'tick'] as const;
 
 /**
- * Types keep such machines out, and a program may have none: its commands would take effect at some time after their place in
- * the log, on each replica at another.
+ * Rejects async state machines, for programs without type checking. Their commands would take effect at a different time on each replica.
  *
- * @throws PluginMismatch `PLUGIN_MISMATCH` if one of its methods is async.
+ * @throws PluginMismatch `PLUGIN_MISMATCH` if one of the methods is async.
  */
 export function checkSynchronous(machine: AnyStateMachine): void {
   const method = SYNCHRONOUS.find((name) => String(machine[name]?.constructor.name) === 'AsyncFunction');
@@ -22,7 +21,7 @@ export function checkSynchronous(machine: AnyStateMachine): void {
   throw new PluginMismatch('PLUGIN_MISMATCH', text, { details: { method } });
 }
 
-/** The same of what does not look like it: what such a machine has changed is not to be built upon. */
+/** Throws if a method that is not declared async returns a promise, because the state can then no longer be trusted. */
 function atOnce<T>(result: T): T {
   if (typeof result !== 'object' || result === null || !('then' in result)) return result;
   if (typeof result.then !== 'function') return result;
@@ -30,9 +29,9 @@ function atOnce<T>(result: T): T {
 }
 
 /**
- * Lets the machine apply commands, in order: at once if it can.
+ * Applies commands in order, with `applyBatch` if the state machine has it.
  *
- * @throws what it throws, except refusals: they are results.
+ * @throws any error from the state machine except `RejectCommand`, which is returned as a result.
  */
 export function applyAll<Command, Query, Result>(
   machine: StateMachine<Command, Query, Result>,

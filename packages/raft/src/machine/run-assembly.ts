@@ -3,7 +3,7 @@ import type { Cursor, Entry, PlainCommand, SessionCommand } from '@smalti/core';
 /** A command, or a part of an atomic run. */
 export type Part = PlainCommand | SessionCommand;
 
-/** What began and will never be whole. */
+/** A run that began and will never be complete. */
 export interface Interrupted {
   readonly first: Part;
   readonly at: Cursor;
@@ -15,17 +15,14 @@ function isOneRun(a: Part, b: Part): boolean {
   return b.type === 'command' && a.session === b.session && a.sequence === b.sequence;
 }
 
-/**
- * Puts together the parts of atomic runs: consecutive entries of one term. What another entry interrupts has no effect,
- * here as on every other replica.
- */
+/** Assembles atomic runs from consecutive entries of one term. A run that another entry interrupts has no effect on any replica. */
 export class RunAssembly {
-  /** True while a run is not whole. */
+  /** True while a run is incomplete. */
   hasBegun = false;
   #parts: Part[] = [];
   #start: Cursor | null = null;
 
-  /** A part of a run of several is applied. @returns the whole run, if this was its last part. */
+  /** Adds a part of a multi-part run. @returns the whole run if this was its last part. */
   add(part: Part, entry: Entry): readonly Part[] | null {
     const [before] = this.#parts;
     if (before === undefined) {
@@ -40,14 +37,14 @@ export class RunAssembly {
     return run;
   }
 
-  /** What had begun does not count: another state begins, in which nothing has. */
+  /** Discards the incomplete run, for example when a checkpoint replaces the state. */
   clear(): void {
     this.hasBegun = false;
     this.#parts = [];
     this.#start = null;
   }
 
-  /** Another entry comes. @returns what it interrupts, if it does not go on with the run that has begun. */
+  /** Checks the next entry. @returns the incomplete run, if this entry does not continue it. */
   interrupt(part: Part | null, entry: Entry): Interrupted | null {
     const [first] = this.#parts;
     const at = this.#start;

@@ -18,67 +18,66 @@ import {
 } from '@smalti/core';
 import type { Consensus } from '../group/context.ts';
 
-/** Read at once, in bytes. */
+/** The bytes read at once. */
 const READ_BYTES = 1024 * 1024;
 
-/** A skip, and the entry that it is in. */
+/** A skip and the position of its entry. */
 export interface SkipAt {
   readonly at: Cursor;
   readonly skip: Skip;
 }
 
-/** A checkpoint that was agreed on, by the entry at `at`. */
+/** An agreed checkpoint, whose outcome entry is at `at`. */
 interface AgreedAt {
   readonly at: Cursor;
   readonly marker: Index;
   readonly root: PartName;
-  /** False if another marker has come between: then whoever applies the log takes no notice of it. */
+  /** False if another marker came before the outcome, which is then ignored when applied. */
   readonly counts: boolean;
 }
 
-/** What a log is searched with. */
+/** The dependencies for searching a log. */
 export interface SearchParts {
   readonly log: Pick<GroupLog, 'base' | 'last' | 'read'>;
   readonly scheduler: Scheduler;
 }
 
 /**
- * What the log says of commands that are not applied. An entry is skipped because of what comes after it, so a replica has
- * to know of that first: of all skips that its log holds, committed or not, before it applies what they name. What is not
- * committed may still be cut, and is waited for. Also, what it says of agreed checkpoints beyond what is applied.
+ * Indexes the skips in the log. A skip comes after the entry that it names, so a replica must know every skip in its log before it applies
+ * that entry. An uncommitted skip may still be truncated, so applying waits for it. This class also indexes agreed checkpoints beyond the
+ * applied index.
  */
 export class SkipsInLog {
   readonly #consensus: Pick<Consensus, 'termAt' | 'commit'>;
-  /** True if the log skips anything at all. */
+  /** True if the log contains any skip. */
   hasSkips = false;
   #skips: SkipAt[] = [];
   #agreed: AgreedAt[] = [];
   #lastMarker = 0 as Index;
   #complete = false;
-  /** Applying began after that index: what was in the state by then is what a majority has. */
+  /** The index after which applying started. The state up to there is the majority's. */
   #appliedFrom = 0 as Index;
-  /** What this replica has passed over since. */
+  /** The entries that this replica has skipped since then. */
   readonly #passedOver = new Set<Index>();
 
   constructor(consensus: Pick<Consensus, 'termAt' | 'commit'>) {
     this.#consensus = consensus;
   }
 
-  /** False while the log that a node has begun with is searched: nothing may be applied before. */
+  /** False until the initial log has been searched. Nothing may be applied before then. */
   get complete(): boolean {
     return this.#complete;
   }
 
   /**
-   * Searches what the log holds after that index. Called once, when the node begins; what is written later is told by
-   * {@link written}.
+   * Searches the log after `after`. Called once at startup; later entries arrive through {@link written}.
    *
-   * @param done with what keeps the log from being read, which is final; at once if there is nothing to be read.
+   * @param done called with a fatal read error or null; synchronously if there is nothing to read.
    */
   search(parts: SearchParts, after: Index, done: (error: SmaltiError | null) => void): void {
-    // What comes before the log's first entry may be the marker of a checkpoint.
+    // The log's base may be a checkpoint's marker.
     this.#lastMarker = parts.log.base.index;
-    // Entry 1 is a birth.
+    // Entry 1 is the genesis entry.
     this.#read(parts, Math.max(after, 1), parts.log.last.index, done);
   }
 
@@ -91,13 +90,13 @@ export class SkipsInLog {
     parts.log.read((after + 1) as Index, last, READ_BYTES, (error, entries) => {
       if (error !== null) return done(error);
       this.written(entries);
-      // What is not there any more was cut, or a checkpoint took its place.
+      // Entries that are missing were truncated, or replaced by a checkpoint.
       const end = entries.at(-1)?.index ?? last;
       parts.scheduler.nextTurn(() => this.#read(parts, end, last, done));
     });
   }
 
-  /** Entries were added to the log: they may be cut again. */
+  /** Indexes appended entries, which may still be truncated. */
   written(entries: readonly Entry[]): void {
     for (const entry of entries) {
       if (entry.kind === EntryKind.marker) this.#lastMarker = entry.index;
@@ -106,7 +105,7 @@ export class SkipsInLog {
     }
   }
 
-  /** What skips an entry that is to be applied next: null if nothing does, `wait` if what does may still be cut. */
+  /** Returns the committed skip for an entry that is about to be applied, `wait` if the skip is uncommitted, or null. */
   look(entry: Entry): SkipAt | 'wait' | null {
     const name = nameOfEntry(entry);
     const found = this.#skips.find((each) => this.#holds(each) && sameEntry(each.skip.entry, name));
@@ -114,21 +113,21 @@ export class SkipsInLog {
     return found.at.index <= this.#consensus.commit ? found : 'wait';
   }
 
-  /** Applying goes on after that index, from a state that was installed or is empty. */
+  /** Records that applying restarts after `index`, from an installed or empty state. */
   appliesFrom(index: Index): void {
     this.#appliedFrom = index;
     this.#passedOver.clear();
   }
 
-  /** This replica passes over the entry at that index. */
+  /** Records that this replica skipped the entry at `index`. */
   passOver(index: Index): void {
     this.#passedOver.add(index);
   }
 
   /**
-   * A skip is applied: what it names was to be passed over before.
+   * Checks, when a skip entry is applied, that this replica skipped the entry it names.
    *
-   * @throws SmaltiError `DIVERGED` if it was applied, DecodeError if the entry cannot be read here.
+   * @throws SmaltiError `DIVERGED` if that entry was applied, or DecodeError if the skip cannot be decoded.
    */
   checkPassedOver(entry: Entry): void {
     const { index, term } = decodeSkip(payloadOf(entry)).entry;
@@ -140,35 +139,35 @@ export class SkipsInLog {
     throw new SmaltiError('DIVERGED', text, { details: { index } });
   }
 
-  /** The first one in the log for the entry at that index, committed or not. */
+  /** Returns the first skip for the entry at `index`, committed or not. */
   of(index: Index): SkipAt | null {
     const names = ({ skip: { entry } }: SkipAt): boolean =>
       entry.index === index && this.#consensus.termAt(index) === entry.term;
     return this.#skips.find((each) => names(each) && this.#holds(each)) ?? null;
   }
 
-  /** All that are committed, in the order of the log. */
+  /** The committed skips, in log order. */
   get committed(): readonly SkipAt[] {
     if (this.#skips.length === 0) return this.#skips;
     const end = this.#consensus.commit;
     return this.#skips.filter((each) => each.at.index <= end && this.#holds(each));
   }
 
-  /** True if the log ends with some that may still be cut. */
+  /** True if the log holds an uncommitted skip. */
   get isOpen(): boolean {
     if (this.#skips.length === 0) return false;
     const end = this.#consensus.commit;
     return this.#skips.some((each) => each.at.index > end && this.#holds(each));
   }
 
-  /** The marker at that index or later on which the log says there is agreement: a majority has applied all up to it. */
+  /** Returns an agreed marker at or after `index`, or null. A majority has applied everything up to that marker. */
   agreedFrom(index: Index): Index | null {
     return this.#agreed.find((each) => each.marker >= index && this.#holds(each))?.marker ?? null;
   }
 
   /**
-   * The newest checkpoint on which the log says there is agreement; null if none is known. A node without a state cannot apply
-   * the log to find out, and the one that it had may be nobody's any more.
+   * The newest agreed checkpoint according to the log, or null. A node without state cannot apply the log to find it, and its peers may
+   * have deleted the checkpoint that it lost.
    */
   get newestAgreed(): Anchor | null {
     const { commit } = this.#consensus;
@@ -180,7 +179,10 @@ export class SkipsInLog {
     return { at: { index: newest.marker, term }, root: newest.root };
   }
 
-  /** True if one after that index, committed or not, is of an entry at it or before: what was cut there may hold its command. */
+  /**
+   * Returns true if a skip after `index`, committed or not, names an entry at or before `index`. A checkpoint there may include the
+   * command.
+   */
   skipsAcross(index: Index): boolean {
     return this.#skips.some(
       (each) => each.skip.entry.index <= index && index < each.at.index && this.#holds(each),
@@ -192,7 +194,7 @@ export class SkipsInLog {
       this.#skips = this.#with(this.#skips, { at: cursorOf(entry), skip: decodeSkip(payloadOf(entry)) });
       this.hasSkips = true;
     } catch {
-      // Applying stops at it, and says so.
+      // The applier stops at this entry and reports the error.
     }
   }
 
@@ -204,17 +206,17 @@ export class SkipsInLog {
       const counts = marker === this.#lastMarker;
       this.#agreed = this.#with(this.#agreed, { at: cursorOf(entry), marker, root, counts });
     } catch {
-      // The same.
+      // The checkpointer logs a warning when this entry is applied.
     }
   }
 
-  /** In the order of the log, without what is not in it any more. */
+  /** Inserts an item in log order, and drops those that are no longer in the log. */
   #with<T extends { readonly at: Cursor }>(all: readonly T[], one: T): T[] {
     const others = all.filter((each) => each.at.index !== one.at.index && this.#holds(each));
     return [...others, one].sort((a, b) => a.at.index - b.at.index);
   }
 
-  /** An entry that was cut, or pruned, says nothing any more. */
+  /** Returns false if the entry has been truncated or compacted. */
   #holds({ at }: { readonly at: Cursor }): boolean {
     const term = this.#consensus.termAt(at.index);
     return term !== undefined && sameCursor(at, { index: at.index, term });

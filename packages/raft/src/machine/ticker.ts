@@ -8,11 +8,11 @@ import {
 } from '@smalti/core';
 import type { GroupContext } from '../group/context.ts';
 
-/** Ticks that no read asks for are so far apart at least, in milliseconds. */
+/** The minimum interval between ticks that no read is waiting for, in milliseconds. */
 const TICK_GAP_MS = 25;
-/** Group time may jump: it is looked at again after so many milliseconds at most. */
+/** Group time may jump, so the deadline is checked at least this often, in milliseconds. */
 const MAX_WAIT_MS = 10_000;
-/** Reads that are held back, at most; then the oldest goes ahead, and may see what a tick would have ended. */
+/** The maximum number of held reads. Beyond it the oldest proceeds, and may see data that a tick would have expired. */
 const MAX_HELD = 10_000;
 
 const TICK: readonly EntryDraft[] = [{ kind: EntryKind.tick, payload: new Uint8Array(0) }];
@@ -20,30 +20,30 @@ const TICK: readonly EntryDraft[] = [{ kind: EntryKind.tick, payload: new Uint8A
 type TickerContext = Pick<GroupContext, 'platform' | 'consensus' | 'applied' | 'propose' | 'wake'>;
 
 interface HeldRead {
-  /** Group time when it came. */
+  /** The group time at which it arrived. */
   readonly since: number;
   readonly goOn: () => void;
 }
 
 /**
- * A leader's part in group time: when that has passed its machine's deadline it commits a tick. One is under
- * way at a time, so a deadline costs one tick, and a group whose machine names no deadline none.
+ * Makes a leader commit a tick when group time passes the state machine's deadline. One tick is in flight at a time, so each deadline costs
+ * one tick, and a state machine without deadlines costs none.
  *
- * A read that comes past the deadline is held until a tick that was made after it came is applied here; so the index
- * that the engine then gives it covers that tick, on whichever node the read was asked. The same holds before a new
- * leader has applied the first entry of its own term: until then it does not know its deadline.
+ * A read that arrives after the deadline is held until a later tick is applied here. Its read index then covers that tick, on whichever
+ * node it was requested. A new leader also holds reads until it has applied an entry of its own term, because it does not know the deadline
+ * before then.
  */
 export class Ticker {
   readonly #machine: Pick<StateMachine<never, never, never>, 'nextDeadline'>;
   readonly #context: TickerContext;
-  /** The machine threw where it must not. */
+  /** Called if `nextDeadline` throws. */
   readonly #failed: (error: unknown, at: Cursor) => void;
-  /** The tick that was proposed and is not applied. */
+  /** The tick that has been proposed and not yet applied. */
   #flight: Entry | null = null;
   #held: HeldRead[] = [];
   #timer: Timer | null = null;
   #timerAt = 0;
-  /** By the monotonic clock: when the next tick may be proposed that no read asks for. */
+  /** The earliest monotonic time for the next tick that no read is waiting for. */
   #quietUntil = 0;
   #lookDue = false;
   #stopped: boolean;
@@ -59,7 +59,7 @@ export class Ticker {
     this.#stopped = machine.nextDeadline === undefined;
   }
 
-  /** A read comes, of this node or of a follower: `goOn` asks the engine, at once or after a tick. */
+  /** Handles a local or forwarded read. `goOn` passes it to the engine, immediately or after a tick. */
   read(goOn: () => void): void {
     if (this.#stopped || !this.#context.consensus.leads || (this.#knows() && !this.#isDue())) {
       goOn();
@@ -70,7 +70,9 @@ export class Ticker {
     if (this.#flight === null && this.#knows()) this.#propose();
   }
 
-  /** Something was applied, or the role changed. Looks at the end of the turn: it may be told within a step. */
+  /**
+   * Schedules a check after an apply or a role change. It is deferred to the end of the turn, because this may run during an engine step.
+   */
   changed(): void {
     if (this.#stopped || this.#lookDue) return;
     if (!this.#context.consensus.leads && this.#timer === null && this.#held.length === 0) return;
@@ -81,7 +83,7 @@ export class Ticker {
     });
   }
 
-  /** No more ticks: the machine has failed. What is held goes on. */
+  /** Stops ticking after the state machine has failed, and releases the held reads. */
   stop(): void {
     this.#stopped = true;
     this.#timer?.cancel();
@@ -89,7 +91,7 @@ export class Ticker {
     this.#context.platform.scheduler.endOfTurn(() => this.#release());
   }
 
-  /** The group is closed. */
+  /** Stops ticking and drops the held reads. */
   close(): void {
     this.#held = [];
     this.stop();
@@ -115,7 +117,7 @@ export class Ticker {
     }
   }
 
-  /** True if no tick is under way any more. Reads that came before it was made go on. */
+  /** Returns true if no tick is in flight any more, and releases the reads that the applied tick covers. */
   #landed(): boolean {
     const flight = this.#flight;
     if (flight === null) return true;
@@ -124,13 +126,13 @@ export class Ticker {
       this.#release(flight.stamp);
       return true;
     }
-    // It may have been cut, while another led.
+    // Another leader may have truncated the tick.
     if (this.#context.consensus.termAt(flight.index) === flight.term) return false;
     this.#flight = null;
     return true;
   }
 
-  /** True if the machine has seen all that earlier leaders have committed. */
+  /** Returns true if the state machine has applied everything that earlier leaders committed. */
   #knows(): boolean {
     return this.#context.applied().term === this.#context.consensus.term;
   }
@@ -157,12 +159,12 @@ export class Ticker {
     const [entry] = this.#context.propose(TICK) ?? [];
     this.#flight = entry ?? null;
     if (entry !== undefined) return;
-    // A leader that hands over takes nothing now: it tries again, unless another leads by then.
+    // A leader refuses proposals during a leadership transfer, so retry later.
     if (this.#context.consensus.leads) this.#arm();
     else this.#release();
   }
 
-  /** Reads go on, or those that came at a time or before. */
+  /** Releases the reads that arrived at or before `until`. */
   #release(until = Number.POSITIVE_INFINITY): void {
     const go = this.#held.filter(({ since }) => since <= until);
     if (go.length === 0) return;
@@ -171,7 +173,7 @@ export class Ticker {
     this.#context.wake();
   }
 
-  /** Looks again when the deadline comes, but no sooner than the next tick may be proposed. */
+  /** Sets the timer for the deadline, but no earlier than the next tick is allowed. */
   #arm(): void {
     const deadline = this.#deadline();
     if (deadline === null || this.#stopped) return;

@@ -11,7 +11,7 @@ import {
   versionsOf,
 } from '@smalti/core';
 
-/** @throws PluginMismatch `PLUGIN_MISMATCH` if the machine names versions that cannot be. */
+/** @throws PluginMismatch `PLUGIN_MISMATCH` if the state machine declares invalid versions. */
 export function checkVersions(machine: AnyStateMachine): void {
   try {
     versionsOf(machine);
@@ -24,8 +24,8 @@ export function checkVersions(machine: AnyStateMachine): void {
 }
 
 /**
- * Which version of the machine is in force at what was applied last. It is a part of the state: it follows from the
- * applied entries alone, and from the checkpoint that they go on from.
+ * The machine version in force at the applied index. It is replicated state, determined only by the starting checkpoint and the applied
+ * entries.
  */
 export class VersionInForce {
   readonly known: KnownVersions;
@@ -35,7 +35,7 @@ export class VersionInForce {
     this.known = versionsOf(machine);
   }
 
-  /** For a command or a tick, whose version is below the oldest that is known. @throws SmaltiError `MACHINE_FAILED`. */
+  /** Rejects a command or tick because the version in force is older than any supported one. @throws SmaltiError `MACHINE_FAILED`. */
   refuse(): never {
     throw new SmaltiError(
       'MACHINE_FAILED',
@@ -44,10 +44,10 @@ export class VersionInForce {
   }
 
   /**
-   * An entry is applied that may bring another version into force. Nothing ever lowers it.
+   * Applies an entry that may raise the version. No entry lowers it.
    *
-   * @throws SmaltiError `MACHINE_FAILED` if the machine does not know that version yet: what comes after the entry would
-   * be applied in another way than elsewhere.
+   * @throws SmaltiError `MACHINE_FAILED` if the state machine does not support that version, because it would apply later entries
+   * differently from other replicas.
    */
   applied(entry: Entry): void {
     const version = versionOf(entry);
@@ -61,7 +61,7 @@ export class VersionInForce {
     this.now = version;
   }
 
-  /** The state is that of a checkpoint now. */
+  /** Takes the version from an installed checkpoint. */
   installed(version: number): void {
     this.now = version;
   }

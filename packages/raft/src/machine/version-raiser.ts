@@ -4,19 +4,19 @@ import type { GroupContext } from '../group/context.ts';
 import type { Retry } from '../group/retry.ts';
 import type { VersionInForce } from './version-in-force.ts';
 
-/** What the raiser may know and ask of its group. */
+/** The services that the raiser needs from its group. */
 type RaiserContext = Pick<GroupContext, 'self' | 'consensus' | 'applied' | 'propose' | 'note'>;
 
-/** Brings a newer version of the machine into force when every member has told this leader that it knows it. */
+/** Raises the machine version once every member has reported to this leader that it supports the newer one. */
 export class VersionRaiser {
   readonly #context: RaiserContext;
   readonly #version: Pick<VersionInForce, 'now' | 'known'>;
   readonly #reports: Pick<Reports, 'present'>;
   readonly #again: Pick<Retry, 'later'>;
-  /** What this leader has written and not applied yet. */
+  /** The entry that this leader has proposed and not yet applied. */
   #written: { readonly index: Index; readonly term: Term } | null = null;
 
-  /** @param again wakes the group after a while. */
+  /** @param again wakes the group after a delay. */
   constructor(
     context: RaiserContext,
     version: Pick<VersionInForce, 'now' | 'known'>,
@@ -29,7 +29,7 @@ export class VersionRaiser {
     this.#again = again;
   }
 
-  /** At the end of a turn. */
+  /** Called at the end of a turn. */
   look(): void {
     const context = this.#context;
     const { consensus } = context;
@@ -37,7 +37,7 @@ export class VersionRaiser {
     if (!consensus.leads || now >= known.newest) return;
     const { term } = consensus;
     const applied = context.applied();
-    // With an entry of its own term it has applied all that leaders before it have written.
+    // Once it has applied an entry of its own term, it has applied everything that earlier leaders wrote.
     if (applied.term !== term) return;
     const written = this.#written;
     if (written !== null && written.term === term && written.index > applied.index) return;
@@ -54,7 +54,7 @@ export class VersionRaiser {
     context.note('info', `every member knows version ${version} of the state machine: it comes into force`);
   }
 
-  /** The newest version that every member is known to know; 0 if one of them has not told. */
+  /** Returns the newest version that all members support, or 0 if one has not reported. */
   #known(): number {
     const { self, consensus } = this.#context;
     const told = membersOf(consensus.configuration).map((member) => {

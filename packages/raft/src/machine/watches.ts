@@ -1,20 +1,20 @@
 import type { Cursor, Index } from '@smalti/core';
 
-/** Somebody who waits for an index to be applied. */
+/** A caller that waits for an index to be applied. */
 export interface Watcher {
   /** Called once, right after exactly that index was applied. */
   look(at: Cursor): void;
-  /** Called instead, once, if a checkpoint at `at` took the place of the state at that index: it never is there. */
+  /** Called once instead, if a checkpoint installed at `at` skipped that index. */
   skipped(at: Cursor): void;
 }
 
-/** Who waits for which index. */
+/** The watchers, by the index that they wait for. */
 export class Watches {
-  /** Nobody waits for an index before this one. */
+  /** No watcher waits for a lower index than this. */
   next = Number.POSITIVE_INFINITY;
   readonly #watchers = new Map<Index, Watcher[]>();
 
-  /** @returns how to stop waiting. */
+  /** @returns a function that cancels the watch. */
   add(index: Index, watcher: Watcher): () => void {
     const watchers = this.#watchers.get(index) ?? [];
     watchers.push(watcher);
@@ -27,14 +27,14 @@ export class Watches {
     };
   }
 
-  /** That index was applied. Called for {@link next} at least. */
+  /** Notifies the watchers of an applied index. It must be called at least for {@link next}. */
   reached(at: Cursor): void {
     const watchers = this.#take(at.index);
     this.next = this.#watchers.size === 0 ? Number.POSITIVE_INFINITY : at.index + 1;
     for (const watcher of watchers) watcher.look(at);
   }
 
-  /** The state is that of a checkpoint now; nothing in between was applied. */
+  /** Notifies watchers after a checkpoint install, which skipped all earlier indices. */
   installed(at: Cursor): void {
     for (const index of [...this.#watchers.keys()]) {
       if (index < at.index) for (const watcher of this.#take(index)) watcher.skipped(at);

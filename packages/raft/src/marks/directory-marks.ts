@@ -12,54 +12,54 @@ import { type DirectoryMark, decodeMarks, encodeMarks, type MarkRecord, withBirt
 
 const NONCE_BYTES = 8;
 
-/** What the marks of a directory are to one of its groups. */
+/** The interface through which the directory's marks reach one group. */
 export interface MarkedGroup {
   readonly id: GroupId;
-  /** True if something was written since this was asked last. */
+  /** Returns true if the group has written anything since the last call. */
   wasWritten(): boolean;
-  /** What this directory may have forgotten of the group: `nothing`; `something`; or `all`, if the group is blank here. */
+  /** What the directory may have lost of this group: `nothing`, `something`, or `all` if the group is uninitialized here. */
   readonly lacks: 'nothing' | 'something' | 'all';
-  /** The directory went back in time, as another group has found out. */
+  /** Puts the group in doubt, because another group has detected a rollback. */
   distrust(): void;
-  /** There is a new mark, of this directory or of another's: those who are not among `told` are told it, and join them. */
+  /** Sends a new mark to the peers that are not in `told`, and adds them to it. `owner` is null for this directory's own mark. */
   spread(owner: MemberKey | null, mark: DirectoryMark, told: Set<MemberKey>): void;
 }
 
-/** What {@link DirectoryMarks} needs of its node. */
+/** The dependencies of {@link DirectoryMarks}. */
 export interface MarksPort {
   readonly clock: Clock;
   readonly random: Random;
-  /** How often the directory is marked while it is written, in milliseconds. */
+  /** The interval between marks while the directory is being written, in milliseconds. */
   readonly everyMs: number;
-  /** The node has to stop. */
+  /** Stops the node. */
   fail(error: SmaltiError): void;
 }
 
 /**
- * Marks the directory of a node at each start, and now and then while something is written, and has its peers remember the
- * newest mark. So a directory that was put back from a copy is found out: somebody remembers a mark that it lacks. It
- * then takes part in all its groups as one that may have forgotten what it promised, until it has all that is committed.
+ * Detects the rollback of a data directory. The node stores a mark at each start and periodically while it writes, and its peers remember
+ * the newest one. If the directory is restored from a copy, a peer remembers a mark that the directory lacks. The node is then in doubt in
+ * all its groups, until it has every committed entry.
  *
- * A mark is told only once it is on disk, and before anything that this start of the node promises.
+ * A mark is sent only once it is on disk, and before any vote or acknowledgement of this process.
  */
 export class DirectoryMarks {
-  /** Null if the store has no place for them: then this directory has no marks, and others' are known until it stops. */
+  /** Null if the store has no node record. This directory then has no marks, and peers' marks are kept only in memory. */
   readonly #store: NodeRecord | null;
   readonly #port: MarksPort;
   readonly #groups = new Set<MarkedGroup>();
   #record: MarkRecord;
-  /** The newest mark, if it is on disk and may be told. */
+  /** The newest mark, if it is on disk and may be sent. */
   #newest: DirectoryMark | null = null;
   /**
-   * Somebody remembers marks up to this number that are not here, and not all groups have made up for it; 0 if not.
-   * Meanwhile none is told, so that the same peers say it again after a crash.
+   * The highest missing mark that a peer remembers, until all groups have recovered; otherwise 0. No mark is sent meanwhile, so that the
+   * same peers report the rollback again after a crash.
    */
   #missing = 0;
   #writing = false;
   #changed = false;
   #timer: Timer | null = null;
   #closed = false;
-  /** Whom it is told that all is written, or cannot be. */
+  /** Callbacks that wait until all writes have completed or failed. */
   readonly #waiting: (() => void)[] = [];
 
   constructor(store: NodeRecord | undefined, port: MarksPort) {
@@ -68,7 +68,7 @@ export class DirectoryMarks {
     this.#record = decodeMarks(store?.bytes ?? new Uint8Array(0));
   }
 
-  /** Marks this start. `done` is called when that is on disk, or there is no room: then it is tried again later. */
+  /** Stores a mark for this start. `done` is called when it is on disk, or if the disk is full; the write is then retried later. */
   begin(done: () => void): void {
     this.#later();
     this.#waiting.push(done);
@@ -76,13 +76,13 @@ export class DirectoryMarks {
     else this.#mark();
   }
 
-  /** Nothing is done any more. */
+  /** Stops marking. */
   stop(): void {
     this.#timer?.cancel();
     this.#closed = true;
   }
 
-  /** Nothing is told or heard any more. `done` is called when what was heard is on disk. */
+  /** Stops marking, and calls `done` when the received marks are on disk. */
   close(done: () => void): void {
     this.stop();
     this.#waiting.push(done);
@@ -98,12 +98,12 @@ export class DirectoryMarks {
     this.#settle();
   }
 
-  /** Entry 1 of the groups that this node has joined. */
+  /** The genesis entries of the groups that this node has joined. */
   get births(): readonly Uint8Array[] {
     return this.#record.births;
   }
 
-  /** A group that this node takes part in began with that entry. */
+  /** Stores the genesis entry of a group that this node takes part in. */
   begun(birth: Uint8Array): void {
     const { births } = this.#record;
     const isKept = births.some(
@@ -112,21 +112,21 @@ export class DirectoryMarks {
     if (!isKept) this.#change({ ...this.#record, births: withBirth(births, birth) });
   }
 
-  /** The newest mark that may be told, or null. */
+  /** The newest mark that may be sent, or null. */
   get newest(): DirectoryMark | null {
     return this.#newest;
   }
 
-  /** The newest mark that the directory of that peer has told, or null. */
+  /** Returns the newest known mark of a peer's directory, or null. */
   knownOf(peer: MemberKey): DirectoryMark | null {
     return this.#record.known.get(peer) ?? null;
   }
 
   /**
-   * Another directory has that mark. News is passed on: a node may have died, and the directory been put back, before it
-   * could tell everybody itself.
+   * Records another directory's mark. A new mark is relayed, because its owner may crash and be rolled back before it has reached every
+   * peer.
    *
-   * @param from the peer that says so.
+   * @param from the peer that sent it.
    */
   heard(owner: MemberKey, mark: DirectoryMark, from: MemberKey): void {
     const before = this.#record.known.get(owner);
@@ -138,14 +138,14 @@ export class DirectoryMarks {
     for (const group of this.#groups) group.spread(owner, mark, told);
   }
 
-  /** True if this directory once had that mark and lacks it. So old a mark that it would not be kept says nothing. */
+  /** Returns true if this directory lacks a mark that it once had. A mark older than all retained ones proves nothing. */
   lacks({ number, nonce }: DirectoryMark): boolean {
     const { own } = this.#record;
     if (this.#store === null || number < (own[0]?.number ?? 0)) return false;
     return !own.some((mark) => mark.number === number && mark.nonce === nonce);
   }
 
-  /** A peer remembers that mark, which is missing here: so no group can be sure of what it has. */
+  /** Puts all groups in doubt, because a peer remembers a mark that is missing here. */
   wentBack({ number }: DirectoryMark): void {
     const isNews = this.#missing === 0;
     this.#missing = Math.max(this.#missing, number);
@@ -153,13 +153,13 @@ export class DirectoryMarks {
     if (isNews) for (const group of this.#groups) group.distrust();
   }
 
-  /** False if this directory went back in time, and the group has not made up for it. */
+  /** Returns false if this directory was rolled back and the group has not recovered yet. */
   isSure(group: GroupId): boolean {
     const { sure } = this.#record;
     return this.#missing === 0 && (sure === null || sure.includes(group));
   }
 
-  /** That group lacks nothing any more. */
+  /** Records that a group has recovered. */
   caughtUp(group: GroupId): void {
     const { sure } = this.#record;
     if (this.#missing > 0) this.#settle();
@@ -168,8 +168,8 @@ export class DirectoryMarks {
   }
 
   /**
-   * When no group lacks anything, marks begin anew above all that are missing. Older ones are too old to say anything then,
-   * and the groups that are not open are on no list of those that are sure.
+   * Once every open group has recovered, restarts the marks above all missing ones, which then prove nothing any more. Groups that are not
+   * open stay off the `sure` list, and so start in doubt.
    */
   #settle(): void {
     const groups = [...this.#groups];
@@ -197,7 +197,7 @@ export class DirectoryMarks {
     this.#write();
   }
 
-  /** Writes what has changed, one write at a time. */
+  /** Writes the changed record, one write at a time. */
   #write(): void {
     if (this.#writing) return;
     if (this.#store === null || !this.#changed) {
@@ -214,7 +214,7 @@ export class DirectoryMarks {
         this.#write();
         return;
       }
-      // Without room it is tried again when there is more to write, or at the next look.
+      // If the disk is full, the write is retried with the next change or timer.
       this.#changed = true;
       if (error.code !== 'STORAGE_FULL' && !this.#closed) this.#port.fail(error);
       this.#rest();

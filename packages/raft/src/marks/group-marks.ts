@@ -8,28 +8,28 @@ import type { PeerWire } from '../group/peer-wire.ts';
 import type { DirectoryMarks, MarkedGroup } from './directory-marks.ts';
 import type { DirectoryMark } from './mark-record.ts';
 
-/** Since this version of the group protocol marks are told. */
+/** The first group protocol version that has marks. */
 const MARKS_SINCE = 2;
 
-/** What {@link GroupMarks} needs of its group. */
+/** The dependencies of {@link GroupMarks}. */
 export interface GroupMarksPort {
   readonly context: Pick<GroupContext, 'self' | 'consensus' | 'note'>;
   readonly log: GroupLog;
   readonly bonds: Bonds;
   readonly wire: Pick<PeerWire, 'sendControl'>;
-  /** Null before this node takes part. */
+  /** Returns null until this node takes part. */
   driver(): Pick<Driver, 'doubt' | 'durableTerm' | 'step'> | null;
-  /** True if nothing is done here any more. */
+  /** Returns true once the group has ended. */
   over(): boolean;
 }
 
-/** The marks of data directories, as far as one group goes: told and heard over its bonds. */
+/** Exchanges directory marks over the bonds of one group. */
 export class GroupMarks implements MarkedGroup {
   readonly #directory: DirectoryMarks;
   readonly #port: GroupMarksPort;
   /** The term that was on disk when the group was opened; 0 if it was blank. */
   readonly #firstTerm: Term;
-  /** Peers that remember more of this directory than there is, with what they said. */
+  /** The peers that reported a rollback of this directory, with their evidence. */
   readonly #witnesses = new Map<MemberKey, { readonly mark: DirectoryMark; readonly term: Term }>();
   #seen = '';
 
@@ -53,7 +53,7 @@ export class GroupMarks implements MarkedGroup {
     return driver.doubt ? 'something' : 'nothing';
   }
 
-  /** What a greeting says: the newest mark of that peer's directory, and the newest term that this one has on disk. */
+  /** Returns the fields for a greeting: the newest known mark of the peer's directory, and this node's durable term. */
   greeting(bond: Bond): Pick<Greeting, 'known' | 'term'> {
     const known = this.#directory.knownOf(keyOfBond(bond));
     return {
@@ -62,12 +62,12 @@ export class GroupMarks implements MarkedGroup {
     };
   }
 
-  /** A peer has greeted. Called before anything else of it is listened to, and before anything else is told to it. */
+  /** Checks a peer's greeting. Called before any other message is exchanged with the peer. */
   greeted(bond: Bond, { known, term }: Greeting): void {
     if (known !== null) this.#judge(keyOfBond(bond), known, term);
   }
 
-  /** A peer tells a mark of its directory, or of another that it knows; that may be this one. */
+  /** Handles a mark from a peer. It may be the peer's own, a third node's or this node's. */
   heard(bond: Bond, { number, nonce, of }: Mark): void {
     const peer = keyOfBond(bond);
     const mark = { number, nonce };
@@ -75,7 +75,7 @@ export class GroupMarks implements MarkedGroup {
     else this.#directory.heard(of ?? peer, mark, peer);
   }
 
-  /** That peer remembers that mark of this directory. */
+  /** Checks a mark of this directory that a peer remembers. */
   #judge(peer: MemberKey, mark: DirectoryMark, term: Term): void {
     if (!this.#directory.lacks(mark) || this.#witnesses.get(peer)?.mark.nonce === mark.nonce) return;
     this.#witnesses.set(peer, { mark, term });
@@ -88,13 +88,13 @@ export class GroupMarks implements MarkedGroup {
     this.#directory.wentBack(mark);
   }
 
-  /** Another group has found out that the directory went back. */
+  /** Puts this group in doubt, because another group has detected a rollback. */
   distrust(): void {
     const driver = this.#port.driver();
     if (driver !== null && !driver.doubt) driver.step({ type: 'distrust', witness: null, term: 0 as Term });
   }
 
-  /** This node takes part from now on, and nobody was told yet. @param birth entry 1 of the group. */
+  /** Called when this node starts to take part, before the engine has sent anything. @param birth the genesis entry. */
   begin(birth: Entry): void {
     this.#directory.begun(birth.frame);
     if (!this.#directory.isSure(this.id)) this.distrust();
@@ -102,20 +102,17 @@ export class GroupMarks implements MarkedGroup {
     for (const [, bond] of this.#port.bonds.entries()) this.#tellOthers(bond);
   }
 
-  /** What this node may have forgotten is there again. */
+  /** Called when this node has recovered everything that it may have lost. */
   caughtUp(): void {
     this.#directory.caughtUp(this.id);
   }
 
-  /** The group ends on this node. */
+  /** Called when the group ends on this node. */
   end(): void {
     this.#directory.left(this);
   }
 
-  /**
-   * A peer is there: it is told the newest mark of this directory, before anything that this node promises, and what this
-   * node knows of the other voters.
-   */
+  /** Sends a new peer this directory's newest mark, before any vote or acknowledgement, and then the known marks of other voters. */
   tell(bond: Bond): void {
     const { newest } = this.#directory;
     if (newest !== null && !this.#send(bond, null, newest))
@@ -159,7 +156,7 @@ export class GroupMarks implements MarkedGroup {
     return changed;
   }
 
-  /** Who remembers more of this directory than there is, and in which group this node is in doubt for it; or null. */
+  /** Describes the rollback while it keeps this group in doubt; otherwise null. */
   get trouble(): string | null {
     if (this.#port.driver()?.doubt !== true) return null;
     const names = [...this.#witnesses.keys()].map((peer) => memberId(peer));
@@ -172,7 +169,7 @@ export class GroupMarks implements MarkedGroup {
 
   #testify(peer: MemberKey): void {
     const term = this.#witnesses.get(peer)?.term ?? (0 as Term);
-    // Whoever is blank has nothing that this node may have helped to commit.
+    // An uninitialized peer has no entry that this node could have helped to commit.
     const witness = term === 0 ? null : peer;
     this.#port.driver()?.step({ type: 'distrust', witness, term });
   }

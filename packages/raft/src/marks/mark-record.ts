@@ -8,33 +8,33 @@ import {
   toHex,
 } from '@smalti/core';
 
-/** One moment in the life of a data directory: a copy that was made before it lacks it. */
+/** A generation of a data directory. A copy made before it was stored lacks it. */
 export interface DirectoryMark {
-  /** Counts the marks of a directory, from 1, not without gaps. */
+  /** Increases with each mark of a directory, from 1, possibly with gaps. */
   readonly number: number;
-  /** 16 hex digits: two copies that live on apart give the same numbers, and other nonces. */
+  /** 16 random hex digits. Two copies that run separately produce the same numbers, but different nonces. */
   readonly nonce: string;
 }
 
-/** The marks of a node's directory, and how its groups began: kept in the record of its store. */
+/** The marks and genesis entries that a node keeps in its store's node record. */
 export interface MarkRecord {
   /** The newest marks of this node's own directory, ascending. */
   readonly own: readonly DirectoryMark[];
-  /** The newest mark that each other directory has told, whoever told last at the end. */
+  /** The newest known mark of each other directory, with the most recently updated last. */
   readonly known: ReadonlyMap<MemberKey, DirectoryMark>;
   /**
-   * Null if this directory never went back in time. Else the groups that have made up for it: any other, whether its log
-   * is here or not, may have forgotten something.
+   * Null if this directory was never rolled back. Otherwise the groups that have recovered. Any other group may have lost data, whether or
+   * not its log is here.
    */
   readonly sure: readonly GroupId[] | null;
-  /** Entry 1 of groups, which logs that are cut do not have any more, and all checkpoints of a group share one part of. */
+  /** The groups' genesis entries. A compacted log lacks them, and all checkpoints of a group share a single copy. */
   readonly births: readonly Uint8Array[];
 }
 
-/** How many of its own marks a directory keeps, and of how many others it remembers one. */
+/** The maximum number of own marks, and of other directories whose mark is remembered. */
 const MOST_OWN = 1024;
 const MOST_KNOWN = 1024;
-/** So many bytes of births are kept, those of the groups that came last: the record is written anew for each mark. */
+/** The maximum bytes of genesis entries, of which the newest are kept. The whole record is rewritten for each mark. */
 const MOST_BIRTH_BYTES = 64 * 1024;
 const VERSION = 1;
 const NONCE_BYTES = 8;
@@ -42,7 +42,7 @@ const GROUP_BYTES = 32;
 
 export const NO_MARKS: MarkRecord = { own: [], known: new Map(), sure: null, births: [] };
 
-/** The births with one more, and without the oldest that there is no room for. */
+/** Appends a genesis entry, and drops the oldest ones that no longer fit. */
 export function withBirth(births: readonly Uint8Array[], birth: Uint8Array): readonly Uint8Array[] {
   const kept = [birth];
   let bytes = birth.length;
@@ -70,7 +70,7 @@ export function encodeMarks({ own, known, sure, births }: MarkRecord): Uint8Arra
   return writer.finish();
 }
 
-/** Of bytes that are empty, or not ours, nothing is known: then others say what this directory lacks. */
+/** Empty or unrecognized bytes give an empty record. Peers then report the missing marks. */
 export function decodeMarks(bytes: Uint8Array): MarkRecord {
   try {
     const reader = new ByteReader(bytes);
@@ -86,7 +86,7 @@ export function decodeMarks(bytes: Uint8Array): MarkRecord {
       { length: Math.max(0, groups - 1) },
       () => toHex(reader.raw(GROUP_BYTES)) as GroupId,
     );
-    // Records that are older than these end here.
+    // Records from older releases end here.
     const births = Array.from({ length: reader.remaining > 0 ? reader.varint() : 0 }, () =>
       reader.bytes().slice(),
     );
@@ -98,9 +98,9 @@ export function decodeMarks(bytes: Uint8Array): MarkRecord {
 }
 
 /**
- * True if a directory once went back in time, and that group has not made up for it since.
+ * Returns true if the data directory was rolled back and the group has not recovered since.
  *
- * @param record what the store of the node keeps of it: `LogStore.record`.
+ * @param record the bytes of the store's `LogStore.record`.
  */
 export function wentBack(record: Uint8Array, group: GroupId): boolean {
   const { sure } = decodeMarks(record);

@@ -1,16 +1,16 @@
 import { type Configuration, membersOf, type PeerId, type TransportGroup } from '@smalti/core';
 
-/** The most places to dial that were only heard of. */
+/** The maximum number of addresses learned from peers. */
 const MAX_HEARD = 64;
 
 /**
- * Where this node looks for others: where the log says that members are, where it was told to, and, while it finds no leader,
- * where others say that members are. Who is there, the handshake decides.
+ * Dials the members' addresses from the log, the configured addresses, and those that peers report while there is no leader. An address
+ * implies no identity: the handshake establishes that.
  */
 export class Dialer {
   readonly #transportGroup: Pick<TransportGroup, 'dial' | 'undial'>;
   readonly #self: PeerId;
-  /** This node's own, as far as it is known: it is not dialled. */
+  /** Returns this node's own address, if known, which is not dialled. */
   readonly #own: () => string;
   readonly #fixed: ReadonlySet<string>;
   #members: ReadonlySet<string> = new Set();
@@ -29,7 +29,7 @@ export class Dialer {
     for (const address of this.#fixed) this.#dial(address);
   }
 
-  /** The log names these members now. */
+  /** Updates the addresses after a configuration change. */
   follow(configuration: Configuration): void {
     const others = membersOf(configuration).filter((member) => member.id !== this.#self);
     const next = new Set(others.map((member) => member.address).filter((address) => address !== ''));
@@ -41,7 +41,7 @@ export class Dialer {
     for (const address of before) if (!next.has(address)) this.#undial(address);
   }
 
-  /** Members are said to be there. */
+  /** Adds member addresses that a peer reported. */
   found(addresses: readonly string[]): void {
     for (const address of addresses) {
       if (address === '' || this.#heard.has(address)) continue;

@@ -5,21 +5,18 @@ import { Retry } from '../group/retry.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
 import type { MemberRequests } from './member-requests.ts';
 
-/** What the joiner finds out. */
+/** The joiner's callbacks. */
 export interface JoinerHooks {
-  /** The group has no member of this node's id, and this node does not join as another. */
+  /** Called if the group has no member with this node's id, and this node is not configured to join. */
   unknown(): void;
-  /** This node was a member, and is none any more by that entry. */
+  /** Called if this node was a member, and the configuration at `at` has removed it. */
   removed(at: Index): void;
 }
 
-/** How long one attempt lasts, in milliseconds. */
+/** The timeout of one attempt, in milliseconds. */
 const ATTEMPT_MS = 5_000;
 
-/**
- * Has this node named by the log: as a member, if it is none, with the preference that it has, and at the address where it is
- * found.
- */
+/** Asks the leader to add this node, or to update its preference or address, whenever the configuration does not match. */
 export class Joiner {
   readonly #options: Pick<RuntimeOptions, 'transport' | 'preference' | 'joins'>;
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>;
@@ -29,15 +26,17 @@ export class Joiner {
   #asking = false;
   #closed = false;
   /**
-   * The address that the log has had for this node since it was started, or did not need to have: whoever gives it another one
-   * then knows better, and two processes that are taken for one member do not take turns.
+   * This process's address, once the log has had it or did not need it. It is not requested again, so that an operator's later change is
+   * respected, and two processes with one identity do not keep overwriting each other.
    */
   #listed = '';
-  /** What came of it when it asked last, if the group has not named this node then. */
+  /** The error of the last attempt, if it failed. */
   #failure: SmaltiError | null = null;
-  /** The newest configuration by which a leader said that this node is no member; 0 if none has. */
+  /** The newest configuration index at which a leader reported that this node is not a member, or 0. */
   #asOf = 0 as Index;
-  /** The newest one by which it is: this node's own log may lack that for long. 0 if no leader has said so. */
+  /**
+   * The newest configuration index at which a leader confirmed its membership, or 0. This node's log may lack that entry for a long time.
+   */
   #namedBy = 0 as Index;
 
   constructor(
@@ -56,23 +55,23 @@ export class Joiner {
     });
   }
 
-  /** Why the group has refused to make this node a member when it asked last; null if it has not. */
+  /** The reason why the group refused this node's last request, or null. */
   get refusal(): string | null {
     return this.#failure?.code === 'MEMBERSHIP_REFUSED' ? this.#failure.message : null;
   }
 
-  /** This node belongs to a cluster as of now: what it wants then it need not wait for. */
+  /** Sends the first request immediately, once this node belongs to a cluster. */
   begin(): void {
     this.#look();
     this.changed();
   }
 
-  /** The members or the leader may be others now. Goes on looking while it wants something. */
+  /** Schedules a check after a change of members or leader. Checks repeat while there is something to request. */
   changed(): void {
     this.#retry.later();
   }
 
-  /** What is wrong with what the log says of this node, or null. */
+  /** Returns the address to request if this node's member record is missing or outdated; otherwise null. */
   #wanted(view: EngineView): { readonly address: string } | null {
     if (view.removed) return null;
     const { self } = this.#context;
@@ -81,33 +80,33 @@ export class Joiner {
     const members = membersOf(view.configuration);
     const named = members.find((member) => keyOf(member) === self);
     if (named !== undefined) {
-      // A log that is behind may have it where it was before the group listed it here.
+      // A lagging log may still hold the address from before the last update.
       const listed = view.configurationIndex < this.#namedBy ? this.#listed : named.address;
       const moved = this.#hasMoved(view, listed);
-      // A leader may have named it and fallen before that was committed: then nobody knows of it.
+      // A leader may have added this node and failed before the commit, in which case the addition is lost.
       const isSure = named.preference === preference && !moved && view.everNamed(self);
       return isSure ? null : { address: moved ? address : listed };
     }
-    // Who was named and is not any more was removed: it is told so, and does not ask.
+    // A former member has been removed. It receives a notice, and does not ask to rejoin.
     if (view.everNamed(self)) return null;
     const was = members.find((member) => member.id === memberId(self));
-    // A leader sends its log to those alone whose id it knows: without one heard, this log may be long out of date.
+    // A leader replicates only to ids that it knows, so without a leader this log may be long out of date.
     if (!joins && (was === undefined || view.leader === null)) return null;
     return { address: address === '' ? (was?.address ?? '') : address };
   }
 
-  /** True if others look for this node where it is not. */
+  /** Returns true if the listed address no longer reaches this node. */
   #hasMoved(view: EngineView, listed: string): boolean {
     const { transport } = this.#options;
     if (transport.address === this.#listed) return false;
-    // Only a leader that has it as a member sends it anything: without one heard, it may have been removed meanwhile.
+    // A leader contacts only its members, so without one this node may have been removed.
     if (transport.hasMovedFrom?.(listed)) return view.leader !== null;
-    // What is not committed may be taken back.
+    // An uncommitted configuration may still be truncated.
     if (!view.changing) this.#listed = transport.address;
     return false;
   }
 
-  /** True if there is something to ask for. */
+  /** Sends a request if one is needed. Returns true in that case. */
   #look(): boolean {
     const { view } = this.#context.consensus;
     const wanted = view === null ? null : this.#wanted(view);
@@ -143,7 +142,7 @@ export class Joiner {
     );
   }
 
-  /** It asks again soon, and says only once why it has to. */
+  /** Records a failed attempt, and logs each new reason once. The request is retried soon. */
   #inVain(error: SmaltiError): void {
     const { code, message } = error;
     const isNews = message !== this.#failure?.message;
@@ -152,14 +151,14 @@ export class Joiner {
     if (isNews) this.#context.note(level, `asks the group to name this node, in vain so far: ${message}`);
   }
 
-  /** True if that tells what this node did not know of itself. */
+  /** Handles a refusal that has new information about this node's membership. Returns false for other errors. */
   #learns({ details }: SmaltiError): boolean {
     const { reason, asOf } = details as { readonly reason?: string; readonly asOf?: Index };
-    // Of the same configuration another leader may know more: that this very node was named before it.
+    // For the same configuration, another leader may know more: that this incarnation was a member earlier.
     const isNews = asOf !== undefined && (asOf > this.#asOf || (asOf === this.#asOf && reason === 'removed'));
     if (!isNews) return false;
     const { view } = this.#context.consensus;
-    // Its log has more to say by now.
+    // This node's log has caught up in the meantime.
     if (view === null || this.#wanted(view) === null) return true;
     if (reason === 'removed' || this.#namedBy > 0) {
       if (asOf > this.#namedBy) this.#hooks.removed(asOf);

@@ -5,7 +5,7 @@ import type { MemberChange } from '../engine/membership.ts';
 const KINDS = ['add', 'promote', 'demote', 'remove'] as const;
 const PREFERENCES: readonly Preference[] = ['normal', 'reluctant', 'observer'];
 
-/** A change as the wire has it. */
+/** Converts a change to its wire form. */
 export function bodyOfChange(change: MemberChange): wire.MemberChange {
   const kind = KINDS.indexOf(change.type) + 1;
   if (change.type === 'add') {
@@ -16,7 +16,7 @@ export function bodyOfChange(change: MemberChange): wire.MemberChange {
   return { kind, id, incarnation, address: '', preference: 0 };
 }
 
-/** @throws DecodeError if it is none. */
+/** @throws DecodeError if the change is invalid. */
 export function changeOfBody(body: wire.MemberChange): MemberChange {
   const type = KINDS[body.kind - 1];
   const preference = PREFERENCES[body.preference];

@@ -6,40 +6,40 @@ import { type Bonds, keyOfBond } from '../group/bonds.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { PeerWire } from '../group/peer-wire.ts';
 
-/** Since this version of the group protocol members tell how much memory they have. */
+/** The first group protocol version that has memory reports. */
 const MEMORY_SINCE = 2;
-/** For how long one that is gone counts, in milliseconds. */
+/** How long a disconnected member still counts, in milliseconds. */
 const RESTART_MS = 600_000;
 /**
- * From so much of the limit on nothing is held that can be let go of. What is committed has to be applied all the same, and a
- * node that catches up applies it as fast as it can.
+ * At this multiple of the limit, the node frees everything that it can. Committed entries must still be applied, and a node that is
+ * catching up applies them at full speed.
  */
 const SHORT = 10 / 9;
-/** What has changed by less than this part of the limit is no news. */
+/** A change smaller than this share of the limit is not sent. */
 const NEWS = 1 / 64;
 
 const NOBODY: readonly PeerId[] = Object.freeze([]);
 
-/** What a peer has told. */
+/** A peer's memory report. */
 interface Heard extends MemoryUse {
-  /** Of whom it has heard that they are full. */
+  /** The voters that this peer knows to be full. */
   readonly full: readonly string[];
-  /** When it went, and what this node used then; null while it is there. */
+  /** When the peer disconnected, and this node's use at that time; null while it is connected. */
   readonly gone: { readonly at: number; readonly used: number } | null;
 }
 
-/** How much memory the members have: told and heard over the bonds of a group. */
+/** Exchanges the members' memory reports over the bonds of a group. */
 export class MemberMemory implements GroupMemory {
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus'>;
   readonly #bonds: Pick<Bonds, 'entries'>;
   readonly #wire: Pick<PeerWire, 'sendControl'>;
-  /** This node lets go of what it does not need. */
+  /** Frees the memory that this node does not need. */
   readonly #spare: () => void;
   readonly #heard = new Map<MemberKey, Heard>();
   #own: MemoryUse | null = null;
-  /** What this node has told last. */
+  /** The last report that this node sent. */
   #told: Omit<Memory, 'type'> | null = null;
-  /** False if nobody can be full: asked with every command. */
+  /** False if no member can be full. This is the fast path, because `full` is read for every command. */
   #some = false;
   tightest: FreeMemory | null = null;
 
@@ -73,13 +73,13 @@ export class MemberMemory implements GroupMemory {
     this.#changed();
   }
 
-  /** What that member has told, or this node itself; null if nothing. */
+  /** Returns the reported use of a member or of this node, or null. */
   useOf(key: MemberKey): MemoryUse | null {
     const use = key === this.#context.self ? this.#own : (this.#heard.get(key) ?? null);
     return use === null ? null : { used: use.used, limit: use.limit };
   }
 
-  /** A peer is there. */
+  /** Sends this node's report to a new peer. */
   tell(bond: Bond): void {
     if (this.#own !== null && !this.#send(bond, this.#news(this.#own))) this.#told = null;
   }
@@ -89,11 +89,11 @@ export class MemberMemory implements GroupMemory {
     this.#changed();
   }
 
-  /** A peer is gone. */
+  /** Handles the end of a peer's bond. */
   left(key: MemberKey): void {
     const heard = this.#heard.get(key);
     if (heard === undefined) return;
-    // What it knew of others is old.
+    // Its information about other members is now stale.
     const gone = { at: this.#context.platform.clock.now(), used: this.#own?.used ?? 0 };
     this.#heard.set(key, { ...heard, full: [], gone });
     this.#changed();
@@ -113,7 +113,7 @@ export class MemberMemory implements GroupMemory {
     if (!this.#isNews(news)) return;
     this.#told = news;
     const sent = this.#bonds.entries().map(([, bond]) => this.#send(bond, news));
-    // Who had no room for it is told at the next report.
+    // If a send buffer was full, send again with the next report.
     if (sent.includes(false)) this.#told = null;
   }
 
@@ -161,7 +161,7 @@ export class MemberMemory implements GroupMemory {
     return heard.limit - heard.used - Math.max(0, added);
   }
 
-  /** Somebody whom this node hears has heard so of one that it does not. */
+  /** Returns true if a connected peer reports that this member is full. */
   #isSaidToBe(key: MemberKey): boolean {
     return [...this.#heard.values()].some(({ full }) => full.includes(key));
   }

@@ -5,9 +5,9 @@ import type { Bonds } from '../group/bonds.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { PeerWire } from '../group/peer-wire.ts';
 
-/** Since this version of the group protocol programs ask each other. */
+/** The first group protocol version that has questions. */
 const QUESTIONS_SINCE = 2;
-/** Questions that wait for an answer; one more gets none. */
+/** The maximum number of unanswered questions. Further ones resolve with null. */
 const MOST_OPEN = 1_024;
 
 type Said = Extract<GroupMessage, { type: 'question' | 'question-reply' }>;
@@ -18,7 +18,7 @@ interface Open {
   end(answer: Uint8Array | null): void;
 }
 
-/** Carries what the programs of members ask each other. */
+/** Carries application-defined questions and answers between members. */
 export class MemberQuestions implements GroupQuestions {
   readonly #context: Pick<GroupContext, 'platform' | 'note' | 'consensus'>;
   readonly #bonds: Pick<Bonds, 'entries'>;
@@ -71,19 +71,19 @@ export class MemberQuestions implements GroupQuestions {
     if (open?.bond === bond) open.end(bytes);
   }
 
-  /** A bond has ended. */
+  /** Resolves a bond's open questions with null when it ends. */
   left(bond: Bond): void {
     for (const open of [...this.#open.values()]) if (open.bond === bond) open.end(null);
   }
 
-  /** With the member of that id, and not with another node that has its name; else with the last to bond. */
+  /** Returns the bond of the member with this id, in preference to a non-member with the same id; otherwise the most recent one. */
   #bondWith(id: PeerId): Bond | undefined {
     const bonds = this.#bonds.entries().filter(([, each]) => each.peer.id === id);
     const members = bonds.length < 2 ? [] : membersOf(this.#context.consensus.configuration).map(keyOf);
     return (bonds.find(([key]) => members.includes(key)) ?? bonds.at(-1))?.[1];
   }
 
-  /** What a program does wrong ends no group. */
+  /** Calls the application's handler. Its errors are logged, and do not stop the group. */
   #answerTo(question: Uint8Array, from: PeerId): Uint8Array | null {
     try {
       const answer = this.#answer(question, from);

@@ -21,54 +21,54 @@ import { inWords, type TellOrder } from './told-order.ts';
 type RequestBody = Extract<GroupMessage, { type: 'member-request' }>;
 type ReplyBody = Extract<GroupMessage, { type: 'member-reply' }>;
 
-/** What is wanted of the leader. */
+/** A request to the leader. */
 export type MemberRequest =
   | {
       readonly type: 'change';
       readonly changes: readonly MemberChange[];
       readonly force: boolean;
       /**
-       * The node that is added asks itself, and knows that it is no member as of that configuration; 0 if it was told nothing. It is
-       * refused with `details.asOf` if something was said of it since.
+       * Set if a node asks to be added itself: the configuration index at which it learned that it is not a member, or 0. If its id has
+       * changed since, the request is refused with `details.asOf`.
        */
       readonly asOf?: Index;
     }
   | { readonly type: 'transfer'; readonly to: string | null };
 
-/** What the requests need to know of places, and tell of them. */
+/** Provides member addresses to the requests, and receives those found in replies. */
 export interface MemberPlaces {
   bonded(): readonly MemberKey[];
-  /** Where members are, as far as it is known here, those first that are there for sure. */
+  /** Returns the known member addresses, those of connected members first. */
   places(): readonly string[];
-  /** Places at which members were said to be. */
+  /** Receives member addresses that a peer reported. */
   found(addresses: readonly string[]): void;
-  /** False if that stands for another place wherever it is dialled. */
+  /** Returns false for a wildcard address, which does not identify one host. */
   isPlace(address: string): boolean;
-  /** A leader says that the group has no member of this node's id. */
+  /** Called when a leader reports that the group has no member with this node's id. */
   unknown(): void;
 }
 
-/** Somebody on this node waits for the leader to do it. */
+/** A local request that waits for the leader. */
 interface Asked {
   readonly id: number;
   readonly request: MemberRequest;
-  /** It is not done yet, for that reason. */
+  /** Records the reason why the request has not succeeded yet. */
   readonly delayed: (why: string) => void;
-  /** Who led when it was asked, or the first that did. */
+  /** The leader at the time of the request, or the first one after it. */
   ledBy: MemberKey | null;
   readonly settle: (error: SmaltiError | null, index: Index) => void;
 }
 
-/** As a leader: a request that has begun, and whoever is to be told. */
+/** Leader only: a request in progress, with its sender. */
 interface Begun {
-  /** Null if it is somebody on this node. */
+  /** Null for a local request. */
   readonly from: MemberKey | null;
   readonly id: number;
   readonly request: MemberRequest;
   readonly index: Index;
 }
 
-/** Refusals that pass by themselves: the request is repeated until its deadline. */
+/** Temporary refusals, after which the request is retried until its timeout. */
 const PASSING = new Set([
   'not-leader',
   'not-ready',
@@ -78,15 +78,15 @@ const PASSING = new Set([
   'not-caught-up',
 ]);
 
-/** The number of a request that wants nothing but to know where the members are. */
+/** The id of a request that only asks for the members' addresses. */
 const SEARCH = 0;
 
-/** Requests of others that are remembered while they last; the oldest is forgotten first: who wants it asks again. */
+/** The maximum number of requests in progress. The oldest is dropped first, and its sender retries. */
 const MAX_BEGUN = 1_024;
 
 /**
- * Requests about the members, on their way to the leader and back. Each says what is to be, so that it can be repeated
- * without harm: it is, every now and then, until the leader says that it is done, or why it cannot be.
+ * Carries membership requests to the leader, and its replies back. A request describes the desired state, so it is idempotent. It is
+ * repeated periodically until the leader confirms or finally refuses it.
  */
 export class MemberRequests {
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>;
@@ -114,9 +114,10 @@ export class MemberRequests {
   }
 
   /**
-   * Has the leader do it. Resolves with the entry that did, when it is committed (for a transfer: 0, when another leads).
+   * Sends a request to the leader. A change resolves with its configuration's index once that is committed. A transfer resolves with 0 once
+   * another node leads.
    *
-   * @throws SmaltiError `MEMBERSHIP_REFUSED`, `TIMEOUT`, `ABORTED`, `GROUP_CLOSED`.
+   * @throws SmaltiError `MEMBERSHIP_REFUSED`, `TIMEOUT`, `ABORTED` or `GROUP_CLOSED`.
    */
   ask(request: MemberRequest, options: CallOptions = {}): Promise<Index> {
     const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
@@ -146,7 +147,7 @@ export class MemberRequests {
     });
   }
 
-  /** Asks all that are bonded where the members are: nobody leads as far as this node knows, and its log may be long out of date. */
+  /** Asks all connected peers for the members' addresses. Used while this node has no leader, because its log may be out of date. */
   search(): void {
     const body: RequestBody = {
       type: 'member-request',
@@ -159,7 +160,7 @@ export class MemberRequests {
     for (const to of this.#places.bonded()) this.#context.send(to, body);
   }
 
-  /** Somebody else wants something. @throws DecodeError if it is nonsense. */
+  /** Handles a peer's request. @throws DecodeError if it is malformed. */
   received(from: MemberKey, body: RequestBody): void {
     if (body.id === SEARCH && this.#context.consensus.leads && !this.#knows(memberId(from))) {
       this.#reply(from, SEARCH, 'not-a-member', `the group has no member ${memberId(from)}`, 0 as Index);
@@ -173,7 +174,7 @@ export class MemberRequests {
     this.#serve(from, body.id, request);
   }
 
-  /** A node of an older release may name an address that leads nobody to it. */
+  /** Drops a wildcard address, which a node of an older release may send. */
   #placed(change: MemberChange): MemberChange {
     if (change.type !== 'add' || this.#places.isPlace(change.member.address)) return change;
     return { ...change, member: { ...change.member, address: '' } };
@@ -185,7 +186,7 @@ export class MemberRequests {
     this.#answer(body.id, body.refusal, body.text, body.index);
   }
 
-  /** The newest configuration is another, or is committed: what has begun may be done. */
+  /** Completes the requests that a committed, non-joint configuration fulfils. */
   changed(configuration: Configuration, index: Index, committed: boolean): void {
     if (!committed || configuration.outgoing.length > 0) return;
     const done = this.#begun.filter((begun) => begun.request.type === 'change' && begun.index <= index);
@@ -193,7 +194,7 @@ export class MemberRequests {
     for (const begun of done) this.#reply(begun.from, begun.id, '', '', index);
   }
 
-  /** Another leads, or nobody: who asked looks what has become of it, and asks the next leader. */
+  /** Refuses all requests in progress after a change of leader. Their senders retry with the next leader. */
   deposed(): void {
     const begun = this.#begun;
     this.#begun = [];
@@ -202,10 +203,10 @@ export class MemberRequests {
     }
   }
 
-  /** A bond to a peer began: it counts its requests anew, or repeats them. */
+  /** Drops a peer's requests when it reconnects, because it either restarts its ids or repeats them. */
   rebonded(peer: MemberKey): void {
     this.#begun = this.#begun.filter((begun) => begun.from !== peer);
-    // It may be the leader that nobody could be asked for until now.
+    // The new peer may be the leader that local requests have been waiting for.
     if (this.#context.consensus.leader !== null) return;
     for (const asked of [...this.#asked.values()]) this.#pursue(asked);
   }
@@ -219,7 +220,7 @@ export class MemberRequests {
     if (this.#asked.size > 0 || this.#begun.length > 0) this.#retry.later();
   }
 
-  /** A transfer that came to nothing. */
+  /** Fails the transfers that have expired. */
   #look(): void {
     if (!this.#context.consensus.leads || this.#context.consensus.view?.transferTo !== null) return;
     const failed = this.#begun.filter((begun) => begun.request.type === 'transfer');
@@ -256,16 +257,16 @@ export class MemberRequests {
     const { leader } = this.#context.consensus;
     if (leader !== null) return [leader];
     if (request.type === 'transfer' && request.to === null) {
-      // A leader that has taken over meanwhile would hand over, too.
+      // Ask only the original leader. A new one would transfer leadership again.
       if (ledBy !== null) return ledBy === this.#context.self ? [] : [ledBy];
-      // A member is soon told who leads. If it asked everybody, one would hand over, and the next be asked again.
+      // A member soon learns the leader. If it asked all peers, the successor could receive the request too.
       if (this.#knows(memberId(this.#context.self))) return [];
     }
-    // Who is no member yet is not told who leads: it asks everybody.
+    // A non-member does not learn the leader, so it asks all peers.
     return this.#places.bonded();
   }
 
-  /** True if whoever was named leads, or, if nobody was, another than when it was asked. */
+  /** Returns true if the target leads or, without a target, if the leader has changed since the request. */
   #isHandedOver(asked: Asked, to: string | null): boolean {
     const now = this.#context.consensus.leads ? this.#context.self : this.#context.consensus.leader;
     if (now === null) return false;
@@ -290,7 +291,7 @@ export class MemberRequests {
     this.#arm();
   }
 
-  /** There was nothing to do, or it was done at once. */
+  /** Returns true if the request needed no change, or completed immediately. */
   #isDone(request: MemberRequest, index: Index): boolean {
     if (request.type === 'transfer')
       return this.#context.consensus.leads && isCalled(this.#context.self, request.to);
@@ -298,7 +299,7 @@ export class MemberRequests {
     return view !== null && !view.changing && index <= view.configurationIndex;
   }
 
-  /** As far as it is known here, that node or another incarnation of it is a member. */
+  /** Returns true if the local configuration has a member with this id, in any incarnation. */
   #knows(id: PeerId): boolean {
     return membersOf(this.#context.consensus.configuration).some((member) => member.id === id);
   }
@@ -312,7 +313,7 @@ export class MemberRequests {
     return answer;
   }
 
-  /** A node that joins, or has another address or preference, was ordered to by nobody whom a group would know. */
+  /** Audits a node's own request to join or to update its address or preference, which no operator made. */
   #tellOfItself(changes: readonly MemberChange[]): void {
     for (const change of changes) {
       if (change.type !== 'add') continue;
@@ -354,7 +355,7 @@ export class MemberRequests {
   }
 }
 
-/** True if that is its key, or its id. */
+/** Returns true if `node` is this key or its id. */
 function isCalled(key: MemberKey, node: string | null): boolean {
   return key === node || memberId(key) === node;
 }

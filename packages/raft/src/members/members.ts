@@ -21,53 +21,50 @@ import type { GroupContext } from '../group/context.ts';
 import type { MemberRequests } from './member-requests.ts';
 import { inWords, type TellOrder, toldOrder } from './told-order.ts';
 
-/** Options of a change of the members. */
+/** Options for a membership change. */
 export interface ChangeOptions extends OrderOptions {
-  /** Make it even if it is risky: the new voters are not heard, or lack much, or the leader removes itself. Default false. */
+  /** Makes the change even if it is risky: the new voters are unreachable or far behind, or the leader removes itself. Default false. */
   readonly force?: boolean;
 }
 
-/** A node that is to become a member. */
+/** A node to add to the group. */
 export interface NewMember {
   readonly id: PeerId | string;
   readonly incarnation: Incarnation | string;
-  /** Where it can be dialled. */
+  /** The address at which other members dial it. */
   readonly address: string;
   /** Default `normal`. */
   readonly preference?: Preference;
 }
 
 /**
- * Who counts in a group, and changes of it. Every node can be asked; the leader does it. A call resolves when the change
- * is committed; it can be repeated without harm. Nodes are named by id, or by `id@incarnation` if two of one id are
- * members (one that lost its disk, and what it was): an id alone means a learner to promote, a voter to demote, all of
- * that id to remove.
+ * Lists and changes a group's members. Any node accepts these calls, and passes them to the leader. A call resolves when the change is
+ * committed, and is safe to repeat.
  *
- * They reject with `MEMBERSHIP_REFUSED` (nothing was changed; `details.reason` says why: `quorum-at-risk`,
- * `not-a-member`, `observer`, `no-voters`, `no-successor`, `too-many`), `TIMEOUT` (it may still be
- * done), `ABORTED`, `BAD_OPTION`, `GROUP_CLOSED`, `STOPPED`, `REMOVED`.
+ * A node is identified by its id, or by `id@incarnation` if two members share an id, as after a lost disk. An id alone means the learner
+ * when promoting, the voter when demoting, and every member with that id when removing.
+ *
+ * A call rejects with `MEMBERSHIP_REFUSED` if nothing was changed; `details.reason` is then a {@link ChangeRefusalReason}. After `TIMEOUT`
+ * the change may still happen. Other errors are `ABORTED`, `BAD_OPTION`, `GROUP_CLOSED`, `STOPPED` and `REMOVED`.
  */
 export interface Members {
-  /** The newest configuration in this node's log, members in no order; empty while it is blank. */
+  /** Returns the members of the newest configuration in this node's log, in no particular order. Empty until it belongs to a cluster. */
   list(): readonly Member[];
-  /**
-   * The node becomes a learner: it gets the log, and counts for nothing yet. Nodes that `join` do so by themselves; one
-   * that does not, and that the cluster was not born with, stays blank, though it is named.
-   */
+  /** Adds a learner, which receives the log but counts for no quorum. A node started with `join` adds itself. */
   add(member: NewMember, options?: ChangeOptions): Promise<Index>;
-  /** A learner that keeps up becomes a voter. */
+  /** Makes a learner a voter, once it has caught up. */
   promote(node: string, options?: ChangeOptions): Promise<Index>;
-  /** A voter becomes a learner. The group's policy may make it a voter again; an observer it leaves alone. */
+  /** Makes a voter a learner. The group's policy may promote it again, unless it is an observer. */
   demote(node: string, options?: ChangeOptions): Promise<Index>;
-  /** A member is none any more. It is told, and its group ends with `REMOVED`. The leader hands over first. */
+  /** Removes a member, whose group then ends with `REMOVED`. A leader transfers leadership before it is removed. */
   remove(node: string, options?: ChangeOptions): Promise<Index>;
-  /** Several changes as one. */
+  /** Applies several changes atomically. */
   change(changes: readonly MemberChange[], options?: ChangeOptions): Promise<Index>;
-  /** Leadership goes to that voter, or to the best there is. Resolves when another node leads. */
+  /** Transfers leadership to this voter, or to the best one available. Resolves when the new leader has taken over. */
   transfer(to?: string, options?: OrderOptions): Promise<void>;
 }
 
-/** {@link Members}, by requests to the leader. */
+/** Implements {@link Members} with requests to the leader. */
 export class GroupMembers implements Members {
   readonly #requests: MemberRequests;
   readonly #context: Pick<GroupContext, 'consensus'>;
@@ -147,12 +144,12 @@ export class GroupMembers implements Members {
   }
 }
 
-/** True if a member may be listed there; an empty address is that of a node which nobody can dial. */
+/** Returns true if a member may be listed at this address. An empty address marks a node that cannot be dialled. */
 export function isPlace(transport: Pick<Transport, 'isPlace'>, address: string): boolean {
   return address === '' || (transport.isPlace?.(address) ?? true);
 }
 
-/** @throws SmaltiError `BAD_OPTION` if no node can have that name. */
+/** @throws SmaltiError `BAD_OPTION` if `node` is not a valid id or `id@incarnation`. */
 function checkName(node: string): void {
   const [id = '', incarnation] = node.split('@');
   try {
@@ -163,7 +160,7 @@ function checkName(node: string): void {
   }
 }
 
-/** @throws SmaltiError `BAD_OPTION` if it cannot be one. */
+/** @throws SmaltiError `BAD_OPTION` if the member is invalid. */
 function checked(member: NewMember, transport: Pick<Transport, 'isPlace'>): Member {
   const { address, preference = 'normal' } = member;
   try {

@@ -20,17 +20,17 @@ import { type MemberPlaces, MemberRequests } from './member-requests.ts';
 import { GroupMembers, isPlace } from './members.ts';
 import { PolicyRunner } from './policy-runner.ts';
 
-/** What the membership of a group needs of it besides. */
+/** The other dependencies of {@link Membership}. */
 export interface MembershipParts {
   readonly bonds: Bonds;
   readonly memory: MemberMemory;
-  /** Why nothing can be asked any more, or null. */
+  /** Returns why the group rejects calls, or null. */
   refusal(): SmaltiError | null;
-  /** This node was a member, and is none any more by that entry, though its log may never have named it. */
+  /** Called if this node was a member and the configuration at `at` has removed it, even if its own log never included it. */
   removed(at: Index): void;
 }
 
-/** Who counts, on this node: the parts that ask for changes, make them, and follow from them. */
+/** Connects the membership components on this node: requests, the joiner, the policy and the dialer. */
 export class Membership {
   readonly members: GroupMembers;
   readonly #requests: MemberRequests;
@@ -38,7 +38,7 @@ export class Membership {
   readonly #options: RuntimeOptions;
   readonly #bonds: Bonds;
   readonly #joiner: Joiner;
-  /** Has a node that hears no leader look for the members, now and then: those that it knows may all have moved. */
+  /** Periodically asks for member addresses while there is no leader, because all known ones may have changed. */
   readonly #search: Retry;
   readonly #policyRunner: PolicyRunner | null;
   #dialer: Dialer | null = null;
@@ -88,7 +88,7 @@ export class Membership {
           );
   }
 
-  /** True while nobody leads, as far as this node knows. */
+  /** Returns true while this node knows no leader. */
   #isLost(): boolean {
     const { view } = this.#context.consensus;
     return view !== null && view.leader === null && !view.removed;
@@ -98,17 +98,17 @@ export class Membership {
     if (this.#isLost()) this.#search.later();
   }
 
-  /** True if a leader has said last that the group has no member of this node's id, and this node does not ask to be one. */
+  /** True if a leader last reported that the group has no member with this node's id, and this node is not configured to join. */
   get isUnknown(): boolean {
     return this.#isUnknown && !this.#options.joins;
   }
 
-  /** Why the group has not made this node a member, which asks to be one; null if nothing is known. */
+  /** The reason why the group refused this node's request to join, or null. */
   get refusal(): string | null {
     return this.#joiner.refusal;
   }
 
-  /** The group is attached to its transport. */
+  /** Starts dialling, once the group is attached to its transport. */
   open(transportGroup: TransportGroup): void {
     const { named, contacts, identity, transport } = this.#options;
     const others = [...named].filter(([id]) => id !== identity.node).map(([, address]) => address);
@@ -116,41 +116,41 @@ export class Membership {
     this.#dialer = new Dialer(transportGroup, identity.node, () => transport.address, fixed);
   }
 
-  /** This node belongs to a cluster now. */
+  /** Called when this node belongs to a cluster. */
   begin(): void {
     this.#dialer?.follow(this.#context.consensus.configuration);
     this.#joiner.begin();
     this.#look();
   }
 
-  /** A bond to a peer began. */
+  /** Handles a new bond. */
   bonded(peer: MemberKey): void {
     this.#requests.rebonded(peer);
-    // It may have shown where others find this node.
+    // The handshake may have revealed this node's own address.
     this.#joiner.changed();
   }
 
-  /** Told after the step in which it happened. */
+  /** Handles a configuration change. Called after the engine step in which it happened. */
   changed({ configuration, index, committed }: ConfigurationEvent): void {
     this.#dialer?.follow(configuration);
     this.#requests.changed(configuration, index, committed);
     this.#joiner.changed();
   }
 
-  /** Another leads now, or nobody, or the same in another term. */
+  /** Handles a change of role, leader or term. */
   role(term: Term): void {
     const { leads, leader } = this.#context.consensus;
     this.#policyRunner?.led(leads);
-    // What began in an earlier term may have been cut since.
+    // A change that began in an earlier term may have been truncated.
     if (!leads || term !== this.#term) this.#requests.deposed();
     this.#term = term;
-    // Only a leader that has it as a member lets it follow.
+    // A leader replicates to this node only if it knows its id.
     if (leads || leader !== null) this.#isUnknown = false;
     this.#joiner.changed();
     this.#look();
   }
 
-  /** @throws DecodeError if it is nonsense. */
+  /** @throws DecodeError if the message is malformed. */
   received(from: MemberKey, body: Extract<GroupMessage, { type: 'member-request' | 'member-reply' }>): void {
     if (body.type === 'member-request') this.#requests.received(from, body);
     else this.#requests.answered(body);
@@ -163,7 +163,7 @@ export class Membership {
     this.#requests.close(make);
   }
 
-  /** Where members say that they are, and where the log has them: a member may have moved since. */
+  /** Returns the addresses that connected members advertise, and then those in the log, which may be outdated. */
   #places(): readonly string[] {
     const members = membersOf(this.#context.consensus.configuration);
     const bonded = members.map((member) => this.#bonds.get(keyOf(member))?.peer.address ?? '');

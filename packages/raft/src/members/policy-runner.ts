@@ -6,21 +6,21 @@ import type { GroupContext } from '../group/context.ts';
 import type { MembershipPolicy, MemberView } from './policy.ts';
 import { inWords, type TellOrder } from './told-order.ts';
 
-/** A learner that lacks no more than this of what is committed is close, in entries. */
+/** A learner is caught up if it trails the commit index by at most this many entries. */
 const CLOSE = 1_000;
 
-/** How much less often a group is looked at in which nobody waits for anything. */
+/** The factor by which checks slow down while the membership is stable. */
 const SETTLED = 5;
 
-/** On the leader: looks at the members now and then, and carries out what the policy decides. */
+/** Periodically runs the membership policy on the leader, and makes the changes that it returns. */
 export class PolicyRunner {
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>;
   readonly #policy: MembershipPolicy;
   readonly #everyMs: number;
-  /** What a member has told of its memory; null if nothing. */
+  /** Returns a member's reported memory use, or null. */
   readonly #memoryOf: (key: MemberKey) => MemoryUse | null;
   readonly #tell: TellOrder;
-  /** Since when this leader has not heard a member, and since when it is close. */
+  /** Since when each member has been silent, and since when it has been caught up. */
   readonly #silent = new Map<MemberKey, number>();
   readonly #close = new Map<MemberKey, number>();
   #timer: Timer | null = null;
@@ -40,7 +40,7 @@ export class PolicyRunner {
     this.#tell = tell;
   }
 
-  /** This node leads now, or does not any more. */
+  /** Starts or stops the checks when this node gains or loses leadership. */
   led(leads: boolean): void {
     if (!leads) {
       this.#timer?.cancel();
@@ -58,7 +58,7 @@ export class PolicyRunner {
         return;
       }
       const others = this.#others(view);
-      // Where all are heard, and nobody waits to vote, there is seldom anything to do: many groups may be like that.
+      // Check less often if all members respond and none awaits promotion, because a node may have many such groups.
       const isSettled = others.every(({ role, member, silentMs }) => {
         return silentMs === 0 && (role === 'voter' || member.preference === 'observer');
       });
@@ -114,7 +114,7 @@ export class PolicyRunner {
   }
 }
 
-/** For how long it holds, 0 if it does not. */
+/** Returns how long a condition has held, or 0 if it does not hold. */
 function lasting(since: Map<MemberKey, number>, key: MemberKey, holds: boolean, now: number): number {
   if (!holds) {
     since.delete(key);
@@ -122,6 +122,6 @@ function lasting(since: Map<MemberKey, number>, key: MemberKey, holds: boolean, 
   }
   const begun = since.get(key) ?? now;
   since.set(key, begun);
-  // What has just begun has lasted for a moment.
+  // Return at least 1, because 0 means that it does not hold.
   return Math.max(1, now - begun);
 }

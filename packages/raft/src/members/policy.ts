@@ -1,32 +1,32 @@
 import { type Configuration, keyOf, type Member, type MemberKey, SmaltiError } from '@smalti/core';
 import type { MemberChange } from '../engine/membership.ts';
 
-/** What a leader knows of a member. */
+/** A leader's view of one member. */
 export interface MemberView {
   readonly key: MemberKey;
   readonly member: Member;
   readonly role: 'voter' | 'learner';
-  /** For how long it has not been heard, in milliseconds; 0 if it is. Counted by this leader since it leads. */
+  /** How long the member has not responded, in milliseconds, or 0. It is counted from this leader's election at the earliest. */
   readonly silentMs: number;
-  /** Entries that it lacks of what is committed. */
+  /** The number of committed entries that it lacks. */
   readonly lag: number;
-  /** For how long it has been heard and got the log as it grows, lacking few entries; 0 if it does not. */
+  /** How long it has been responding and keeping up with the log, in milliseconds; 0 if it is not. */
   readonly closeMs: number;
-  /** True if it has told that it has no memory left for a larger state: as a voter it would keep the group from writing. */
+  /** True if it has reported reaching its memory limit. As a voter it would block writes that grow the state. */
   readonly full?: boolean;
 }
 
-/** What a policy decides by. */
+/** The input of a membership policy. */
 export interface MembershipView {
   readonly self: MemberKey;
   readonly configuration: Configuration;
-  /** All but the leader itself, which is a voter. */
+  /** All members except the leader, which is a voter. */
   readonly others: readonly MemberView[];
 }
 
 /**
- * Decides, on the leader, what to do about the members. Asked now and then while no change is under way; what it wants
- * is made as one change, and refused like any other if it is risky. It decides by the view alone.
+ * Decides on automatic membership changes. The leader calls it periodically while no change is in progress. The returned changes are
+ * applied atomically, and are refused like any others if they are risky. The decision must depend only on the view.
  *
  * @example
  * ```ts
@@ -44,28 +44,31 @@ export interface MembershipView {
  * ```
  */
 export interface MembershipPolicy {
-  /** The change it wants now, or null. */
+  /** Returns the changes to make now, or null. */
   decide(view: MembershipView): readonly MemberChange[] | null;
 }
 
-/** How {@link autopilot} keeps a group. */
+/** Options for {@link autopilot}. */
 export interface AutopilotOptions {
-  /** The most voters, odd: further nodes stay learners in reserve. Default 5. */
+  /** The maximum number of voters, which must be odd. Further nodes stay learners. Default 5. */
   readonly maxVoters?: number;
-  /** How long a learner has to keep up before it votes, in milliseconds. Default 2,000. */
+  /** How long a learner must keep up before it is promoted, in milliseconds. Default 2,000. */
   readonly promoteAfterMs?: number;
-  /** How long a voter has to be silent before a learner takes its place, in milliseconds. Default 60,000. */
+  /** How long a voter must be silent before a learner replaces it, in milliseconds. Default 60,000. */
   readonly replaceAfterMs?: number;
-  /** How long an observer has to be silent before it is forgotten, in milliseconds. Default an hour. */
+  /** How long an observer must be silent before it is removed, in milliseconds. Default one hour. */
   readonly forgetAfterMs?: number;
 }
 
 /**
- * The policy that groups have unless they are given another: learners that keep up become voters, as long as there is an
- * odd number of them; a voter that was gone for long makes room for a learner, and becomes one; a node that lost its
- * disk takes the place of what it was, once it has caught up; observers that are gone are forgotten.
+ * The default membership policy:
  *
- * @throws SmaltiError `BAD_OPTION` if `maxVoters` is even: with one voter less the group bears as much.
+ * - Learners that keep up are promoted, as long as the number of voters stays odd.
+ * - A voter that has long been silent swaps roles with a learner.
+ * - A node that lost its disk replaces its old incarnation once it has caught up.
+ * - Observers that have long been silent are removed.
+ *
+ * @throws SmaltiError `BAD_OPTION` if `maxVoters` is even, because one voter fewer tolerates as many failures.
  */
 export function autopilot(options: AutopilotOptions = {}): MembershipPolicy {
   const settings = {
@@ -95,7 +98,7 @@ function votersOf(view: MembershipView): MemberView[] {
   return view.others.filter((other) => other.role === 'voter');
 }
 
-/** Learners that could vote now, the best first. */
+/** Returns the learners that could be promoted now, best first. */
 function reserve(view: MembershipView, settings: Settings): MemberView[] {
   return view.others
     .filter(({ role, member, closeMs, full = false }) => {
@@ -109,14 +112,14 @@ function rank(of: MemberView): number {
   return of.member.preference === 'reluctant' ? 1 : 0;
 }
 
-/** A voter that would rather observe. */
+/** Demotes a voter whose preference is `observer`. */
 function retire(view: MembershipView): MemberChange[] | null {
   const { voters } = view.configuration;
   const tired = voters.find((member) => member.preference === 'observer');
   return tired === undefined || voters.length < 2 ? null : [{ type: 'demote', node: keyOf(tired) }];
 }
 
-/** A node that lost its disk has a new incarnation: it takes the place of the old one, which can never come back. */
+/** Promotes the new incarnation of a voter that lost its disk. It replaces the old one, which can never return. */
 function restore(view: MembershipView, settings: Settings): MemberChange[] | null {
   for (const { key, member } of reserve(view, settings)) {
     const old = votersOf(view).find((voter) => voter.member.id === member.id);
@@ -125,7 +128,7 @@ function restore(view: MembershipView, settings: Settings): MemberChange[] | nul
   return null;
 }
 
-/** A voter that was gone for long. */
+/** Replaces a voter that has long been silent with a learner. */
 function replace(view: MembershipView, settings: Settings): MemberChange[] | null {
   const gone = votersOf(view).find((voter) => voter.silentMs >= settings.replaceAfterMs);
   const voters = new Set(view.configuration.voters.map((member) => member.id));
@@ -137,7 +140,7 @@ function replace(view: MembershipView, settings: Settings): MemberChange[] | nul
   ];
 }
 
-/** More voters, if their number stays odd. */
+/** Promotes learners, keeping the number of voters odd. */
 function grow(view: MembershipView, settings: Settings): MemberChange[] | null {
   const now = view.configuration.voters.length;
   const ready = reserve(view, settings).filter(
@@ -150,8 +153,8 @@ function grow(view: MembershipView, settings: Settings): MemberChange[] | null {
 }
 
 /**
- * Four voters bear no more than three, six no more than five. Two are left as they are: a single voter's disk would be
- * the only one that has to hold what was acknowledged.
+ * Demotes one of an even number of voters, since four tolerate no more failures than three. Two are left alone, because a single voter's
+ * disk would be the only one required to hold acknowledged writes.
  */
 function evenOut(view: MembershipView): MemberChange[] | null {
   const now = view.configuration.voters.length;
@@ -162,7 +165,7 @@ function evenOut(view: MembershipView): MemberChange[] | null {
   return last === undefined ? null : [{ type: 'demote', node: last.key }];
 }
 
-/** Readers come and go. */
+/** Removes observers that have long been silent, since they are expected to come and go. */
 function forget(view: MembershipView, settings: Settings): MemberChange[] | null {
   const gone = view.others.filter(({ role, member, silentMs }) => {
     return role === 'learner' && member.preference === 'observer' && silentMs >= settings.forgetAfterMs;

@@ -2,10 +2,10 @@ import { memberKey, type SmaltiError } from '@smalti/core';
 import type { Order } from '../api/orders.ts';
 import type { MemberChange } from '../engine/membership.ts';
 
-/** Whoever wants to know what was ordered on this node; null if nobody does. */
+/** The audit callback for administrative operations on this node, or null. */
 export type TellOrder = ((order: Order) => void) | null;
 
-/** Does what was ordered, and tells what has come of it, however it ends. */
+/** Runs an administrative operation, and reports its success or failure to the audit callback. */
 export async function toldOrder<T>(
   tell: TellOrder,
   { by = 'the program', ...order }: Pick<Order, 'order' | 'detail'> & { readonly by?: string | undefined },
@@ -22,7 +22,7 @@ export async function toldOrder<T>(
   }
 }
 
-/** Changes of the members, in words. */
+/** Describes membership changes for logs and audits. */
 export function inWords(changes: readonly MemberChange[]): string {
   return changes
     .map((change) => {

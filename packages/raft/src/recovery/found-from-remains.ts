@@ -19,20 +19,19 @@ import { type GroupStores, partsBelow } from './group-stores.ts';
 import type { Remains } from './remains.ts';
 import { Translator } from './translator.ts';
 
-/** Entries that are copied at once, in bytes, about. */
+/** The approximate bytes of entries copied at once. */
 const COPY_BYTES = 1024 * 1024;
 
 /**
- * Begins a new cluster with all that one node has of another one: the checkpoint, and the whole log after it, committed or
- * not, in which everything keeps its place. In the new cluster all of it is committed. The machine's state, its version,
- * group time and client sessions go on; members and agreed checkpoints of the old cluster are left behind.
+ * Creates a new cluster from one surviving replica: its checkpoint and the whole log after it, including uncommitted entries. Every entry
+ * keeps its index, and is committed in the new cluster. The state, machine version, group time and client sessions carry over; the old
+ * members and checkpoint agreements do not.
  *
- * Memory does not grow with the state, and no machine is needed. Nothing of `from` is changed. What an error leaves in `to`
- * is of no use.
+ * Memory use does not grow with the state, and no state machine is needed. `from` is not modified. After an error, `to` must be discarded.
  *
- * @param remains as `findRemains` gives them for `from`.
- * @param to blank, with a store of checkpoints if `from` has one.
- * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_VERSION`; those of the stores.
+ * @param remains the result of `findRemains` for `from`.
+ * @param to empty stores, including a snapshot store if `from` has one.
+ * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_VERSION`, or the stores' errors.
  */
 export async function foundFromRemains(
   from: GroupStores,
@@ -104,7 +103,7 @@ async function beginWithCheckpoint(
   return anchor;
 }
 
-/** @param without the old root, which nothing needs any more. */
+/** @param without the old root, which is not needed any more. */
 async function put(
   store: SnapshotStore,
   parts: ReadonlyMap<PartName, Uint8Array>,

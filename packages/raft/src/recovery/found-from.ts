@@ -26,33 +26,33 @@ import {
   toTerm,
 } from '@smalti/core';
 
-/** Who founds a cluster. */
+/** The identity and the first member of a new cluster. */
 export interface Founder {
-  /** Never used before: what keeps the old cluster and the new one apart. */
+  /** A cluster id that has never been used. It keeps the old and the new cluster apart. */
   readonly cluster: ClusterId;
-  /** Derived from the keys of the new group, as `deriveGroupId` does. */
+  /** The group id, derived from the new keys as `deriveGroupId` does. */
   readonly group: GroupId;
   /** The only member, a voter. */
   readonly member: Member;
 }
 
-/** What a directory needs to begin a cluster with a state. */
+/** The data to store in a directory, so that it starts a new cluster with an existing state. */
 export interface Founding {
-  /** Agreed: it is for a snapshot store, once that has the parts of the old checkpoint, too. */
+  /** The agreed manifest. Commit it once the snapshot store has both `parts` and the old checkpoint's parts. */
   readonly manifest: Manifest;
-  /** What the new checkpoint has besides the items of the machine. */
+  /** The new checkpoint's parts, other than the state machine's items. */
   readonly parts: ReadonlyMap<PartName, Uint8Array>;
-  /** Entry 1, the configuration in force. With `hardState` and the manifest's anchor it is for `GroupLog.resetTo`. */
+  /** The genesis entry, which holds the configuration. Pass it to `GroupLog.resetTo` with the manifest's anchor and `hardState`. */
   readonly birth: Entry;
   readonly hardState: HardState;
 }
 
 /**
- * Begins a new cluster with the state of another one's checkpoint: what the machine has, and the group time; its place
- * in the log stays, at which indices go on. Members and client sessions of the old cluster are nobody here, and a
- * session of it never begins again: its commands may be in the state. Pure.
+ * Computes the start of a new cluster from another cluster's checkpoint. The state and group time carry over, and log indices continue from
+ * the checkpoint. The old members and client sessions are dropped. An old session can never be reopened, because its commands may already
+ * be in the state. The function is pure.
  *
- * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not that of a group.
+ * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not a group's.
  */
 export function foundFrom(old: CheckpointRoot, founder: Founder, hasher: Hasher): Founding {
   const { index } = old.anchor;
@@ -65,16 +65,16 @@ export function foundFrom(old: CheckpointRoot, founder: Founder, hasher: Hasher)
 }
 
 /**
- * The same for a log that goes on after the checkpoint: its term stays, as entries of that term may follow, and so do
- * client sessions, as nothing that was applied is missing. Pure.
+ * Like {@link foundFrom}, for a log that continues after the checkpoint. The term is kept, because entries of that term may follow. Client
+ * sessions are kept too, because no applied command is missing. The function is pure.
  *
- * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not that of a group.
+ * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not a group's.
  */
 export function goOnFrom(old: CheckpointRoot, founder: Founder, hasher: Hasher): Founding {
   return found(old, founder, hasher, old.anchor, null);
 }
 
-/** @param sessions what is in the place of the old ones; null if they stay. */
+/** @param sessions replaces the old client sessions; null keeps them. */
 function found(
   old: CheckpointRoot,
   founder: Founder,
@@ -117,9 +117,9 @@ function sectionOf(old: CheckpointRoot, name: 'machine' | 'sessions'): Section {
 }
 
 /**
- * Entry 1 of a new cluster with one member.
+ * Creates the genesis entry of a new cluster with one member.
  *
- * @param time group time, which does not go back: of the oldest that the cluster begins with.
+ * @param time the group time of the oldest data that the cluster starts with, since group time must not go back.
  */
 export function bornAt(
   time: number,

@@ -10,10 +10,10 @@ import {
 } from '@smalti/core';
 import { settled } from '../group/settled.ts';
 
-/** Parts that are read at a time: with the bound of a part this is what is held in memory. */
+/** The number of parts read at once. Together with the maximum part size, it bounds memory use. */
 const AT_A_TIME = 64;
 
-/** All that a node keeps of a group. Open, and used by nobody else. */
+/** A node's stores for one group. They must be open, and not in use elsewhere. */
 export interface GroupStores {
   readonly log: GroupLog;
   /** Null for a group that keeps no checkpoints. */
@@ -21,9 +21,9 @@ export interface GroupStores {
 }
 
 /**
- * The bytes of all parts that a root reaches, itself among them, some at a time.
+ * Yields, in batches, the root and all parts reachable from it.
  *
- * @throws SmaltiError `STORAGE_CORRUPT` if one is missing or damaged, with its name in `details.part`.
+ * @throws SmaltiError `STORAGE_CORRUPT` if a part is missing or damaged, with its name in `details.part`.
  */
 export async function* partsBelow(
   store: Pick<SnapshotStore, 'get'>,
@@ -50,7 +50,7 @@ export async function* partsBelow(
   }
 }
 
-/** In the order of their names, which are different ones. */
+/** Reads parts with distinct names, and returns them in the same order. */
 async function getAll(
   store: Pick<SnapshotStore, 'get'>,
   names: readonly PartName[],

@@ -24,45 +24,45 @@ import { openBirth } from '../founding/birth.ts';
 import { settled } from '../group/settled.ts';
 import { type GroupStores, partsBelow } from './group-stores.ts';
 
-/** What one node alone has of a group. */
+/** Describes the data that one surviving replica has of a group. */
 export interface Remains {
   readonly cluster: ClusterId;
   readonly group: GroupId;
-  /** What the log goes on from; null if it has everything since the first entry. */
+  /** The checkpoint from which the log continues; null if the log is complete from the first entry. */
   readonly checkpoint: Manifest | null;
   /** The last entry. */
   readonly last: Cursor;
   /** Group time of the last entry, in milliseconds. */
   readonly time: number;
   /**
-   * Entries up to here are known to be committed. What comes after may be, and may have been acknowledged. If it is above
-   * `last`, what is in between is lost: it was in a checkpoint that is damaged now.
+   * Entries up to here are known to be committed. Later ones may also have been committed and acknowledged. If this exceeds `last`, the
+   * entries between were in a checkpoint that is now damaged, and are lost.
    */
   readonly committed: Index;
-  /** The highest term that the node has heard of. If it is above that of the last entry, others may have led since. */
+  /** The highest term that the node has seen. If it exceeds the last entry's term, another node may have led since. */
   readonly term: Term;
-  /** True if the end of the log was damaged and cut: entries that were acknowledged may have been there. */
+  /** True if the node is in doubt, as after a damaged end of its log. Acknowledged entries may then be missing. */
   readonly doubt: boolean;
-  /** The members, as the end of the log says. */
+  /** The newest configuration in the log. */
   readonly configuration: Configuration;
 }
 
-/** Gives the root of a checkpoint, all of which is there. @throws SmaltiError `STORAGE_CORRUPT` if it is not. */
+/** Verifies that a checkpoint is complete, and returns its root. @throws SmaltiError `STORAGE_CORRUPT` if it is not. */
 export type RootOf = (manifest: Manifest) => Promise<CheckpointRoot>;
 
-/** A checkpoint that can be gone on from. */
+/** An intact checkpoint from which the log can continue. */
 interface Start {
   readonly manifest: Manifest;
   readonly root: CheckpointRoot;
 }
 
 /**
- * Finds out what a node alone has of a group, for {@link foundFromRemains}: the newest agreed checkpoint that is whole, and
- * the log after it. Reads all of that checkpoint, and changes nothing.
+ * Inspects a surviving replica for {@link foundFromRemains}: its newest intact agreed checkpoint, and the log after it. It reads that whole
+ * checkpoint, and modifies nothing.
  *
- * @param rootOf for who has looked at the checkpoints already.
- * @throws SmaltiError `STORAGE_RANGE` if there is nothing; `STORAGE_CORRUPT` if what the log goes on from is missing or
- * damaged; `STORAGE_FOREIGN` if log and checkpoints are of two clusters; `STORAGE_VERSION`; those of the stores.
+ * @param rootOf replaces that read, for a caller that has already verified the checkpoints.
+ * @throws SmaltiError `STORAGE_RANGE` if the log is empty; `STORAGE_CORRUPT` if the checkpoint that it needs is missing or damaged;
+ * `STORAGE_FOREIGN` if the log and the checkpoints belong to different clusters; `STORAGE_VERSION`; or the stores' errors.
  */
 export async function findRemains(
   { log, checkpoints }: GroupStores,
@@ -81,7 +81,7 @@ export async function findRemains(
     throw new SmaltiError('STORAGE_FOREIGN', text);
   }
   const anchor = start?.manifest.anchor ?? null;
-  // A checkpoint that was fetched takes the place of a log that does not lead to it.
+  // A fetched checkpoint replaces a log that does not contain its marker.
   const goesOn = anchor === null || log.termAt(anchor.index) === anchor.term;
   const last = goesOn ? log.last : anchor;
   const agreed = (checkpoints?.manifests() ?? []).filter((each) => each.agreed);
@@ -130,7 +130,7 @@ async function readWhole(
   return root;
 }
 
-/** What is not known would be left out, and so lost. */
+/** Rejects unknown sections, whose data would otherwise be lost. */
 function checkKnown(root: CheckpointRoot): CheckpointRoot {
   const known: readonly string[] = Object.values(StateSection);
   const strange = root.sections.find(({ name }) => !known.includes(name));

@@ -14,30 +14,30 @@ import {
 import { GROUP_PROTOCOL, OLDEST_GROUP_PROTOCOL } from '@smalti/wire';
 import type { Remains } from './remains.ts';
 
-/** Refusals that only a node gives which belongs to the cluster, or may. */
+/** The refusals which show that the answering node belongs to the cluster, or may. */
 const OF_MEMBERS: ReadonlySet<Refusal['code']> = new Set(['ALREADY_BONDED', 'BAD_PROOF', 'VERSION_MISMATCH']);
 
-/** How {@link findRunning} calls the members of a cluster. */
+/** Options for {@link findRunning}. */
 export interface FindRunningOptions {
-  /** The node whose remains they are: the members know it. */
+  /** The identity of the surviving node, which the members know. */
   readonly self: StoreIdentity;
   readonly network: NetworkId;
   /** The keys that the group accepts. */
   readonly keys: readonly Uint8Array[];
-  /** Used for nothing else. Whoever made it closes it. */
+  /** A transport used only for this call. The caller closes it. */
   readonly transport: Transport;
   readonly clock: Clock;
   readonly random: Random;
-  /** How long an answer may take, in milliseconds. */
+  /** How long to wait for answers, in milliseconds. */
   readonly withinMs: number;
 }
 
 /**
- * Calls all members that a node knows of, itself among them, as a copy of its directory may run. Gives those that answer
- * as nodes of that cluster: while one does, a new cluster must not be made of what the node has. A node that cannot be
- * reached, and one that has moved to an address that is not known here, may run all the same.
+ * Dials every known member, and returns those that answer as nodes of this cluster. The surviving node's own address is included, because a
+ * copy of its directory may be running. A new cluster must not be created while any member runs. An unreachable member, or one at an
+ * unknown address, may still be running undetected.
  *
- * Nothing is said to them but who calls, so nothing changes there.
+ * Only the handshake is sent, so the members' state does not change.
  */
 export async function findRunning(
   { cluster, group, configuration }: Pick<Remains, 'cluster' | 'group' | 'configuration'>,

@@ -15,7 +15,7 @@ import {
 } from '@smalti/core';
 import { settled } from '../group/settled.ts';
 
-/** What is of the old cluster alone: its members, and the checkpoints that they agreed on. */
+/** The entry kinds that concern only the old cluster: its membership and its checkpoint agreement. */
 const LEFT_BEHIND: ReadonlySet<EntryKind> = new Set([
   EntryKind.configuration,
   EntryKind.marker,
@@ -23,16 +23,15 @@ const LEFT_BEHIND: ReadonlySet<EntryKind> = new Set([
 ]);
 
 /**
- * Makes entries of one cluster those of another, in the same places, of the same terms and times: what they do to the
- * state of the machine and to client sessions is the same. What is about the old cluster itself gives its place to an
- * entry that does nothing.
+ * Reseals entries for another cluster, with the same index, term and time, so that they have the same effect on the state machine and the
+ * client sessions. Entries that concern only the old cluster become no-ops.
  */
 export class Translator {
   readonly #log: Pick<GroupLog, 'termAt' | 'base' | 'read'>;
   readonly #old: Framer;
   readonly #new: Framer;
 
-  /** @param log that the entries are in. */
+  /** @param log the log that holds the entries. */
   constructor(
     log: Pick<GroupLog, 'termAt' | 'base' | 'read'>,
     from: ClusterId,
@@ -44,13 +43,13 @@ export class Translator {
     this.#new = new Framer(to, hasher);
   }
 
-  /** @throws SmaltiError `STORAGE_CORRUPT` if it is damaged; `STORAGE_VERSION` if its kind is not known here. */
+  /** @throws SmaltiError `STORAGE_CORRUPT` if the entry is damaged, or `STORAGE_VERSION` if its kind is unknown. */
   async translate(entry: Entry): Promise<Entry> {
     const { index, kind } = entry;
     if (!this.#old.verify(entry)) {
       throw new SmaltiError('STORAGE_CORRUPT', `entry ${index} is damaged: its checksum does not hold`);
     }
-    // It may name another entry, or the cluster.
+    // An unknown kind might refer to another entry or to the cluster, and would need translating.
     if (!isKnownKind(kind)) {
       const text = `entry ${index} is of kind ${kind}, which this version does not know: use a newer one`;
       throw new SmaltiError('STORAGE_VERSION', text);
@@ -64,12 +63,12 @@ export class Translator {
     return sealed as Entry;
   }
 
-  /** A skip names the command by its checksum, which is another now. */
+  /** Translates a skip, which identifies its command by a checksum that differs in the new cluster. */
   async #skip(entry: Entry): Promise<Uint8Array> {
     const payload = payloadOf(entry);
     const skip = decodeSkip(payload);
     const { index, term } = skip.entry;
-    // What is not in the log any more was passed over before the checkpoint that the log goes on from.
+    // An entry that is no longer in the log was already skipped before the starting checkpoint.
     if (index <= this.#log.base.index || this.#log.termAt(index) !== term) return payload;
     const [named] = await settled<readonly Entry[]>((done) => this.#log.read(index, index, 1, done));
     if (named === undefined || !sameEntry(nameOfEntry(named), skip.entry)) return payload;

@@ -1,28 +1,28 @@
 import type { Index } from '@smalti/core';
 import type { Fresh } from '../engine/core-parts.ts';
 
-/** Moments kept whose entries are not applied yet. */
+/** The maximum number of bounds kept whose entries have not been applied yet. */
 const KEPT = 128;
 
 /**
- * How old this node's applied state may be: since when something may have been acknowledged elsewhere that is missing
- * here. By this node's monotonic clock alone.
+ * Bounds the staleness of the applied state: the time since a write that is missing here could have been acknowledged elsewhere. It uses
+ * only this node's monotonic clock.
  */
 export class Age {
   readonly #now: () => number;
-  /** Known, but not applied so far: of rising moments. */
+  /** The bounds whose index has not been applied yet, in time order. */
   #ahead: Fresh[] = [];
   #noted: Fresh | null = null;
-  /** All that was acknowledged anywhere before is applied here; null if no such moment is known. */
+  /** Every write acknowledged before this time has been applied here. Null if no such time is known. */
   #since: number | null = null;
-  /** Applied when it was last told. */
+  /** The last reported applied index. */
   #applied = 0;
 
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  /** All that was acknowledged before a moment is at or before an index. */
+  /** Records a bound: every write acknowledged before `fresh.at` is at or before `fresh.index`. */
   note(fresh: Fresh | null, applied: Index): void {
     this.#moved(applied);
     if (fresh === null || fresh === this.#noted) return;
@@ -32,11 +32,11 @@ export class Age {
       return;
     }
     this.#ahead.push(fresh);
-    // A node that far behind gains nothing by every single one; the first and the last say how far it is.
+    // A node this far behind does not need every bound, so keep every second one.
     if (this.#ahead.length > KEPT) this.#ahead = this.#ahead.filter((_, i) => i % 2 === 0);
   }
 
-  /** More has been applied; or less, if an older checkpoint took the place of the state. */
+  /** Updates the applied index. It decreases if an older checkpoint has replaced the state. */
   applied(index: Index): void {
     this.#moved(index);
     if (this.#ahead.length === 0) return;
@@ -44,12 +44,12 @@ export class Age {
     this.#ahead = this.#ahead.filter((fresh) => fresh.index > index);
   }
 
-  /** Milliseconds, rounded up; null if it is not known. */
+  /** The staleness in milliseconds, rounded up, or null if unknown. */
   get ms(): number | null {
     return this.#since === null ? null : Math.ceil(this.#now() - this.#since);
   }
 
-  /** Of what was applied some is missing again, and how old the rest is depends on what: moments are noted anew. */
+  /** Discards all bounds if the applied index has moved back, because they no longer hold. */
   #moved(applied: Index): void {
     if (applied < this.#applied) {
       this.#ahead = [];

@@ -4,20 +4,20 @@ import type { Role } from '../api/options.ts';
 import type { Position } from '../api/when.ts';
 import { Stream } from './stream.ts';
 
-/** What changes in a group: all that its users may be told, and positions, which change too often for that. */
+/** An internal event: a public event or a change of position. Positions change too often to be public events. */
 export type Happening =
   | GroupNews
   | { readonly type: 'position'; readonly position: Position; readonly from: Cursor; readonly to: Cursor };
 
-/** What is now: the same things as {@link Happening}s tell of. */
+/** The current values of the state that {@link Happening}s report. */
 export interface GroupNow {
   readonly leader: PeerId | null;
   readonly leads: boolean;
   readonly role: Role;
   readonly online: boolean;
-  /** Why it may be that this node is not online; null if it is, or nothing is known. */
+  /** Returns the likely reason why this node is offline; null if it is online, or the reason is unknown. */
   hindrance(): SmaltiError | null;
-  /** Why nothing more is applied here, or null. */
+  /** The error that stopped the state machine, or null. */
   readonly machineFailure: SmaltiError | null;
   position(position: Position): Cursor;
 }
@@ -25,23 +25,23 @@ export interface GroupNow {
 type Listener = (event: Happening) => void;
 type End = (why: SmaltiError) => void;
 
-/** Tells listeners what has changed, in the order it did, and when there will be no more. */
+/** Delivers a group's events to listeners in order, and notifies them when the group ends. */
 export class GroupEvents {
   readonly #listeners = new Set<Listener>();
   readonly #ends = new Set<End>();
   #over: SmaltiError | null = null;
 
-  /** True if somebody listens: events of hot paths are not even made otherwise. */
+  /** True if there is a listener. Hot paths do not create events otherwise. */
   get heard(): boolean {
     return this.#listeners.size > 0;
   }
 
-  /** Why there will be no more events, or null. */
+  /** The reason why the events have ended, or null. */
   get over(): SmaltiError | null {
     return this.#over;
   }
 
-  /** @returns how to stop listening. `end` is called when the group closes, or the node stops. */
+  /** @returns a function that removes the listener. `end` is called when the group closes or the node stops. */
   listen(listener: Listener, end: End): () => void {
     this.#listeners.add(listener);
     this.#ends.add(end);
@@ -66,7 +66,7 @@ export class GroupEvents {
 
 const DEFAULT_BUFFER = 1024;
 
-/** What is told to a group's listeners, for one reader: bounded, and with what was lost. */
+/** Returns one consumer's stream of public events, with a bounded buffer that reports dropped events. */
 export function eventStream(
   events: GroupEvents,
   clock: Clock,

@@ -1,42 +1,42 @@
 import type { Outcome, SmaltiError } from '@smalti/core';
 import { closed, type Distrust, distrusted, machineFailed, stopped, wasRemoved } from '../api/errors.ts';
 
-/** Whether a group does anything on this node, whether its state can be relied on, and why not. */
+/** Tracks whether a group is running on this node and whether its state can be trusted, with the reason if not. */
 export class Health {
   #closed = false;
   #fault: SmaltiError | null = null;
   #left: SmaltiError | null = null;
   #distrust: Distrust | null = null;
   #machine: { readonly cause: unknown } | null = null;
-  /** True while no new call is refused: a field, as each call looks at it. */
+  /** True while new calls are accepted. It is a field because every call reads it. */
   takesCalls = true;
 
-  /** The final fault that stopped the node, or null. */
+  /** The fatal error that stopped the node, or null. */
   get fault(): SmaltiError | null {
     return this.#fault;
   }
 
-  /** True if nothing is done here any more. */
+  /** True once the group has been closed, stopped or removed. */
   get over(): boolean {
     return this.#closed || this.#fault !== null || this.#left !== null;
   }
 
-  /** True if the machine applies no more. */
+  /** True if the state machine has failed. */
   get machineFailed(): boolean {
     return this.#machine !== null;
   }
 
-  /** True if what is applied here can be read: the machine applies, and its state is the majority's. */
+  /** True if the local state can be read: the state machine works and is not quarantined. */
   get answers(): boolean {
     return this.#machine === null && this.#distrust === null;
   }
 
-  /** Why nothing more is applied here, or null. */
+  /** The error for a failed state machine, or null. */
   get machineFailure(): SmaltiError | null {
     return this.#machine === null ? null : machineFailed(this.#machine.cause, 'none');
   }
 
-  /** Why the machine applies no more, if it does not. */
+  /** The value that the state machine threw, if it has failed. */
   get machineCause(): unknown {
     return this.#machine?.cause;
   }
@@ -51,7 +51,7 @@ export class Health {
     this.#changed();
   }
 
-  /** This node is no member any more. */
+  /** Records that this node was removed from the group. */
   leave(why: SmaltiError): void {
     this.#left = why;
     this.#changed();
@@ -67,13 +67,13 @@ export class Health {
     this.#changed();
   }
 
-  /** The state is not relied on; with null, it is again. */
+  /** Quarantines the state, or ends the quarantine if null. */
   quarantine(why: Distrust | null): void {
     this.#distrust = why;
     this.#changed();
   }
 
-  /** Why nothing is answered out of the state, or null. */
+  /** The reason for the quarantine, or null. */
   get distrust(): Distrust | null {
     return this.#distrust;
   }
@@ -82,14 +82,14 @@ export class Health {
     this.takesCalls = !this.over && this.answers;
   }
 
-  /** Why nothing is done here any more, or null: of what the machine has no part in. */
+  /** Returns the error for an ended group, or null. The state machine's health is not considered. */
   overRefusal(outcome: Outcome): SmaltiError | null {
     if (this.#closed) return closed(outcome);
     if (this.#fault !== null) return stopped(this.#fault, outcome);
     return this.#left === null ? null : wasRemoved(this.#left, outcome);
   }
 
-  /** Why a new call is refused, or null. */
+  /** Returns the error with which a new call is rejected, or null. */
   refusal(outcome: Outcome): SmaltiError | null {
     const over = this.overRefusal(outcome);
     if (over !== null) return over;

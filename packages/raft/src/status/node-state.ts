@@ -4,11 +4,11 @@ import type { Position } from '../api/when.ts';
 import type { EngineView } from '../engine/view.ts';
 import type { GroupEvents } from './events.ts';
 
-/** Where a node stands in its group: who leads, how far things are, whether it is online. Tells what changes. */
+/** Tracks a node's leader, role, log positions and online state, and emits an event for each change. */
 export class NodeState {
   readonly #events: GroupEvents;
   #leader: { readonly key: MemberKey | null; readonly term: Term } = { key: null, term: 0 as Term };
-  /** The last leader there was. */
+  /** The last known leader. */
   #followed = this.#leader;
   #role: { readonly role: Role; readonly term: Term } = { role: 'blank', term: 0 as Term };
   #online = false;
@@ -27,7 +27,7 @@ export class NodeState {
     return this.#leader.key;
   }
 
-  /** The last leader there was, even if there is none now. */
+  /** The id of the last known leader, even if there is none now. */
   get lastLeader(): PeerId | null {
     return this.#followed.key === null ? null : memberId(this.#followed.key);
   }
@@ -36,7 +36,7 @@ export class NodeState {
     return this.#leader.term;
   }
 
-  /** The last leader there was, even if there is none now. */
+  /** The key of the last known leader, even if there is none now. */
   get followed(): MemberKey | null {
     return this.#followed.key;
   }
@@ -49,25 +49,25 @@ export class NodeState {
     return this.#positions[position];
   }
 
-  /** The log ends, or this node has committed or applied, at that cursor now. */
+  /** Updates the log, committed or applied position. */
   moved(position: Position, to: Cursor): void {
     const from = this.#positions[position];
     this.#positions[position] = to;
     if (this.#events.heard) this.#events.emit({ type: 'position', position, from, to });
   }
 
-  /** This node has that role now. */
+  /** Updates this node's role. */
   plays(role: Role, term: Term): void {
     if (role === this.#role.role && term === this.#role.term) return;
     this.#role = { role, term };
     this.#events.emit({ type: 'role', role, term });
   }
 
-  /** @returns true if another leader, or another term of the same one, begins. */
+  /** @returns true for a new leader, or a new term of the same leader. */
   follow(leader: MemberKey | null, term: Term): boolean {
     const before = this.#leader.key;
     this.#leader = { key: leader, term };
-    // The same leader of the same term, lost from sight and found again, still has what was sent to it.
+    // A leader that reappears in the same term still has the commands that were sent to it.
     const another = leader !== null && (leader !== this.#followed.key || term !== this.#followed.term);
     if (another) this.#followed = this.#leader;
     if (leader === null) this.setOnline(false);
@@ -76,8 +76,8 @@ export class NodeState {
   }
 
   /**
-   * Once it has what its leader had committed when it spoke, a node stays online until it loses its leader. Before an entry
-   * of its term is committed, a leader's commit index may lie behind what was acknowledged (Raft §8).
+   * Sets the node online once it has applied the leader's announced commit index; it stays online until it loses its leader. It must also
+   * have applied an entry of the leader's term, because the commit index may be stale before then (Raft §8).
    */
   catchUp(view: EngineView): void {
     if (this.#online || this.#leader.key === null) return;

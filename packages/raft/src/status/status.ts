@@ -22,7 +22,7 @@ export function statusOf(group: GroupParts): GroupStatus {
   const { log, boot, machine, platform } = options;
   const view = group.consensus.view;
   const machineFailure = replica?.skips.failure ?? null;
-  // A node that has stopped takes part in nothing, whatever it did last.
+  // A stopped or removed node reports no leader, whatever its last state was.
   const isOver = health.fault !== null || health.left !== null;
   const leader = view === null || isOver ? null : view.leader;
   const role = view !== null && isOver ? 'follower' : view?.role;
@@ -84,7 +84,7 @@ function troubleOf(group: GroupParts, machineFailure: MachineFailureStatus | nul
   return doubt ?? uncountedText(group) ?? view.slowness;
 }
 
-/** What a node waits for that founds no cluster. */
+/** Describes what an uninitialized node that does not bootstrap is waiting for. */
 function unmetText({ joins, contacts }: GroupParts['options']): string {
   const text = 'belongs to no cluster yet';
   const places = contacts.join(', ');
@@ -93,7 +93,7 @@ function unmetText({ joins, contacts }: GroupParts['options']): string {
     : text;
 }
 
-/** Why the group does not count on this node, or null if it is a member, or belongs to no cluster yet. */
+/** Returns why this node is not counted as a member; null if it is one, or belongs to no cluster yet. */
 function uncountedText({ self, membership, consensus: { view } }: GroupParts): string | null {
   if (view === null) return null;
   const named = membersOf(view.configuration).some((member) => keyOf(member) === self);
@@ -106,7 +106,7 @@ function uncountedText({ self, membership, consensus: { view } }: GroupParts): s
     : 'not counted: the cluster does not name this node yet';
 }
 
-/** What comes of it that this node may have forgotten something: above all whom the group waits for, if nobody leads. */
+/** Describes the effect of this node's doubt, including the members that an election is waiting for. */
 function doubtOf({ self, consensus: { view }, bonds, marks }: GroupParts): string | null {
   const wentBack = marks.trouble;
   const needed = view === null || view.leader !== null ? [] : view.neededInDoubt;
@@ -130,11 +130,11 @@ function failureText(
   if (failure !== null && failure.at.index <= log.base.index)
     return `${text}; its log begins after that by now: start this node again, and it goes on with a checkpoint`;
   const cause = health.machineCause;
-  // What is no fault of a command is ours to explain: whether the node needs a newer program, or another start.
+  // If no command is at fault, our own error explains whether the node needs a newer program or a restart.
   return failure?.skippable === false && cause instanceof SmaltiError ? `${text}: ${cause.message}` : text;
 }
 
-/** @param now of the monotonic clock. */
+/** @param now the monotonic time. */
 function membersStatus(
   view: EngineView,
   self: MemberKey,

@@ -2,18 +2,18 @@ import type { Clock, Timer } from '@smalti/core';
 import { callError } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 
-/** What a stream is made of. */
+/** The source and options of a stream. */
 export interface Source<T> {
   readonly clock: Clock;
   /** `timeoutMs` is how long each `next` waits. */
   readonly options: CallOptions;
   /**
-   * Begins, at the first `next`. What is given is kept for a reader that is busy, as `keep` says.
+   * Subscribes at the first `next`. Values are buffered by `keep` while the consumer is busy.
    *
-   * @returns how to stop.
+   * @returns a function that unsubscribes.
    */
   readonly begin: (give: (value: T) => void, end: () => void) => () => void;
-  /** Adds a value to those that wait to be read: bounds them. */
+  /** Adds a value to the buffer, and enforces the buffer's limit. */
   readonly keep: (kept: T[], value: T) => void;
 }
 
@@ -23,8 +23,8 @@ interface Waiter<T> {
 }
 
 /**
- * What changes over time, for `for await`. It ends when the group does, or the signal is aborted. Unlike a generator it
- * can be returned while a `next` waits, which is done then.
+ * An async iterator that ends with the group or its abort signal. Unlike a generator, it can be returned while a `next` is pending, which
+ * then resolves as done.
  */
 export class Stream<T> implements AsyncIterableIterator<T> {
   readonly #source: Source<T>;
@@ -41,7 +41,7 @@ export class Stream<T> implements AsyncIterableIterator<T> {
     return this;
   }
 
-  /** Rejects with `TIMEOUT` if nothing comes in time; what comes later can still be waited for. */
+  /** Rejects with `TIMEOUT` if no value arrives in time. The stream stays usable. */
   next(): Promise<IteratorResult<T>> {
     this.#start();
     const [kept] = this.#kept.splice(0, 1).map((value) => ({ done: false, value }) as const);
@@ -108,7 +108,7 @@ export class Stream<T> implements AsyncIterableIterator<T> {
   }
 }
 
-/** Keeps one value: a slow reader skips the others. */
+/** Buffers only the newest value, so that a slow consumer skips the others. */
 export function newest<T>(kept: T[], value: T): void {
   kept.length = 0;
   kept.push(value);

@@ -3,7 +3,7 @@ import type { GroupNews } from '../api/events.ts';
 import type { SyncStatus } from '../catch-up/sync-status.ts';
 import type { EngineView } from '../engine/view.ts';
 
-/** How often progress is told, in milliseconds. */
+/** The minimum interval between progress events, in milliseconds. */
 const PROGRESS_MS = 1_000;
 
 interface Seen {
@@ -14,8 +14,8 @@ interface Seen {
 }
 
 /**
- * News that nobody tells as it happens: it is seen by looking at the end of each turn, while somebody listens. What was
- * so when the first look was taken is no news.
+ * Derives events by comparing the engine's view and the sync status at the end of each turn, while there is a listener. The first
+ * comparison only sets the baseline.
  */
 export class ViewNews {
   readonly #clock: Pick<Clock, 'now'>;
@@ -28,7 +28,7 @@ export class ViewNews {
     this.#tell = tell;
   }
 
-  /** Nobody listens. */
+  /** Drops the baseline while there is no listener. */
   forget(): void {
     this.#seen = null;
   }

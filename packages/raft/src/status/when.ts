@@ -6,7 +6,7 @@ import type { Position, Reached, When } from '../api/when.ts';
 import type { GroupEvents, GroupNow, Happening } from './events.ts';
 import { newest, Stream } from './stream.ts';
 
-/** Waits without an end of their own last until their signal, or until the group closes. */
+/** Returns the value with which an event ends a wait, or null. A wait without a timeout lasts until it is aborted or the group closes. */
 type Test<T> = (event: Happening) => { readonly value: T } | null;
 
 function movedTo(event: Happening, position: Position): { readonly value: Cursor } | null {
@@ -21,7 +21,7 @@ function revertedTo(event: Happening): { readonly value: Cursor } | null {
   return event.type === 'position' && event.to.index < event.from.index ? movedTo(event, 'log') : null;
 }
 
-/** What can be waited for in a group. */
+/** Implements {@link When}. */
 export class GroupWhen implements When {
   readonly #events: GroupEvents;
   readonly #now: GroupNow;
@@ -121,7 +121,7 @@ export class GroupWhen implements When {
     }, options);
   }
 
-  /** What is now, and then what is another. */
+  /** Streams the current value and then each change. */
   #states<T>(look: () => T, options: CallOptions): AsyncIterable<T> {
     return this.#stream((give) => {
       let last = look();
@@ -161,7 +161,7 @@ export class GroupWhen implements When {
     );
   }
 
-  /** @param position what is waited for: of `applied` nothing comes after the machine has failed. */
+  /** @param position the awaited position, if any. A wait for `applied` fails once the state machine has failed. */
   #wait<T>(
     already: { readonly value: T } | null,
     test: Test<T>,
