@@ -1,0 +1,338 @@
+import {
+  type Collections,
+  type KvCommand,
+  type KvContext,
+  KvMachine,
+  type KvResult,
+  needsVersion,
+} from '@smalti/collections';
+import { type Clock, type LogFields, type Snapshot, silentLogger } from '@smalti/core';
+import { openCollections } from 'smalti';
+import { KvCluster, type KvMember } from '../kv-cluster.ts';
+
+/** A committed log entry. A tick has no command. */
+export interface Entry {
+  readonly index: number;
+  /** Group time. */
+  readonly time: number;
+  readonly command?: KvCommand;
+  readonly result?: KvResult;
+}
+
+/** Liveness checks fail after this much virtual time. */
+const LIMIT_MS = 120_000;
+/** Group time has jumped if it gains this much on virtual time. */
+const JUMP_MS = 20;
+/** A process that crashes by itself is restarted after this time. */
+const RESTART_MS = 200;
+
+/** Passes every entry that it applies to the checks. */
+class ObservedMachine extends KvMachine {
+  /** The first index from which this machine has applied every entry; infinite until it has applied one after its last snapshot. */
+  appliedFrom = Number.POSITIVE_INFINITY;
+  observe = (_: Entry): void => {};
+
+  override apply(command: KvCommand, context: KvContext): KvResult {
+    const result = super.apply(command, context);
+    this.#applied(context, { command, result });
+    return result;
+  }
+
+  override tick(context: KvContext): void {
+    super.tick(context);
+    this.#applied(context, {});
+  }
+
+  override installSnapshot(snapshot: Snapshot): void {
+    super.installSnapshot(snapshot);
+    this.appliedFrom = Number.POSITIVE_INFINITY;
+  }
+
+  #applied({ at, time }: KvContext, rest: Pick<Entry, 'command' | 'result'>): void {
+    const index = at?.index ?? 0;
+    this.appliedFrom = Math.min(this.appliedFrom, index);
+    this.observe({ index, time, ...rest });
+  }
+}
+
+/** One process of a program that uses the typed API. A restart makes a new one. */
+export class App {
+  /** The node id and the number of its process, such as `n1#2`. */
+  readonly name: string;
+  readonly member: KvMember;
+  readonly smalti: Collections;
+  /** When `close()` was called; infinite before. */
+  closedAt = Number.POSITIVE_INFINITY;
+  /** When the timeout of `close()` passes; infinite before the call, and if the work has drained in time. */
+  timesOutAt = Number.POSITIVE_INFINITY;
+  /** When its last burst ended; infinite during one. */
+  backlogUntil = 0;
+  /** When it was first seen to have caught up; infinite before. */
+  readyAt = Number.POSITIVE_INFINITY;
+  #bursts = 0;
+
+  constructor(member: KvMember, warn: (message: string, fields?: LogFields) => void) {
+    this.name = `${member.id}#${member.process.epoch}`;
+    this.member = member;
+    const logger = { ...silentLogger, warn };
+    this.smalti = openCollections(member.group, member.machine, { ...member.sim.ports, logger });
+  }
+
+  get isAlive(): boolean {
+    return this.member.process.alive;
+  }
+
+  get isRunning(): boolean {
+    return this.isAlive && !this.member.process.paused;
+  }
+
+  get isOpen(): boolean {
+    return this.isAlive && this.closedAt === Number.POSITIVE_INFINITY;
+  }
+
+  get hasTimedOut(): boolean {
+    return this.member.process.clock.now() >= this.timesOutAt;
+  }
+
+  get version(): number {
+    return this.member.group.status().machineVersion.inForce;
+  }
+
+  /** The first log index from which this process has applied every entry itself, and not through a snapshot. */
+  get appliedFrom(): number {
+    return (this.member.machine as ObservedMachine).appliedFrom;
+  }
+
+  /** Resolves after `ms` or when the signal aborts, and never in a dead process. */
+  sleep(ms: number, signal?: AbortSignal): Promise<void> {
+    return sleep(this.member.process.clock, ms, signal);
+  }
+
+  /** Makes `count` calls at once, and returns the errors. */
+  async burst(count: number, call: (index: number) => Promise<unknown>): Promise<unknown[]> {
+    this.#bursts++;
+    this.backlogUntil = Number.POSITIVE_INFINITY;
+    const results = await Promise.allSettled(Array.from({ length: count }, (_, index) => call(index)));
+    if (--this.#bursts === 0) this.backlogUntil = this.member.process.clock.now();
+    return results.flatMap((each) => (each.status === 'rejected' ? [each.reason] : []));
+  }
+}
+
+export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const wake = (): void => {
+      signal?.removeEventListener('abort', wake);
+      resolve();
+    };
+    clock.setTimer(signal?.aborted ? 0 : ms, wake);
+    signal?.addEventListener('abort', wake);
+  });
+}
+
+export async function allOf<T>(items: AsyncIterable<T> | Iterable<T>): Promise<T[]> {
+  const all: T[] = [];
+  for await (const item of items) all.push(item);
+  return all;
+}
+
+/** The program that every process runs, and the checks of its invariants. */
+export interface Workload {
+  /** Runs the program in a new process. */
+  start(app: App): void;
+  /** Receives each committed entry once, in log order. */
+  observe?(entry: Entry): void;
+  /** The process whose failure matters most now, such as the holder of a lock. */
+  readonly target?: App | undefined;
+  /** Troubles that only this workload has. Each returns what it did. */
+  readonly troubles?: readonly (() => Promise<string>)[];
+  /** Is called before each trouble. */
+  prepare?(): Promise<void>;
+  /** Is called right after `close()` was called, and again when it has resolved. */
+  checkClose?(app: App, hasResolved: boolean): void;
+  /** Runs the final checks in a healthy cluster. */
+  finish(): Promise<void>;
+}
+
+/** The seed decides the network, the window of calls in flight, and whether the group begins at machine version 3. */
+export function settingsOf(seed: number) {
+  return {
+    maxDelayMs: [40, 12, 3][seed % 3] ?? 0,
+    // Computing takes no virtual time, so a burst lasts longer than a lease only with a small window.
+    maxHandlePending: seed % 5 === 0 ? 1_024 : 32,
+    upgrades: seed % 4 === 2,
+  };
+}
+
+/**
+ * Three nodes, each with an {@link App}. Safety is checked always. Liveness is checked while the cluster is calm: from the recovery after
+ * a fault until the next fault. A burst and a graceful close are not faults.
+ */
+export class AppCluster extends KvCluster {
+  readonly problems = new Set<string>();
+  /** How often each situation has occurred, so that a test can show that the run was not idle. */
+  readonly counts: Record<string, number> = {};
+  /** The fields of all warnings that the typed API has logged. */
+  readonly warnings: LogFields[] = [];
+  /** A generous bound on the time that a call takes in a calm cluster, in milliseconds. */
+  readonly callMs: number;
+  /** The newest machine version of the processes that start from now on. */
+  codeVersion: number;
+  /** When the cluster last recovered from a fault; infinite during one. */
+  calmSince = Number.POSITIVE_INFINITY;
+  /** When group time last jumped ahead, which ends leases early. */
+  jumpedAt = Number.NEGATIVE_INFINITY;
+  /** When the first operation of machine version 4 was applied; infinite before. */
+  upgradedAt = Number.POSITIVE_INFINITY;
+  readonly workload: Workload;
+  readonly #apps = new Map<string, App>();
+  readonly #crashed: string[] = [];
+  #lastIndex = 0;
+  #maxLeadMs = Number.NEGATIVE_INFINITY;
+
+  constructor(seed: number, workload: (cluster: AppCluster) => Workload) {
+    const { maxDelayMs, maxHandlePending, upgrades } = settingsOf(seed);
+    super({
+      machine: () =>
+        Object.assign(new ObservedMachine(), {
+          version: this.codeVersion,
+          observe: (entry: Entry) => this.#observe(entry),
+        }),
+      simulation: { seed, network: { delay: [0.2, maxDelayMs] } },
+      join: {
+        timing: { heartbeatMs: 100, electionMinMs: 400, electionMaxMs: 800 },
+        limits: { maxHandlePending },
+      },
+    });
+    this.callMs = 50 + 5 * maxDelayMs;
+    this.codeVersion = upgrades ? 3 : new KvMachine().version;
+    this.workload = workload(this);
+  }
+
+  /** The processes that are alive. */
+  get apps(): App[] {
+    return [...this.#apps.values()].filter((app) => app.isAlive);
+  }
+
+  count(what: string): void {
+    this.counts[what] = (this.counts[what] ?? 0) + 1;
+  }
+
+  report(problem: string): void {
+    if (this.problems.size < 10) this.problems.add(`${Math.round(this.sim.now)} ms: ${problem}`);
+  }
+
+  isCalmSince(time: number): boolean {
+    return this.calmSince <= time;
+  }
+
+  /** Must be called before a fault is injected. */
+  disturb(): void {
+    this.calmSince = Number.POSITIVE_INFINITY;
+  }
+
+  /** Runs a part of a process's program, which must not throw. */
+  spawn(app: App, program: () => Promise<unknown>): void {
+    program().catch((error) => this.report(`the program of ${app.name} threw ${error?.stack ?? error}`));
+  }
+
+  /** Reports a call that has failed although the cluster was calm and its process open. */
+  checkFailure(app: App, what: string, calledAt: number, error: unknown): void {
+    if (app.isOpen && this.isCalmSince(calledAt))
+      this.report(`${what} failed on ${app.name} without a fault: ${error}`);
+  }
+
+  override async boot(...args: Parameters<KvCluster['boot']>): Promise<KvMember> {
+    const member = await super.boot(...args);
+    const app = new App(member, (_, fields) => void this.warnings.push(fields ?? {}));
+    this.#apps.set(member.id, app);
+    this.workload.start(app);
+    return member;
+  }
+
+  /** Kills a process from within its own program. {@link waitFor} restarts it. */
+  crashFromWithin(app: App): void {
+    app.member.process.post(0, 'crash', () => {
+      this.disturb();
+      this.kill(app.member.id);
+      this.sim.schedule(RESTART_MS, 'restart', () => this.#crashed.push(app.member.id));
+    });
+  }
+
+  /** Runs the simulation until `holds` returns true or a problem is found, and reports a timeout. */
+  async waitFor(what: string, holds: () => boolean): Promise<void> {
+    const end = this.sim.now + LIMIT_MS;
+    const isOver = (): boolean => this.problems.size > 0 || holds();
+    while (!isOver()) {
+      if (!(await this.sim.runUntil(() => this.#crashed.length > 0 || isOver(), end - this.sim.now)))
+        this.report(`timed out waiting for ${what}\n${this.show()}`);
+      for (const id of this.#crashed.splice(0)) await this.boot(id);
+    }
+  }
+
+  /** Runs the simulation until the promise has resolved. Returns undefined if a problem was found first. */
+  async resultOf<T>(what: string, promise: Promise<T>): Promise<T | undefined> {
+    let result: { readonly value: T } | undefined;
+    promise.then(
+      (value) => {
+        result = { value };
+      },
+      (error) => this.report(`${what} failed: ${error}`),
+    );
+    await this.waitFor(what, () => result !== undefined);
+    return result?.value;
+  }
+
+  /** Waits until all nodes are connected, run the version that they can, and have had a write acknowledged. The cluster is calm then. */
+  async recover(): Promise<void> {
+    const probe = async (app: App): Promise<void> => {
+      const version = Math.min(...this.apps.map(({ member }) => member.machine.version));
+      const isReady = () => app.member.group.status().bonds.length === 2 && app.version === version;
+      const write = () => app.smalti.cell('probe').set(app.name);
+      while (!isReady() || !(await write().catch(() => null))) await app.sleep(50);
+      app.readyAt = Math.min(app.readyAt, this.sim.now);
+    };
+    await this.waitFor('all processes to start', () => this.apps.length === this.ids.length);
+    await this.resultOf('the cluster to recover', Promise.all(this.apps.map(probe)));
+    this.calmSince = Math.min(this.calmSince, this.sim.now);
+  }
+
+  /** Shuts a process down as `Smalti.close` does. Work that outlasts the timeout runs for `lingerMs` more, and then the process exits. */
+  async close(app: App, timeoutMs: number, lingerMs: number): Promise<void> {
+    const { group, node, id } = app.member;
+    app.closedAt = this.sim.now;
+    app.timesOutAt = this.sim.now + timeoutMs;
+    const closed = app.smalti.close({ timeoutMs }).then(() => {
+      if (!app.hasTimedOut) app.timesOutAt = Number.POSITIVE_INFINITY;
+      this.count(app.hasTimedOut ? 'closes that timed out' : 'closes that drained');
+      this.workload.checkClose?.(app, true);
+    });
+    this.workload.checkClose?.(app, false);
+    await this.resultOf('close()', closed);
+    if (this.sim.now > app.closedAt + timeoutMs + 1_100) this.report('close() outlasted its timeout');
+    if (group.status().role === 'leader')
+      await this.resultOf(
+        'the handover',
+        group.members.transfer().catch(() => this.disturb()),
+      );
+    await this.resultOf('the node to close', node.close());
+    await this.sim.runFor(lingerMs);
+    this.kill(id);
+  }
+
+  /** The first machine that applies an entry passes it on. */
+  #observe(entry: Entry): void {
+    if (entry.index <= this.#lastIndex) return;
+    this.#lastIndex = entry.index;
+    const { now } = this.sim;
+    if (entry.command !== undefined && needsVersion(entry.command) >= 4)
+      this.upgradedAt = Math.min(this.upgradedAt, now);
+    const leadMs = entry.time - now;
+    // The lead also varies with the time that an entry takes to commit, but never above that of the leader's clock.
+    if (leadMs > Math.max(this.#maxLeadMs, this.sim.wallStart) + JUMP_MS) {
+      this.jumpedAt = now;
+      this.calmSince = Math.max(this.calmSince, now);
+    }
+    this.#maxLeadMs = Math.max(this.#maxLeadMs, leadMs);
+    this.workload.observe?.(entry);
+  }
+}

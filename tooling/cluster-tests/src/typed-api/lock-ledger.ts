@@ -1,0 +1,83 @@
+import type { KvCommand, KvResult } from '@smalti/collections';
+import type { Entry } from './app-cluster.ts';
+
+/** A permit, as the log has it. */
+export interface Grant {
+  readonly lock: string;
+  readonly token: number;
+  readonly note: string;
+  /** The end of the lease in group time. */
+  until: number;
+}
+
+export interface LedgerListener {
+  report(problem: string): void;
+  granted(grant: Grant): void;
+  ended(grant: Grant, how: 'released' | 'expired'): void;
+}
+
+/**
+ * Derives the holders of all locks from the log. It checks that by group time no lock has more holders than permits, that fencing tokens
+ * rise, and that a transaction with a token is applied if and only if the token is a holder's.
+ */
+export class LockLedger {
+  readonly #listener: LedgerListener;
+  /** By the id of the holder. */
+  readonly #grants = new Map<string, Grant>();
+  #lastToken = 0;
+
+  constructor(listener: LedgerListener) {
+    this.#listener = listener;
+  }
+
+  holdersOf(lock: string): number {
+    return [...this.#grants.values()].filter((grant) => grant.lock === lock).length;
+  }
+
+  observe({ command, result, time }: Entry): void {
+    for (const [holder, { until }] of this.#grants) if (until <= time) this.#end(holder, 'expired');
+    if (command === undefined || result === undefined) return;
+    if (command.op === 'acquire' || command.op === 'lock') this.#acquired(command, result, time);
+    else if (command.op === 'release' || command.op === 'abandon') this.#end(command.holder, 'released');
+    else if (command.op === 'transaction') this.#written(command, result);
+  }
+
+  #end(holder: string, how: 'released' | 'expired'): void {
+    const grant = this.#grants.get(holder);
+    this.#grants.delete(holder);
+    if (grant !== undefined) this.#listener.ended(grant, how);
+  }
+
+  #acquired(command: Extract<KvCommand, { op: 'acquire' | 'lock' }>, result: KvResult, time: number): void {
+    if (result.kind !== 'integer') return;
+    const { name: lock, holder, permits, ttl, note } = command;
+    const [token, until] = [Number(result.value), time + Number(ttl)];
+    const known = this.#grants.get(holder);
+    if (known !== undefined) {
+      if (known.token !== token) this.#listener.report(`a renewal of ${lock} changed the fencing token`);
+      known.until = until;
+      return;
+    }
+    if (command.op === 'acquire' && command.when === 'held')
+      this.#listener.report(`a renewal revived a lease on ${lock} that had ended`);
+    if (token <= this.#lastToken)
+      this.#listener.report(`fencing token ${token} came after ${this.#lastToken}`);
+    this.#lastToken = Math.max(this.#lastToken, token);
+    const grant = { lock, token, note, until };
+    this.#grants.set(holder, grant);
+    const holders = this.holdersOf(lock);
+    if (holders > permits) this.#listener.report(`the log has ${holders} holders of ${lock}`);
+    this.#listener.granted(grant);
+  }
+
+  #written({ conditions }: Extract<KvCommand, { op: 'transaction' }>, result: KvResult): void {
+    for (const condition of conditions) {
+      if (!('token' in condition)) continue;
+      const isHolder = this.#grants.get(condition.member)?.token === condition.token;
+      if (isHolder !== (result.kind === 'results'))
+        this.#listener.report(
+          `a transaction of ${isHolder ? 'the' : 'a former'} holder returned ${result.kind}`,
+        );
+    }
+  }
+}

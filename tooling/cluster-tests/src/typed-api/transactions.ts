@@ -1,0 +1,97 @@
+import { SmaltiError } from '@smalti/core';
+import { type App, type AppCluster, allOf, type Workload } from './app-cluster.ts';
+
+const ACCOUNTS = ['a', 'b', 'c'];
+/** In a calm cluster the function of a transaction or update runs no more often than this. */
+const MAX_ATTEMPTS = 12;
+const STAMPEDE_CALLS = 200;
+
+/** Every process increments one counter, through `update` and through transactions that also move money between accounts. */
+export class TransactionWorkload implements Workload {
+  readonly troubles = [() => this.#stampede()];
+  readonly #cluster: AppCluster;
+  /** The values of the counter that were acknowledged. */
+  readonly #written = new Set<number>();
+  /** The calls that are in flight, or whose outcome is unknown. */
+  #uncertain = 0;
+  #isQuiet = false;
+
+  constructor(cluster: AppCluster) {
+    this.#cluster = cluster;
+  }
+
+  start(app: App): void {
+    const { random } = this.#cluster.sim;
+    this.#cluster.spawn(app, async () => {
+      for (await app.sleep(0); app.isOpen && !this.#isQuiet; await app.sleep(random.between(0, 2_000)))
+        await this.#wave(app, 1 + random.below(6));
+    });
+  }
+
+  async finish(): Promise<void> {
+    const cluster = this.#cluster;
+    this.#isQuiet = true;
+    await cluster.resultOf('the last calls', Promise.all(cluster.apps.map((app) => this.#wave(app, 1))));
+    const map = cluster.apps[0]?.smalti.map<number>('bank') ?? [];
+    const bank = new Map(await cluster.resultOf('the accounts', allOf(map)));
+    const [count, acknowledged] = [bank.get('count') ?? 0, this.#written.size];
+    if (count < acknowledged || count > acknowledged + this.#uncertain)
+      cluster.report(
+        `the counter is ${count} after ${acknowledged} increments and ${this.#uncertain} uncertain ones`,
+      );
+    if (ACCOUNTS.reduce((sum, name) => sum + (bank.get(name) ?? 0), 0) !== 0)
+      cluster.report('a transfer was applied in part');
+  }
+
+  async #stampede(): Promise<string> {
+    const cluster = this.#cluster;
+    await cluster.recover();
+    const waves = cluster.apps.map((app) => this.#wave(app, STAMPEDE_CALLS));
+    await cluster.resultOf('the stampede', Promise.all(waves));
+    return `each process made ${STAMPEDE_CALLS} contended calls at once`;
+  }
+
+  async #wave(app: App, calls: number): Promise<void> {
+    await Promise.all(Array.from({ length: calls }, () => this.#increment(app)));
+  }
+
+  async #increment(app: App): Promise<void> {
+    const cluster = this.#cluster;
+    const { random, now: calledAt } = cluster.sim;
+    const bank = app.smalti.map<number>('bank');
+    const [from = '', to = ''] = random.shuffle(ACCOUNTS);
+    // Machine version 3 has no fair locks, so a process can starve there.
+    const isFair = app.version >= 4;
+    let [attempts, value] = [0, 0];
+    const next = (count = 0): number => {
+      if (++attempts === MAX_ATTEMPTS + 1 && isFair && cluster.isCalmSince(calledAt))
+        cluster.report(`a contended call of ${app.name} needed more than ${MAX_ATTEMPTS} attempts`);
+      value = count + 1;
+      return value;
+    };
+    this.#uncertain++;
+    try {
+      if (random.chance(0.5)) await bank.update('count', next);
+      else {
+        const { applied } = await app.smalti.transaction(async (tx) => {
+          const read = ['count', from, to].map((key) => tx.on(bank).get(key));
+          const [count, source = 0, target = 0] = await Promise.all(read);
+          tx.on(bank).set('count', next(count));
+          tx.on(bank).set(from, source - 1);
+          tx.on(bank).set(to, target + 1);
+        });
+        if (!applied) cluster.report('a transaction without conditions was not applied');
+      }
+      this.#uncertain--;
+      if (this.#written.has(value)) cluster.report(`two calls wrote the count ${value}`);
+      this.#written.add(value);
+      cluster.count(attempts > 1 ? 'commits after a conflict' : 'commits');
+    } catch (error) {
+      if (!(error instanceof SmaltiError)) throw error;
+      if (error.outcome !== 'unknown') this.#uncertain--;
+      // A burst of the same process may delay a call beyond its timeout.
+      if (isFair && app.backlogUntil < calledAt)
+        cluster.checkFailure(app, 'a contended call', calledAt, error);
+    }
+  }
+}
