@@ -30,6 +30,8 @@ export type Wish =
 /** What `smalti start` tells its nodes. */
 export type ParentMessage =
   | { readonly type: 'rehearsal'; readonly view: RehearsalView }
+  /** The node blocks until a byte arrives on its standard input. This replaces SIGSTOP on Windows. */
+  | { readonly type: 'pause' }
   /** Of the node that is told. */
   | { readonly type: 'cut-off'; readonly isCutOff: boolean }
   | { readonly type: 'write'; readonly isWanted: boolean };

@@ -1,3 +1,4 @@
+import { readSync } from 'node:fs';
 import type { KvNode, KvRehearsal, Misfortune, RehearsalView } from '@smalti/node/internal';
 import { type ParentMessage, tellParent } from './node-messages.ts';
 import { SteadyWrites } from './steady-writes.ts';
@@ -20,6 +21,7 @@ export class ToldRehearsal implements KvRehearsal {
 
   hear(message: ParentMessage): void {
     if (message.type === 'rehearsal') this.view = message.view;
+    else if (message.type === 'pause') blockUntilInput();
     else if (message.type === 'cut-off') this.#node.cutOff(message.isCutOff);
     else if (message.type === 'write') this.#writes.write(message.isWanted);
   }
@@ -30,5 +32,14 @@ export class ToldRehearsal implements KvRehearsal {
 
   write(isWanted: boolean): void {
     tellParent({ type: 'write', isWanted });
+  }
+}
+
+/** Blocks the event loop until the parent process writes a byte to standard input, or exits. */
+function blockUntilInput(): void {
+  try {
+    readSync(0, new Uint8Array(1));
+  } catch {
+    // Windows can report the end of a pipe as an error. The parent is gone, so the node resumes and stops.
   }
 }

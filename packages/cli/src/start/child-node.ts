@@ -35,16 +35,22 @@ export class ChildNode {
   /** It is kept from the others. */
   cutOff = false;
   #failure: string | null = null;
+  /** Windows has no SIGSTOP, and terminates a process at once whichever signal is sent. */
+  readonly #hasSignals = process.platform !== 'win32';
 
   constructor(place: NodePlace, command: readonly string[], listener: NodeListener) {
     this.place = place;
     const log = openSync(place.log, 'a', 0o600);
     try {
       const [program = process.execPath, ...args] = command;
-      this.#process = spawn(program, args, { stdio: ['ignore', log, log, 'ipc'] });
+      this.#process = spawn(program, args, {
+        stdio: [this.#hasSignals ? 'ignore' : 'pipe', log, log, 'ipc'],
+      });
     } finally {
       closeSync(log);
     }
+    // A write fails if the node has just exited, which `ended` reports.
+    this.#process.stdin?.on('error', () => {});
     this.#process.on('message', (message) => {
       if (!isNodeMessage(message)) return;
       if (message.type === 'strike' || message.type === 'write') listener.wished(message);
@@ -80,10 +86,20 @@ export class ChildNode {
     if (this.alive && this.#process.connected) this.#process.send(message, () => {});
   }
 
-  /** Stops its process, or lets it go on. */
+  /** Asks the node to shut down cleanly, even if it is paused. */
+  stop(): void {
+    if (this.#hasSignals) this.kill('SIGINT');
+    else if (this.#process.connected) this.#process.disconnect();
+    this.pause(false);
+  }
+
+  /** Suspends or resumes the process. Without signals, the node blocks until a byte arrives on its standard input. */
   pause(isPaused: boolean): void {
-    this.kill(isPaused ? 'SIGSTOP' : 'SIGCONT');
+    if (isPaused === this.paused) return;
     this.paused = isPaused;
+    if (this.#hasSignals) this.kill(isPaused ? 'SIGSTOP' : 'SIGCONT');
+    else if (isPaused) this.tell({ type: 'pause' });
+    else this.#process.stdin?.write('\n');
   }
 
   #hear(message: Exclude<NodeMessage, Wish | { readonly type: 'stage' }>): void {

@@ -75,10 +75,7 @@ export class Cluster {
     this.#stopping = true;
     this.#showStage();
     this.#say('stopping');
-    for (const node of this.#nodes) {
-      node.kill('SIGINT');
-      if (node.paused) node.pause(false);
-    }
+    for (const node of this.#nodes) node.stop();
     const late = setTimeout(() => {
       for (const node of this.#nodes) node.kill('SIGKILL');
     }, GRACE_MS);

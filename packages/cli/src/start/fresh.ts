@@ -1,6 +1,7 @@
 import { lstat, readdir, rmdir, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { CHECKPOINTS, lockDirectory, NODE_LOCK, type Release } from '@smalti/node/internal';
+import { retryFileCall } from '@smalti/platform-node';
 import { FileName, logName, nodeId } from './layout.ts';
 import type { Marker } from './marker.ts';
 
@@ -12,6 +13,8 @@ const NODE_FILES = new RegExp(`${LOG_FILES.source}|^audit\\.jsonl(?:\\.new)?$`);
 /** Names that the store of its checkpoints gives its files. */
 const CHECKPOINT_FILES =
   /^(?:pack-\d{10}|manifest-\d{16}|manifest\.new|identity|identity\.new|lock|\.smalti-lock.*)$/;
+/** The lock keeps this file open, and Windows cannot delete an open file, so it is removed after the lock is released. */
+const HELD_LOCK_FILE = `.smalti-${NODE_LOCK}`;
 
 /**
  * Removes what `start` and its nodes made, by name, and nothing else: what others put there stays, and links are not
@@ -21,27 +24,12 @@ const CHECKPOINT_FILES =
  */
 export async function removeMade(directory: string, { nodes }: Marker): Promise<string[]> {
   const ids = Array.from({ length: nodes }, (_, at) => nodeId(at + 1));
-  const held: Release[] = [];
-  try {
-    for (const id of ids) {
-      const folder = join(directory, id);
-      if (await isFolder(folder)) held.push(await lockDirectory(folder, NODE_LOCK, 'a node'));
-    }
-    return await removeAll(directory, ids);
-  } finally {
-    for (const release of held) await release();
-  }
-}
-
-async function removeAll(directory: string, ids: readonly string[]): Promise<string[]> {
-  const kept: string[] = [];
+  const kept = await whileLocked(directory, ids, () => removeNodeData(directory, ids));
   for (const id of ids) {
-    const inside = join(id, CHECKPOINTS);
-    for (const name of await removeStore(join(directory, inside), CHECKPOINT_FILES))
-      kept.push(join(inside, name));
-    for (const name of await removeStore(join(directory, id), NODE_FILES)) {
-      // What is left in there was told.
-      if (name !== CHECKPOINTS) kept.push(join(id, name));
+    const folder = join(directory, id);
+    if (await isFolder(folder)) {
+      await removeFile(join(folder, HELD_LOCK_FILE));
+      await removeIfEmpty(folder);
     }
     await removeFile(join(directory, logName(id)));
   }
@@ -52,21 +40,55 @@ async function removeAll(directory: string, ids: readonly string[]): Promise<str
   return kept;
 }
 
+/** Runs `work` while it holds the locks of the nodes' directories. */
+async function whileLocked<T>(directory: string, ids: readonly string[], work: () => Promise<T>): Promise<T> {
+  const held: Release[] = [];
+  try {
+    for (const id of ids) {
+      const folder = join(directory, id);
+      if (await isFolder(folder)) held.push(await lockDirectory(folder, NODE_LOCK, 'a node'));
+    }
+    return await work();
+  } finally {
+    for (const release of held) await release();
+  }
+}
+
+/** Removes the logs and checkpoints of the nodes, and returns the paths of other files in their directories. */
+async function removeNodeData(directory: string, ids: readonly string[]): Promise<string[]> {
+  const kept: string[] = [];
+  for (const id of ids) {
+    const inside = join(id, CHECKPOINTS);
+    for (const name of await removeStore(join(directory, inside), CHECKPOINT_FILES))
+      kept.push(join(inside, name));
+    for (const name of await removeStore(join(directory, id), NODE_FILES, HELD_LOCK_FILE)) {
+      // The files that remain among the checkpoints are listed already.
+      if (name !== CHECKPOINTS) kept.push(join(id, name));
+    }
+  }
+  return kept;
+}
+
+async function removeIfEmpty(folder: string): Promise<void> {
+  if ((await readdir(folder)).length === 0) await retryFileCall(() => rmdir(folder));
+}
+
 async function isFolder(path: string): Promise<boolean> {
   return (await lstat(path).catch(() => null))?.isDirectory() ?? false;
 }
 
-/** Gives the names of what is not the store's. */
-async function removeStore(directory: string, files: RegExp): Promise<string[]> {
+/** Removes the files of a store, except `held`, and returns the names that are not the store's. */
+async function removeStore(directory: string, files: RegExp, held?: string): Promise<string[]> {
   const found = await lstat(directory).catch(() => null);
   if (found === null) return [];
   if (!found.isDirectory()) return ['.'];
   const kept: string[] = [];
   for (const name of await readdir(directory)) {
+    if (name === held) continue;
     if (files.test(name) && (await removeFile(join(directory, name)))) continue;
     kept.push(name);
   }
-  if (kept.length === 0) await rmdir(directory);
+  await removeIfEmpty(directory);
   return kept;
 }
 
@@ -75,6 +97,6 @@ async function removeFile(path: string): Promise<boolean> {
   const found = await lstat(path).catch(() => null);
   if (found === null) return true;
   if (!found.isFile()) return false;
-  await unlink(path);
+  await retryFileCall(() => unlink(path));
   return true;
 }

@@ -25,6 +25,8 @@ function lasting(descriptor: 1 | 2): LogOutput {
 }
 
 function isSameFile(): boolean {
+  // On Windows, fstat can fail for an inherited handle, and consoles and pipes have no reliable file id.
+  if (process.platform === 'win32') return false;
   const [out, error] = [fstatSync(1), fstatSync(2)];
   return out.dev === error.dev && out.ino === error.ino;
 }

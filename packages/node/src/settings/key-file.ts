@@ -108,6 +108,8 @@ function linesOf(text: string): readonly string[] {
 
 /** Where a file is another's, as a secret in a container is root's, its group is what lets this process read it. */
 function isExposed({ mode, uid }: Stats): boolean {
+  // Windows controls access with ACLs, and reports every file as readable by all.
+  if (process.platform === 'win32') return false;
   const isOwn = uid === process.getuid?.();
   return (mode & (isOwn ? 0o077 : 0o037)) !== 0;
 }

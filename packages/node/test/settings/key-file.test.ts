@@ -1,4 +1,4 @@
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
@@ -22,4 +22,12 @@ it('a key file is exposed if others can read it: its group counts, but not where
   // As Kubernetes mounts a secret for a process that is not root.
   vi.spyOn(process, 'getuid').mockReturnValue((process.getuid?.() ?? 0) + 1);
   expect([0o440, 0o460, 0o444].map(exposed)).toEqual([false, true, true]);
+});
+
+it('a key file is never exposed on Windows, which reports mode 666 for every file', () => {
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(file, 'k'.repeat(32));
+  chmodSync(file, 0o666);
+  vi.spyOn(process, 'platform', 'get').mockReturnValue('win32');
+  expect(readKeyFile(file).exposed).toBe(false);
 });
