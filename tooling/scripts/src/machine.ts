@@ -10,6 +10,23 @@ const paths = (process.env.PATH ?? '').split(delimiter).filter((path) => !path.i
 
 const BUFFER = { encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 } as const;
 
+const NPM_NETWORK_SETTINGS = ['registry', 'proxy', 'https-proxy', 'noproxy', 'ca', 'cafile'];
+const NETWORK_VARIABLES = [
+  /^(https?|all|no)_proxy$/i,
+  /^(NODE_EXTRA_CA_CERTS|NODE_USE_SYSTEM_CA|SSL_CERT_(FILE|DIR)|GIT_SSL_CA(INFO|PATH)|COREPACK_NPM_REGISTRY)$/,
+  new RegExp(`^npm_config_(${NPM_NETWORK_SETTINGS.join('|').replaceAll('-', '[-_]')})$`, 'i'),
+];
+
+/** Returns the registry, proxy and CA variables of `env`. A user who needs them needs them on a fresh machine too. */
+function networkEnv(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const isNetwork = (name: string) => NETWORK_VARIABLES.some((pattern) => pattern.test(name));
+  // npm reads its variables in either case. One spelling lets a script override them.
+  const spell = (name: string) => (/^npm_/i.test(name) ? name.toLowerCase().replaceAll('-', '_') : name);
+  return Object.fromEntries(
+    Object.entries(env).flatMap(([name, value]) => (isNetwork(name) ? [[spell(name), value]] : [])),
+  );
+}
+
 /** A machine with some Node.js, npm and git, and an empty home. */
 export class Machine implements Disposable {
   /** An empty folder, which holds whatever is tried. */
@@ -22,11 +39,18 @@ export class Machine implements Disposable {
     this.place = mkdtempSync(join(tmpdir(), `smalti-${name}-`));
     const home = join(this.place, 'home');
     mkdirSync(home);
-    const own = { PATH: paths.join(delimiter), TERM: process.env.TERM ?? 'dumb' };
-    // Whoever is behind a mirror or a proxy is there on a fresh machine too.
-    const registry = ['registry', 'cafile', 'https-proxy'].flatMap((setting) => {
-      const value = this.must('npm', ['config', 'get', setting], { ...own, HOME: process.env.HOME });
-      return value === 'null' || value === '' ? [] : [[`npm_config_${setting.replace('-', '_')}`, value]];
+    const own = { PATH: paths.join(delimiter), TERM: process.env.TERM ?? 'dumb', ...networkEnv(process.env) };
+    // The empty home has no .npmrc, so its network settings become variables.
+    const configured = JSON.parse(
+      this.must('npm', ['config', 'list', '--json'], {
+        ...own,
+        HOME: process.env.HOME,
+        npm_config_userconfig: process.env.npm_config_userconfig,
+      }),
+    );
+    const registry = NPM_NETWORK_SETTINGS.flatMap((setting) => {
+      const value = [configured[setting] ?? []].flat().join(setting === 'ca' ? '\n\n' : ',');
+      return value === '' ? [] : [[`npm_config_${setting.replace('-', '_')}`, value]];
     });
     // npm has nothing to say of its own, and asks nobody for it.
     const quiet = {

@@ -26,7 +26,7 @@ const tarballs = await packFolders(machine, folders, join(root, '.release'));
 console.log(`${tarballs.length} packages are in .release`);
 
 const names = new Set(folders.map(nameIn));
-const managers = withPath(installManagers(machine), dirname(process.execPath));
+const managers = withPath(installManagers(machine, ['pnpm@10', 'yarn@1']), dirname(process.execPath));
 await using registry = await LocalRegistry.start(machine.env.npm_config_registry ?? '', (name) =>
   names.has(name),
 );

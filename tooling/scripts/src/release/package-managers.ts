@@ -1,4 +1,4 @@
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Machine, withPath } from '../machine.ts';
 
@@ -10,11 +10,10 @@ export const ADD = {
 } as const;
 export type PackageManager = keyof typeof ADD;
 
-/** Installs the package managers that do not come with Node.js, and gives the environment in which they are found. */
-export function installManagers(machine: Machine): NodeJS.ProcessEnv {
-  const folder = join(machine.place, 'managers');
-  mkdirSync(folder);
-  machine.must('npm', ['install', '--silent', '--prefix', folder, 'pnpm@10', 'yarn@1']);
+/** Installs package managers, such as `pnpm@10`, and returns an environment that finds them first. */
+export function installManagers(machine: Machine, packages: readonly string[]): NodeJS.ProcessEnv {
+  const folder = mkdtempSync(join(machine.place, 'managers-'));
+  machine.must('npm', ['install', '--silent', '--prefix', folder, ...packages]);
   return withPath(machine.env, join(folder, 'node_modules', '.bin'));
 }
 

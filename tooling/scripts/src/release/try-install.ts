@@ -1,77 +1,114 @@
 /**
- * Tries what people do who have no registry to install Smalti from: they install it from git, and from the tarball that
- * `npm pack` makes of this repository. What is committed here is tried, with npm and pnpm, on the oldest Node.js that the
- * packages support and on the one that scripts run on: the program of the README, and the command `smalti`.
+ * Installs the committed state of this repository with each supported package manager, as the README and the manual
+ * describe: from git, or from the tarball that `npm pack` builds. Each installation must run the README's program and
+ * `smalti start`.
  *
- * npm and pnpm work at the same time, each on one installation after the other.
- *
- * Usage: node run.js release/try-install [--base-port 17000] [--node 22,24]
+ * Usage: node run.js release/try-install [--base-port 17000] [--only yarn]
  */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { Machine, withPath } from '../machine.ts';
 import { tryStart } from '../try-start.ts';
 import { root } from '../turbo.ts';
-import { installIn, installManagers } from './package-managers.ts';
+import { installManagers, type PackageManager } from './package-managers.ts';
 import { tryProgram } from './try-program.ts';
+
+interface Installation {
+  readonly manager: PackageManager;
+  /** The package that provides the manager. */
+  readonly provider: string;
+  readonly from: 'git' | 'tarball';
+  /** One of the pinned versions of Node.js. */
+  readonly node: 22 | 24;
+}
+
+const INSTALLATIONS: readonly Installation[] = [
+  { manager: 'npm', provider: 'npm@10', from: 'git', node: 22 },
+  { manager: 'npm', provider: 'npm@11', from: 'git', node: 24 },
+  { manager: 'npm', provider: 'npm@12', from: 'git', node: 24 },
+  { manager: 'npm', provider: 'npm@12', from: 'tarball', node: 22 },
+  { manager: 'pnpm', provider: 'pnpm@10', from: 'git', node: 24 },
+  { manager: 'pnpm', provider: 'pnpm@10', from: 'tarball', node: 22 },
+  { manager: 'pnpm', provider: 'pnpm@12', from: 'tarball', node: 24 },
+  { manager: 'yarn', provider: 'yarn@1', from: 'tarball', node: 22 },
+  { manager: 'yarn', provider: '@yarnpkg/cli-dist@4', from: 'tarball', node: 24 },
+];
 
 const { values } = parseArgs({
   options: {
     'base-port': { type: 'string', default: '17000' },
-    node: { type: 'string', default: '22,24' },
+    /** Selects the installations whose provider contains this text. */
+    only: { type: 'string', default: '' },
   },
 });
 
 using machine = new Machine('try-install');
-const managers = installManagers(machine);
-const nodes = values.node.split(',').map((version) => {
-  const program = join(root, 'tooling', `node-${version}`, 'node_modules', '.bin', 'node');
-  return dirname(machine.must(program, ['-p', 'process.execPath']));
-});
-
 const repository = join(machine.place, 'smalti.git');
 machine.must('git', ['clone', '--quiet', '--bare', root, repository]);
-const commit = machine.must('git', ['-C', repository, 'rev-parse', 'HEAD']);
-const git = `git+file://${repository}`;
-// pnpm builds what comes from git only if it is told to.
-const allowed = [`--allow-build=smalti@${git}#${commit}`, git];
+const gitUrl = `git+${pathToFileURL(repository)}`;
+let tarball: string | undefined;
 
-const clone = join(machine.place, 'smalti');
-machine.must('git', ['clone', '--quiet', repository, clone]);
-// To pack it compiles it.
-machine.must('npm', ['install', '--silent', '--ignore-scripts'], machine.env, clone);
-const tarball = join(
-  clone,
-  machine.must('npm', ['pack', '--silent'], machine.env, clone).split('\n').at(-1) ?? '',
-);
-
-const packages = {
-  npm: { git: [git], tarball: [tarball] },
-  pnpm: { git: allowed, tarball: [tarball] },
-} as const;
-
-async function tryManager(manager: 'npm' | 'pnpm', basePort: number): Promise<void> {
-  for (const node of nodes) {
-    const env = withPath(managers, node);
-    const version = machine.must('node', ['--version'], env);
-    for (const from of ['git', 'tarball'] as const) {
-      const name = `${version}-${manager}-${from}`;
-      try {
-        const cwd = await installIn(machine, name, manager, packages[manager][from], env);
-        await tryProgram(cwd, env);
-        const command = join(cwd, 'node_modules', '.bin', 'smalti');
-        const args = ['start', '--base-port', `${basePort}`];
-        const started = await tryStart({ command, args, cwd, env, basePort, log: join(cwd, 'start.log') });
-        console.log(`${name}: the program of the README runs; smalti ${started}`);
-      } catch (error) {
-        machine.keep = true;
-        console.log(`${name}: FAILED, ${(error as Error).message}`);
-      }
-    }
-  }
+/** Returns the arguments of the first line of a document that runs `npm <verb>` on a git URL, with this repository's URL. */
+function documentedArgs(document: string, verb: string): string[] {
+  const text = readFileSync(join(root, document), 'utf8');
+  const args = new RegExp(`^npm (${verb} .*)git\\+file:\\S+$`, 'm').exec(text)?.[1];
+  if (args === undefined) throw new Error(`${document} shows no "npm ${verb}" of a git URL`);
+  return [...args.trim().split(' '), gitUrl];
 }
 
-const basePort = Number(values['base-port']);
-await Promise.all([tryManager('npm', basePort), tryManager('pnpm', basePort + 10)]);
-if (machine.keep) console.log(`all of it is in ${machine.place}`);
+function environmentOf({ provider, node }: Pick<Installation, 'provider' | 'node'>): NodeJS.ProcessEnv {
+  const program = join(root, 'tooling', `node-${node}`, 'node_modules', '.bin', 'node');
+  const env = withPath(
+    installManagers(machine, [provider]),
+    dirname(machine.must(program, ['-p', 'process.execPath'])),
+  );
+  // Yarn 4 reads no settings of npm, and by default creates no node_modules for plain `node` to search.
+  return { ...env, YARN_NPM_REGISTRY_SERVER: env.npm_config_registry, YARN_NODE_LINKER: 'node-modules' };
+}
+
+function buildTarball(): string {
+  const env = environmentOf({ provider: 'npm@12', node: 24 });
+  const output = machine.must('npm', documentedArgs('docs/manual.md', 'pack'), env);
+  return output.split('\n').at(-1) ?? '';
+}
+
+function installArgs({ manager, from }: Installation): string[] {
+  if (from === 'tarball') {
+    tarball ??= buildTarball();
+    return [manager === 'npm' ? 'install' : 'add', `../${tarball}`];
+  }
+  if (manager === 'npm') return documentedArgs('README.md', 'install');
+  // pnpm builds a git dependency only if that is allowed.
+  const commit = machine.must('git', ['-C', repository, 'rev-parse', 'HEAD']);
+  return ['add', `--allow-build=smalti@${gitUrl}#${commit}`, gitUrl];
+}
+
+async function tryInstallation(installation: Installation, cwd: string): Promise<string> {
+  const { manager } = installation;
+  const env = environmentOf(installation);
+  mkdirSync(cwd);
+  writeFileSync(join(cwd, 'package.json'), '{ "private": true }\n');
+  await machine.run(manager, installArgs(installation), env, cwd);
+  await tryProgram(cwd, env);
+  const basePort = Number(values['base-port']);
+  const command = join(cwd, 'node_modules', '.bin', 'smalti');
+  const args = ['start', '--base-port', `${basePort}`];
+  const started = await tryStart({ command, args, cwd, env, basePort, log: join(cwd, 'start.log') });
+  return `version ${machine.must(manager, ['--version'], env, cwd)} installs; the README's program runs; smalti ${started}`;
+}
+
+for (const [index, installation] of INSTALLATIONS.entries()) {
+  const { provider, from, node } = installation;
+  if (!provider.includes(values.only)) continue;
+  const name = `${provider}, from ${from}, on Node.js ${node}`;
+  try {
+    console.log(`${name}: ${await tryInstallation(installation, join(machine.place, `project-${index}`))}`);
+  } catch (error) {
+    machine.keep = true;
+    console.log(`${name}: FAILED, ${(error as Error).message}`);
+  }
+}
+if (machine.keep) console.log(`the files are in ${machine.place}`);
 process.exitCode = machine.keep ? 1 : 0;
