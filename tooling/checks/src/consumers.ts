@@ -15,7 +15,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { Package, Violation } from './repository.ts';
+import { type Package, TSC, type Violation } from './repository.ts';
 
 /** Where a consumer's compiler has the types of its host from: the library `dom`, or `@types/node`. */
 export type Host = 'DOM' | 'Node.js';
@@ -83,7 +83,7 @@ function entriesOf({ name, exports }: Package['manifest']): string[] {
 }
 
 function compile(scratch: string, published: readonly Package[]): Violation[] {
-  const tsc = spawnSync('tsc', ['-p', scratch, '--pretty', 'false'], {
+  const tsc = spawnSync(process.execPath, [TSC, '-p', scratch, '--pretty', 'false'], {
     cwd: packageFolder,
     encoding: 'utf8',
   });

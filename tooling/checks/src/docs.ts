@@ -6,7 +6,7 @@ import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { SourceFile, Violation } from './repository.ts';
+import { type SourceFile, TSC, type Violation } from './repository.ts';
 
 export interface Block {
   /** What stands behind the backquotes. */
@@ -115,7 +115,7 @@ function writeExample(scratch: string, example: Example, index: number): string 
 function typeCheck(scratch: string, examples: readonly Example[], files: readonly string[]): Violation[] {
   const config = { extends: '@smalti/tsconfig/typecheck.json', include: ['*.ts'] };
   writeFileSync(join(scratch, 'tsconfig.json'), JSON.stringify(config));
-  const tsc = spawn('tsc', ['-p', scratch, '--pretty', 'false'], packageFolder);
+  const tsc = spawn(process.execPath, [TSC, '-p', scratch, '--pretty', 'false'], packageFolder);
   if (tsc.status === 0) return [];
 
   const violations: Violation[] = [];

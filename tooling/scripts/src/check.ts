@@ -8,7 +8,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type Package, packageOf, readRepository, type TouchedTest, touchedTests } from '@smalti/checks';
-import { root, run, turbo } from './turbo.ts';
+import { lint, root, run, turbo } from './turbo.ts';
 
 const LIMIT_MS = 110_000;
 /** What a file of tests takes that was never run here, and what each package takes besides its tests. */
@@ -38,7 +38,7 @@ function check(): boolean {
     '--continue=dependencies-successful',
   ];
   const isSound = [
-    step('lint', run('biome', ['check', '--error-on-warnings'], { output: 'inherit' })),
+    step('lint', lint()),
     step('rules', run(process.execPath, ['tooling/checks/src/main.ts'], { output: 'inherit' })),
     step('types', turbo(['run', 'build', 'typecheck', ...filters], { output: 'inherit' })),
   ].every(Boolean);

@@ -11,7 +11,9 @@ import { fileURLToPath } from 'node:url';
 const modules = fileURLToPath(new URL('../../../node_modules', import.meta.url));
 const installed = existsSync(join(modules, '.bin', 'turbo')) && Boolean(process.features.typescript);
 // Turborepo runs the scripts of packages by it.
-const hasPnpm = (process.env.PATH ?? '').split(delimiter).some((folder) => existsSync(join(folder, 'pnpm')));
+const hasPnpm = (process.env.PATH ?? '')
+  .split(delimiter)
+  .some((folder) => ['pnpm', 'pnpm.cmd', 'pnpm.exe'].some((name) => existsSync(join(folder, name))));
 const [node, , script, ...args] = process.argv;
 
 if (installed && hasPnpm) {

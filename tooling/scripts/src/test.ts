@@ -7,7 +7,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { add, type Counts, countReport, failuresOf, summaryLine } from './report.ts';
 import { reportName, testedPackages } from './tested-packages.ts';
-import { root, run, turbo, turboBeside } from './turbo.ts';
+import { lint, root, turbo, turboBeside } from './turbo.ts';
 
 /** Tests of real processes and real time: they run last and one at a time, so that the others do not starve them. */
 const timed = [
@@ -23,7 +23,7 @@ const task = (name: string) => ['run', name, '--continue=dependencies-successful
 const steps: { readonly name: string; readonly run: () => { readonly status: number | null } }[] = [
   { name: 'build', run: () => turbo([...task('build'), '--output-logs=errors-only'], checking) },
   { name: 'typecheck', run: () => turbo([...task('typecheck'), '--output-logs=errors-only'], checking) },
-  { name: 'lint', run: () => run('biome', ['check', '--error-on-warnings'], checking) },
+  { name: 'lint', run: lint },
 ];
 /** Which packages are tested in a step, and which of their tests: see the Vitest settings of the house. */
 interface TestStep {

@@ -10,6 +10,10 @@ import type { Readable } from 'node:stream';
 /** The root of the repository. */
 export const root = join(import.meta.dirname, '..', '..', '..');
 
+// The tools run as scripts of Node.js: on Windows their commands are `.cmd` files, which only a shell can start.
+const TURBO = join(root, 'node_modules/turbo/bin/turbo');
+const BIOME = join(root, 'node_modules/@biomejs/biome/bin/biome');
+
 const quiet = { TURBO_TELEMETRY_DISABLED: '1', TURBO_NO_UPDATE_NOTIFIER: '1' };
 
 export interface CommandOptions {
@@ -35,23 +39,25 @@ export function run(
     env: { ...process.env, ...options.env },
     killSignal: 'SIGINT',
     maxBuffer: 256 * 1024 * 1024,
-    shell: process.platform === 'win32',
     stdio: ['ignore', options.output, options.output],
     ...(options.timeoutMs === undefined ? {} : { timeout: options.timeoutMs }),
   });
 }
 
+export function lint(): SpawnSyncReturns<string> {
+  return run(process.execPath, [BIOME, 'check', '--error-on-warnings'], { output: 'inherit' });
+}
+
 export function turbo(args: readonly string[], options: CommandOptions): SpawnSyncReturns<string> {
-  return run('turbo', args, { ...options, env: { ...quiet, ...options.env } });
+  return run(process.execPath, [TURBO, ...args], { ...options, env: { ...quiet, ...options.env } });
 }
 
 /** Runs Turborepo to its end while others run, to the same terminal. @returns its exit code. */
 export function turboBeside(args: readonly string[], env: Record<string, string>): Promise<number | null> {
   const all = { ...process.env, ...quiet, ...env };
-  const child = spawn('turbo', args, {
+  const child = spawn(process.execPath, [TURBO, ...args], {
     cwd: root,
     env: all,
-    shell: process.platform === 'win32',
     stdio: ['ignore', 'inherit', 'inherit'],
   });
   return new Promise((resolve) => {
@@ -63,7 +69,7 @@ export function turboBeside(args: readonly string[], env: Record<string, string>
 /** Runs Turborepo while this process goes on. */
 export function startTurbo(args: readonly string[]): ChildProcessByStdio<null, Readable, null> {
   const env = { ...process.env, ...quiet };
-  return spawn('turbo', args, { cwd: root, env, stdio: ['ignore', 'pipe', 'ignore'] });
+  return spawn(process.execPath, [TURBO, ...args], { cwd: root, env, stdio: ['ignore', 'pipe', 'ignore'] });
 }
 
 if (import.meta.main) {

@@ -7,7 +7,9 @@ import { type MemberCase, memberCases, titleOf } from './support/member-cases.ts
  * The whole of it takes the better part of an hour: `pnpm --filter @smalti/raft members:exhaustive`, with so many nodes
  * as SMALTI_MEMBERS says. The test command tries every change, and one crash in so many.
  */
-const whole = process.env.SMALTI_MEMBERS === undefined ? null : Number(process.env.SMALTI_MEMBERS);
+const isExhaustive = process.env.npm_lifecycle_event === 'members:exhaustive';
+const members = process.env.SMALTI_MEMBERS ?? (isExhaustive ? '4' : undefined);
+const whole = members === undefined ? null : Number(members);
 const NODES = whole ?? 3;
 const ONE_IN = whole === null ? often(23, 7) : 1;
 
