@@ -14,7 +14,7 @@ import { layoutOf, type NodePlace } from '../../src/start/layout.ts';
 function refuseOpenFiles(scanned: Set<string>): void {
   for (const name of ['unlink', 'rmdir'] as const) {
     const remove = promises[name];
-    vi.spyOn(promises, name).mockImplementation(async (target) => {
+    vi.spyOn(promises, name).mockImplementation(async (target: unknown) => {
       const path = String(target);
       // The holder writes the file `lock`, and removes it when it releases `.smalti-lock`.
       const isHeld = basename(path) === '.smalti-lock' && existsSync(join(dirname(path), 'lock'));

@@ -5,7 +5,7 @@
  *
  * Usage: node run.js release/try-install [--base-port 17000] [--only yarn]
  */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -39,7 +39,7 @@ const INSTALLATIONS: readonly Installation[] = [
 const { values } = parseArgs({
   options: {
     'base-port': { type: 'string', default: '17000' },
-    /** Selects the installations whose provider contains this text. */
+    /** Selects the installations whose name matches this regular expression. */
     only: { type: 'string', default: '' },
   },
 });
@@ -52,7 +52,7 @@ let tarball: string | undefined;
 
 /** Returns the arguments of the first line of a document that runs `npm <verb>` on a git URL, with this repository's URL. */
 function documentedArgs(document: string, verb: string): string[] {
-  const text = readFileSync(join(root, document), 'utf8');
+  const text = machine.must('git', ['-C', repository, 'show', `HEAD:${document}`]);
   const args = new RegExp(`^npm (${verb} .*)git\\+file:\\S+$`, 'm').exec(text)?.[1];
   if (args === undefined) throw new Error(`${document} shows no "npm ${verb}" of a git URL`);
   return [...args.trim().split(' '), gitUrl];
@@ -101,8 +101,8 @@ async function tryInstallation(installation: Installation, cwd: string): Promise
 
 for (const [index, installation] of INSTALLATIONS.entries()) {
   const { provider, from, node } = installation;
-  if (!provider.includes(values.only)) continue;
   const name = `${provider}, from ${from}, on Node.js ${node}`;
+  if (!new RegExp(values.only).test(name)) continue;
   try {
     console.log(`${name}: ${await tryInstallation(installation, join(machine.place, `project-${index}`))}`);
   } catch (error) {
