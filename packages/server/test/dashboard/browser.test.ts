@@ -191,7 +191,7 @@ describe('user data in the dashboard', () => {
     expect(nameOf(latin1Of(key))).toBe(shown);
   });
 
-  it.each(['a\r\nb\r\n', 'a\rb', 'a\nb', 'a\r\nb\nc\r', '\ufeffa\r\n\u240d\nb'])(
+  it.each(['a\r\nb\r\n', 'a\rb', 'a\nb', 'a\r\nb\nc\r', '\ufeffa\r\n\u21b5\nb'])(
     'edits %j without changing other bytes',
     (value) => {
       const draft = draftOf(textOf(latin1Of(value)) ?? '');

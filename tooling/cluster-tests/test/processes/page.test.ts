@@ -56,6 +56,7 @@ describe.skipIf(CHROMIUM === undefined)('the page of a node', () => {
     const leader = await textOf(page.locator('[data-condition="leads"] h3'));
     const struck = leader === 'n1' ? 'n3' : leader;
     expect(await barriersIn(page)).toEqual([]);
+    await editValues(hand, place.http(1));
     if (isThorough) await underLoad(hand);
 
     await strike(hand, 'Kill', struck);
@@ -76,6 +77,28 @@ describe.skipIf(CHROMIUM === undefined)('the page of a node', () => {
     expect(browser.complaints).toEqual([]);
   });
 });
+
+/** Appends a line to two values in turn, and expects every other byte to stay. */
+async function editValues(hand: PageHand, address: string): Promise<void> {
+  const { page } = hand;
+  const values = [
+    ['windows', 'a\r\nb', '\r\n!'],
+    ['mixed', '\ufeffa\r\nb\nc\r', '\n!'],
+  ] as const;
+  for (const [key, body] of values) await fetch(`http://${address}/kv/${key}`, { method: 'PUT', body });
+  await page.getByRole('link', { name: 'Data' }).click();
+  for (const [key, value, added] of values) {
+    await page.getByRole('button', { name: new RegExp(`^${key}`) }).click();
+    await hand.press(`Change ${key}`);
+    await page.locator('textarea').press('Control+End');
+    await page.keyboard.type('\n!');
+    await hand.answer('Write it');
+    await page.getByRole('dialog').waitFor({ state: 'hidden' });
+    const stored = await (await fetch(`http://${address}/kv/${key}`)).arrayBuffer();
+    expect(Buffer.from(stored).toString()).toBe(value + added);
+  }
+  await page.getByRole('link', { name: 'Cluster' }).click();
+}
 
 async function underLoad(hand: PageHand): Promise<void> {
   const { page } = hand;

@@ -51,8 +51,8 @@ export function draftOf(text: string): Draft {
       restore: (edited) => edited.replaceAll('\n', ending),
     };
   }
-  // U+240D is the symbol for a carriage return.
-  let code = 0x240d;
+  // U+21B5 is the return arrow. Many fonts lack the control picture U+240D.
+  let code = 0x21b5;
   while (text.includes(String.fromCodePoint(code))) code++;
   const marker = String.fromCodePoint(code);
   return {

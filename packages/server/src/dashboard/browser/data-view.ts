@@ -63,9 +63,11 @@ function lineOf(summary: KeySummary): HTMLElement {
 async function showContent(key: string): Promise<void> {
   shown = key;
   byId('content-value').replaceChildren();
+  showDeeds(byId('content-deeds'), [], '');
   byId('content').hidden = false;
   say(byId('content-title'), nameOf(key));
   const content = await addEntries(key, null);
+  if (shown !== key) return;
   byId('content-title').focus();
   showDeeds(byId('content-deeds'), knownToken() === null ? [] : deedsOf(content), nameOf(key));
 }
@@ -73,6 +75,8 @@ async function showContent(key: string): Promise<void> {
 async function addEntries(key: string, from: string | null): Promise<KeyContent> {
   const rest = from === null ? '' : `&from=${percentOf(from)}`;
   const content = await ask<KeyContent>(`page/key?key=${percentOf(key)}${rest}`);
+  // Another key was opened while this one was loading.
+  if (shown !== key) return content;
   const { type, value, entries, expiresMs } = content;
   const expiry = expiresMs === null ? 'never expires' : `expires in ${duration(expiresMs)}`;
   say(byId('content-facts'), `${named(type)}, ${sizeOf(content)}, ${expiry}`);

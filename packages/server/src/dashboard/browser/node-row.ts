@@ -94,7 +94,7 @@ export class NodeRow {
 
 /** Buttons stay as they are while they say the same: one of them may have the focus. */
 export function showDeeds(place: HTMLElement, deeds: readonly Deed[], about: string): void {
-  const words = deeds.map(({ label }) => label).join('|');
+  const words = [about, ...deeds.map(({ label }) => label)].join('|');
   const acts = new Map(deeds.map(({ label, act }) => [label, act]));
   latest.set(place, acts);
   if (place.dataset.words === words) return;
