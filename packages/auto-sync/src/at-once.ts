@@ -1,7 +1,7 @@
 /**
- * The value that a method of a way to catch up gave.
+ * Checks that a strategy's method returned synchronously, and passes its value through.
  *
- * @throws TypeError for a promise. Nobody waits for it, and its rejection must not end the process.
+ * @throws TypeError if the value is a promise. Its rejection is swallowed, so that it cannot crash the process.
  */
 export function atOnce<T>(value: T): T {
   if (typeof (value as { readonly then?: unknown } | null | undefined)?.then !== 'function') return value;

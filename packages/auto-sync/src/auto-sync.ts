@@ -3,21 +3,21 @@ import { type AnyStrategy, type ChildMessage, childCodec, type Machine } from '.
 import { AutoSyncProvider } from './provider.ts';
 import { AutoSyncSession } from './session.ts';
 
-/** What can be tuned. Nobody's identity: nodes of a group may differ. */
+/** The options of `autoSync`. They do not affect the group id, so the nodes of a group may differ in them. */
 export interface AutoSyncOptions {
   /**
-   * What this node's own sessions follow: the way that costs the fewest bytes, or the first one that can be followed at
-   * all. Default `cheapest`.
+   * How this node's sessions choose a strategy: the one that transfers the fewest bytes, or the first one that is possible. Default:
+   * `cheapest`.
    */
   readonly choose?: 'cheapest' | 'first';
 }
 
 /**
- * One way to catch up that is made of others, and chooses by what each would cost. Every node serves all of them. It
- * counts as one strategy: nodes that compose others, or the same ones under other signatures, are another group.
+ * Combines several sync strategies into one that chooses between them by estimated cost. Every node serves all of them. The combined
+ * signature includes each child's, so nodes with different children belong to different groups.
  *
- * @param strategies the preferred one first, where costs are alike: that is nobody's identity.
- * @throws SmaltiError `BAD_OPTION` for no strategies, more than 16, or two of one name; or an unknown choice.
+ * @param strategies the children in order of preference, which breaks ties. The order does not affect the group id.
+ * @throws SmaltiError `BAD_OPTION` for no strategies, more than 16, duplicate names, or an unknown `choose`.
  */
 export function autoSync(
   strategies: readonly AnyStrategy[],

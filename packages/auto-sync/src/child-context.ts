@@ -1,13 +1,13 @@
 import { behind, SmaltiError, type SyncContext } from '@smalti/core';
 import type { ChildMessage, Machine } from './child.ts';
 
-/** The context of the composition, as far as it is the same for sessions and providers. */
+/** The members of the composite's context that sessions and providers have in common. */
 type Outer = Pick<
   SyncContext<Machine, ChildMessage>,
   'sendTo' | 'broadcast' | 'start' | 'log' | 'snapshots' | 'maxMessageBytes'
 >;
 
-/** Whether a part of the composition lives, and how far it went. */
+/** The lifecycle state of a child session or provider. */
 export interface Life {
   over: boolean;
   /** True once it has asked for an install. */
@@ -17,14 +17,14 @@ export interface Life {
 type Callback = (...args: readonly unknown[]) => void;
 
 /**
- * The context of the composition for one of its strategies: messages say whose they are, and everything ends with that
- * strategy's own session or provider, though the composition goes on.
+ * Derives a child's context from the composite's. It tags messages with the child's index, and is revoked when the child's session or
+ * provider ends, even if the composite continues.
  */
 export function childContext<Cx extends Outer>(outer: Cx, child: number, life: Life): never {
   const alive = (): void => {
     if (life.over) throw new SmaltiError('CONTEXT_REVOKED', 'this way to catch up has been given up');
   };
-  /** Calls the last argument back only as long as the strategy lives. */
+  /** Wraps a method so that its callback, the last argument, is dropped once the child has ended. */
   const guarded =
     (target: object, method: Callback): Callback =>
     (...args) => {
@@ -40,7 +40,7 @@ export function childContext<Cx extends Outer>(outer: Cx, child: number, life: L
     own: Readonly<Record<string, unknown>>,
     calling: readonly string[],
   ): object => {
-    // Some are called for each part of a checkpoint: they are wrapped once.
+    // Cache the wrappers, because some methods are called for every part of a checkpoint.
     const methods = new Map<string | symbol, { readonly value: unknown; readonly method: unknown }>();
     return new Proxy(Object.create(null) as object, {
       get: (_, key) => {
@@ -68,7 +68,7 @@ export function childContext<Cx extends Outer>(outer: Cx, child: number, life: L
       guarded(outer, Reflect.get(outer, 'install') as Callback)(...args);
     },
     feedCommand: (entry: { readonly command: unknown } | { readonly bytes: Uint8Array }) => {
-      // What are no bytes is refused by the host.
+      // Anything other than a Uint8Array is passed on for the runtime to reject.
       const isOurs = 'bytes' in entry && entry.bytes instanceof Uint8Array;
       const fed = isOurs ? { bytes: behind(Uint8Array.of(child), entry.bytes) } : entry;
       return Reflect.apply(Reflect.get(outer, 'feedCommand') as (fed: unknown) => unknown, outer, [fed]);
@@ -89,7 +89,7 @@ export function childContext<Cx extends Outer>(outer: Cx, child: number, life: L
   return facade(outer, own, ['append']) as never;
 }
 
-/** Whose work has settled, and under which tag of its own. */
+/** Splits a task's tag into the child's index and the child's own tag. */
 export function tagOf(tag: string): { readonly child: number; readonly own: string } {
   const at = tag.indexOf('/');
   return { child: Number(tag.slice(0, at)), own: tag.slice(at + 1) };

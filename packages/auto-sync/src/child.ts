@@ -1,17 +1,17 @@
 import { type AnyStateMachine, behind, type Codec, type StateSync } from '@smalti/core';
 
-/** A strategy that others are composed with. Its messages and machine are its own matter. */
+/** A child strategy, with any message and machine types. */
 // biome-ignore lint/suspicious/noExplicitAny: contexts and messages go through to the strategy's own types
 export type AnyStrategy = StateSync<any, any>;
 
 /** A message of one of the strategies. */
 export interface ChildMessage {
-  /** The place of the strategy, in the order of names. */
+  /** The index of the strategy, in name order. */
   readonly child: number;
   readonly message: unknown;
 }
 
-/** Messages of all strategies, each in front of it a byte that says whose it is. */
+/** Returns a codec for all children's messages, which prefixes each with one byte for the child's index. */
 export function childCodec(strategies: readonly AnyStrategy[], version: number): Codec<ChildMessage> {
   const codecs = strategies.map((strategy) => {
     const { min, max } = strategy.wireVersions;
@@ -31,5 +31,5 @@ export function childCodec(strategies: readonly AnyStrategy[], version: number):
   };
 }
 
-/** The machine is any. */
+/** Auto-sync works with any state machine. */
 export type Machine = AnyStateMachine;

@@ -16,10 +16,10 @@ import { childContext, tagOf } from './child-context.ts';
 type Context = SyncProviderContext<Machine, ChildMessage>;
 type AnyProvider = SyncProvider<Machine, unknown>;
 
-/** The providers of all strategies. What one of them throws is thrown when all have had their turn. */
+/** Runs the providers of all children. If one throws, the others are still called before the error is rethrown. */
 export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   readonly #providers: readonly AnyProvider[];
-  /** Only if one of them wants to know: it is called for each batch of commands. */
+  /** Defined only if a child defines it, because the runtime calls it for every batch of commands. */
   readonly committed?: (at: Cursor, outer: Context) => void;
   readonly #life = { over: false, installing: false };
   #known: { readonly outer: Context; readonly contexts: readonly never[] } | null = null;
@@ -43,7 +43,7 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
     return atOnce(this.#providers[child]?.receive(message, sender, cx)) ?? false;
   }
 
-  /** The least that any of them says. */
+  /** Returns the lowest index that any child allows, or null if all abstain. */
   safeToPrunePrefix(outer: Context): Index | null {
     const words = this.#each(outer, (provider, cx) => provider.safeToPrunePrefix?.(cx) ?? null);
     const said = words.filter((word) => word !== null);

@@ -17,7 +17,7 @@ import { childContext, type Life, tagOf } from './child-context.ts';
 
 type Context = SyncSessionContext<Machine, ChildMessage>;
 
-/** One of the ways, while it may be chosen or is followed. */
+/** A child session that is a candidate or has been chosen. */
 interface Way {
   readonly child: number;
   readonly strategy: AnyStrategy;
@@ -27,11 +27,11 @@ interface Way {
   cost: SyncCost | null;
 }
 
-/** The order of preference, and what sessions are made with. */
+/** The order of preference, and the arguments for creating child sessions. */
 export interface AutoSessionParts {
-  /** By their places in messages. */
+  /** The children, indexed as in messages. */
   readonly strategies: readonly AnyStrategy[];
-  /** Places, the preferred one first. */
+  /** Indices into `strategies`, most preferred first. */
   readonly order: readonly number[];
   readonly choose: 'cheapest' | 'first';
   readonly position: Cursor;
@@ -40,13 +40,13 @@ export interface AutoSessionParts {
 }
 
 /**
- * Asks each way what it would cost, follows the cheapest (or the preferred one that can be followed), and another one when that fails before it has asked for an
- * install.
+ * Asks each child for its cost and runs the cheapest, or the first possible one. If that child fails before it has requested an install,
+ * the session falls back to another.
  */
 export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
   readonly #parts: AutoSessionParts;
   readonly #began: number;
-  /** Those that may be chosen; then the one that is followed. */
+  /** The candidates, or only the chosen child once there is one. */
   #ways: Way[];
   #chosen: Way | null = null;
   readonly #failures: string[] = [];
@@ -61,7 +61,7 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
   poll(cx: Context): SessionPoll {
     if (this.#chosen === null) this.#choose(cx);
     const way = this.#chosen;
-    // Not all have said yet what they cost, or none could begin.
+    // Either estimates are still outstanding, or no child could start.
     if (way === null) return this.#ways.length > 0 ? 'pending' : this.#exhausted();
     let failed: SmaltiError;
     try {
@@ -100,7 +100,7 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
     this.#ways = [];
   }
 
-  /** Null if it cannot begin: then it counts as one that has failed. */
+  /** Creates a child session. If that throws, records the child as failed and returns null. */
   #open(child: number, outer: Context): Way | null {
     const strategy = this.#parts.strategies[child] as AnyStrategy;
     const life: Life = { over: false, installing: false };
@@ -119,7 +119,7 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
     }
   }
 
-  /** Follows the cheapest way, when all have said what they cost, or an election timeout has passed. */
+  /** Chooses a child once all have estimated their cost, or after an election timeout. */
   #choose(cx: Context): void {
     for (const way of this.#ways) way.cost = way.session.estimate?.(way.cx) ?? null;
     const late = cx.clock.now() - this.#began >= cx.timing.electionMs;
@@ -143,7 +143,7 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
     cx.logger.info(`catches up by ${way.strategy.name} (${reason})`, { way: way.strategy.name });
   }
 
-  /** Another way, or the end. */
+  /** Falls back to the next untried child, or fails the session. */
   #failed(way: Way, failed: SmaltiError, cx: Context): SessionPoll {
     const { name } = way.strategy;
     this.#failures.push(`${name}: ${failed.message}`);
@@ -183,13 +183,13 @@ function close({ life, session, child }: Way, farewell: SyncFarewell<ChildMessag
   }
 }
 
-/** What is not known comes after what is, and what cannot be done last. */
+/** The sort key for `cheapest`: known costs first, then unknown costs, then impossible strategies. */
 function weightOf({ cost }: Way): number {
   if (cost === null) return Number.MAX_SAFE_INTEGER;
   return cost.impossible === null ? cost.bytes : Number.POSITIVE_INFINITY;
 }
 
-/** Only what cannot be done comes last. */
+/** The sort key for `first`: impossible strategies go last, and the others keep their order. */
 function obstacleOf({ cost }: Way): number {
   return cost === null || cost.impossible === null ? 0 : 1;
 }

@@ -16,14 +16,14 @@ import { Seal } from './seal.ts';
 import type { ByteSource } from './source.ts';
 import { Window } from './window.ts';
 
-/** Bytes that are read at once where one record comes after the other. */
+/** The read-ahead for sequential reading, in bytes. */
 const AHEAD_BYTES = 1024 * 1024;
 
-/** A part as it stands in an archive. */
+/** A part read from an archive. */
 export interface ArchivedPart {
   readonly name: PartName;
   readonly bytes: Uint8Array;
-  /** Where its record begins. */
+  /** The file offset of the part's record. */
   readonly offset: number;
 }
 
@@ -61,7 +61,7 @@ export class ArchiveReader {
     return new ArchiveReader(window, source, hasher, head, MAGIC_BYTES + RECORD_HEAD + head.length);
   }
 
-  /** All parts, as they come. After the last one it is known that nothing was lost, added or exchanged. Called once. */
+  /** Yields all parts in file order. After the last one, verifies that none was lost, added or replaced. Call it once. */
   async *parts(): AsyncGenerator<ArchivedPart, void> {
     let [records, bytes] = [0, 0];
     for (;;) {
@@ -96,7 +96,7 @@ export class ArchiveReader {
   }
 }
 
-/** The bytes of the record that begins there, or null for the end. */
+/** Returns the payload of the record at `offset`, or null at the trailer. */
 async function readRecord(
   window: Window,
   source: ByteSource,

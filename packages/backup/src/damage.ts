@@ -1,7 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 import type { ByteSource } from './source.ts';
 
-/** An archive that is not whole, or not what was written. */
+/** Returns the error for a truncated or corrupt archive. */
 export function damagedArchive(
   source: ByteSource,
   offset: number,

@@ -11,13 +11,13 @@ import {
 } from '@smalti/core';
 
 /*
- * An archive, little-endian:
+ * The archive format, little-endian:
  *   magic      16 bytes: "smalti-backup\n" and the version, u16
- *   records    each: u32 length, u32 CRC-32 of length and bytes, bytes
- *     the first   the manifest
- *     others      a part each, the root first; a part may stand more than once
- *   end        u32 zero, u32 CRC-32 of what follows, then u64 records of parts, u64 bytes of parts, and 32 bytes: the
- *              seal, SHA-256 chained over the manifest and the names of all parts in their order
+ *   records    each: u32 length, u32 CRC-32 of length and payload, payload
+ *     first      the manifest
+ *     others     one part each, the root first; a part may occur more than once
+ *   trailer    u32 zero, u32 CRC-32, u64 number of part records, u64 bytes of parts, and the 32-byte seal: a SHA-256
+ *              chain over the manifest and the names of all parts in file order
  */
 
 const MAGIC = new TextEncoder().encode('smalti-backup\n');
@@ -27,11 +27,11 @@ const VERSION = 1;
 export const MAGIC_BYTES = MAGIC.length + 2;
 export const RECORD_HEAD = 8;
 export const END_BYTES = RECORD_HEAD + 48;
-/** No record is longer, as no part of any format is. */
+/** The maximum size of a record, which is enough for any part in any checkpoint format. */
 export const MAX_RECORD_BYTES = 512 * 1024;
 const MAX_MANIFEST_BYTES = 1024;
 
-/** What stands at the end of an archive. */
+/** The trailer of an archive. */
 export interface ArchiveEnd {
   readonly records: number;
   readonly bytes: number;
@@ -45,7 +45,7 @@ export function encodeMagic(): Uint8Array {
   return bytes;
 }
 
-/** The version of an archive, or null if the bytes are not the beginning of one. */
+/** Returns the archive's version, or null if the bytes do not start with the magic. */
 export function versionOf(bytes: Uint8Array): number | null {
   if (bytes.length < MAGIC_BYTES || !MAGIC.every((byte, i) => bytes[i] === byte)) return null;
   return viewOf(bytes).getUint16(MAGIC.length, true);
@@ -55,7 +55,7 @@ export function isKnownVersion(version: number): boolean {
   return version === VERSION;
 }
 
-/** Head and bytes of a record are two pieces: the bytes are not copied. */
+/** Returns the header of a record. It is separate from the payload, so the payload is not copied. */
 export function recordHead(bytes: Uint8Array, hasher: Hasher): Uint8Array {
   const head = new Uint8Array(RECORD_HEAD);
   const view = viewOf(head);
@@ -64,7 +64,7 @@ export function recordHead(bytes: Uint8Array, hasher: Hasher): Uint8Array {
   return head;
 }
 
-/** True if these bytes are what the head says. */
+/** Returns true if the payload matches the header's checksum. */
 export function matchesHead(head: Uint8Array, bytes: Uint8Array, hasher: Hasher): boolean {
   return viewOf(head).getUint32(4, true) === crcOf(head, bytes, hasher);
 }
@@ -108,7 +108,7 @@ export function encodeEnd({ records, bytes, seal }: ArchiveEnd, hasher: Hasher):
   return end;
 }
 
-/** The end without its head. */
+/** Decodes the trailer's payload, which follows its record header. */
 export function decodeEnd(bytes: Uint8Array): ArchiveEnd {
   const view = viewOf(bytes);
   return {

@@ -1,21 +1,21 @@
 import type { PartName } from '@smalti/core';
 
-/** Digits of a name that are kept: 52 bits, which a double holds. What is found by them is checked by reading it. */
+/** The hex digits kept of each name: 52 bits, which fit in a double. A match is confirmed by reading the part. */
 const TAG_DIGITS = 13;
 const FIRST_SLOTS = 1024;
 
 /**
- * Where the parts of an archive begin: a table of about 24 bytes a part, which two that begin alike may share for a
- * while. It tells places at which a part may be; what is there, its reader finds out.
+ * A hash table from part names to file offsets, at about 24 bytes per part. It stores only a prefix of each name, so a lookup gives
+ * candidates, which the caller must read and hash.
  */
 export class PartPlaces {
   #tags = new Float64Array(FIRST_SLOTS);
-  /** Offset of the record, never 0; negative once it was asked for. 0 for a free slot. */
+  /** The record's offset, which is never 0, negated once the part is marked. 0 is a free slot. */
   #offsets = new Float64Array(FIRST_SLOTS);
   #size = 0;
   #asked = 0;
 
-  /** Different parts. */
+  /** The number of distinct parts. */
   get size(): number {
     return this.#size;
   }
@@ -31,7 +31,7 @@ export class PartPlaces {
     this.#size += 1;
   }
 
-  /** Slots at which that part may be. */
+  /** Yields the slots that may hold the part. */
   *slots(name: PartName): Generator<number, void> {
     const tag = tagOf(name);
     const mask = this.#tags.length - 1;
@@ -44,7 +44,7 @@ export class PartPlaces {
     return Math.abs(this.#offsets[slot] as number);
   }
 
-  /** Notes that the part of that slot is needed. */
+  /** Marks the slot's part as reachable from the root. */
   mark(slot: number): void {
     const offset = this.#offsets[slot] as number;
     if (offset < 0) return;

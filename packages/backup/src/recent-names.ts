@@ -4,8 +4,8 @@ import type { PartName } from '@smalti/core';
 const SLOTS = 16 * 1024;
 
 /**
- * Names that were seen not long ago, in bounded memory: what it knows was surely seen, and what it has forgotten is
- * merely written again. Equal parts of a state stand close to each other or are few.
+ * A fixed-size cache of recently written names. It has no false positives, and a forgotten part is merely written again. Duplicate parts
+ * are usually close together or rare.
  */
 export class RecentNames {
   readonly #slots: (PartName | undefined)[] = new Array(SLOTS);

@@ -11,34 +11,34 @@ import { ArchiveReader } from './archive-reader.ts';
 import type { ByteSource, ReadOptions } from './source.ts';
 import { verifyArchive } from './verify-archive.ts';
 
-/** Bytes of parts that are put at once, about. */
+/** The approximate bytes of parts per put. */
 const BATCH_BYTES = 1024 * 1024;
 
 /** The checkpoint that a new cluster begins with. */
 export interface NewCheckpoint {
   readonly manifest: Manifest;
-  /** Its root, and what else it reaches that the archive has not. */
+  /** The new root, and any other reachable parts that the archive does not contain. */
   readonly parts: ReadonlyMap<PartName, Uint8Array>;
 }
 
-/** Where a backup goes. */
+/** The destination of a restore. */
 export interface Target {
-  /** Empty. */
+  /** An empty store. */
   readonly store: SnapshotStore;
   readonly checkpoint: NewCheckpoint;
 }
 
-/** How a backup is restored. */
+/** The options of `restoreArchive`. */
 export interface Restoring<T extends Target = Target> extends ReadOptions {
-  /** Makes a place, and the new checkpoint of what was backed up. Called once, after the archive was verified. */
+  /** Creates the store, and the new cluster's checkpoint from the archive's root. Called once, after the archive is verified. */
   begin(root: CheckpointRoot): Promise<T>;
 }
 
 /**
- * Puts the state of an archive into a store as the first checkpoint of another cluster. The archive is verified before
- * anything else is done. What an error leaves in the store is no checkpoint: the manifest comes last.
+ * Restores an archive into a store, as the first checkpoint of a new cluster. The archive is verified before anything else happens. The
+ * manifest is written last, so a failed restore leaves no checkpoint in the store.
  *
- * @throws SmaltiError as `verifyArchive` does; what `begin` throws; `STORAGE_*` of the store.
+ * @throws SmaltiError as `verifyArchive` does, or a `STORAGE_*` error of the store. Errors of `begin` are passed on.
  */
 export async function restoreArchive<T extends Target>(
   source: ByteSource,
@@ -61,7 +61,7 @@ export async function restoreArchive<T extends Target>(
   return target;
 }
 
-/** All but the root: it is of the other cluster, and nothing needs it any more. */
+/** Stores all parts except the root, which belongs to the old cluster and is replaced. */
 async function putAll(
   source: ByteSource,
   store: SnapshotStore,

@@ -1,6 +1,6 @@
 import { fromHex, type Hasher, type PartName } from '@smalti/core';
 
-/** One hash for a whole archive, made as its parts come: another order, one more or one less gives another. */
+/** A hash chain over an archive's parts. Adding, removing or reordering a part changes it. */
 export class Seal {
   readonly #hasher: Hasher;
   #hash: Uint8Array;

@@ -1,17 +1,17 @@
 import type { Hasher, PartName, SnapshotStore } from '@smalti/core';
 import type { PartSource } from './write-archive.ts';
 
-/** An archive, wherever it is: a file, or bytes in memory. */
+/** Random access to an archive, such as a file or bytes in memory. */
 export interface ByteSource {
   /** For messages, e.g. the path of the file. */
   readonly name: string;
-  /** Bytes of all of it. */
+  /** The total size in bytes. */
   readonly length: number;
-  /** Reads `length` bytes; fewer only at the end. The bytes are the caller's. */
+  /** Reads `length` bytes, or fewer at the end of the archive. The caller owns the result. */
   read(offset: number, length: number): Promise<Uint8Array>;
 }
 
-/** The parts of a store. */
+/** Adapts a store as the source of an archive's parts. */
 export function partsOf(store: SnapshotStore): PartSource {
   const get = (name: PartName): Promise<Uint8Array | null> =>
     new Promise((resolve, reject) => {
@@ -20,9 +20,9 @@ export function partsOf(store: SnapshotStore): PartSource {
   return { get: (names) => Promise.all(names.map(get)) };
 }
 
-/** What reading and verifying need besides the archive. */
+/** The options for reading and verifying an archive. */
 export interface ReadOptions {
   readonly hasher: Hasher;
-  /** Called now and then, with the bytes that were looked at and those that there are to look at. */
+  /** Called periodically with the bytes processed so far and the total to process. */
   readonly progress?: (done: number, all: number) => void;
 }

@@ -16,28 +16,27 @@ import { PartPlaces } from './part-places.ts';
 import type { ByteSource, ReadOptions } from './source.ts';
 import { Window } from './window.ts';
 
-/** An archive of which everything was looked at. */
+/** The result of verifying an archive. */
 export interface VerifiedArchive {
   readonly manifest: Manifest;
   readonly root: CheckpointRoot;
-  /** Different parts. */
+  /** The number of distinct parts. */
   readonly parts: number;
-  /** Bytes of the archive. */
+  /** The size of the archive in bytes. */
   readonly bytes: number;
 }
 
-/** Bytes that are read at once: a walk goes through the parts in about the order in which they were written. */
+/** The read-ahead in bytes. A walk visits the parts in roughly the order they were written. */
 const AHEAD_BYTES = 64 * 1024;
-/** How many parts are walked between two words of progress. */
+/** The number of parts between progress reports. */
 const TELL_EVERY = 256;
 
 /**
- * Verifies an archive without any cluster: that all of it is there and as it was written, and that it is a checkpoint,
- * cut as it must be, and nothing else. Reads it twice. Memory: a MiB, and about 32 bytes for each part, so about 16 MiB
- * for 1 GiB of state; and the longest item.
+ * Verifies an archive offline. It must be complete and unmodified, and hold exactly one correctly chunked checkpoint. The archive is read
+ * twice. Memory use is 1 MiB, plus the largest item, plus about 32 bytes per part (about 16 MiB for 1 GiB of state).
  *
- * @throws SmaltiError `STORAGE_CORRUPT` with file and byte in its details; `STORAGE_FOREIGN` if it is no archive;
- * `STORAGE_VERSION` if it, or the checkpoint in it, is of a version that is not known here. What the source throws.
+ * @throws SmaltiError `STORAGE_CORRUPT` with the file and offset in `details`, `STORAGE_FOREIGN` if the source is not an archive, or
+ *   `STORAGE_VERSION` if the archive or its checkpoint has an unknown version. Errors of the source are passed on.
  */
 export async function verifyArchive(source: ByteSource, options: ReadOptions): Promise<VerifiedArchive> {
   const { hasher, progress = () => {} } = options;
@@ -47,7 +46,7 @@ export async function verifyArchive(source: ByteSource, options: ReadOptions): P
   const places = new PartPlaces();
   const parts = new PartsAtPlaces(source, places, hasher);
   for await (const { name, offset } of reader.parts()) {
-    // One that stands twice is the same twice.
+    // Duplicates have identical bytes, so only the first is indexed.
     if ((await parts.find(name)) === null) places.add(name, offset);
     progress(offset, all);
   }
@@ -97,7 +96,7 @@ async function walk(
   }
 }
 
-/** The manifest says what the root, of so many bytes, says. */
+/** Checks that the manifest matches the root, whose encoding has `length` bytes. */
 function check(source: ByteSource, manifest: Manifest, root: CheckpointRoot, length: number): void {
   const { anchor, format, agreed } = manifest;
   const bytes = root.sections.reduce((sum, section) => sum + section.bytes, length);
@@ -107,7 +106,7 @@ function check(source: ByteSource, manifest: Manifest, root: CheckpointRoot, len
   }
 }
 
-/** The parts of an archive by their names. */
+/** Looks up an archive's parts by name. */
 class PartsAtPlaces {
   readonly #source: ByteSource;
   readonly #places: PartPlaces;
@@ -121,7 +120,7 @@ class PartsAtPlaces {
     this.#window = new Window(source, AHEAD_BYTES);
   }
 
-  /** The bytes of a part, which is then known to be needed; null if it is not there. */
+  /** Returns a part's bytes and marks it as reachable. Returns null if the archive lacks it. */
   async take(name: PartName): Promise<Uint8Array | null> {
     const found = await this.find(name);
     if (found === null) return null;

@@ -11,31 +11,31 @@ import { encodeEnd, encodeMagic, encodeManifest, recordHead } from './format.ts'
 import { RecentNames } from './recent-names.ts';
 import { Seal } from './seal.ts';
 
-/** Parts that are asked for at a time: with the bound of a part this is what an archive in the making holds. */
+/** The number of parts requested at once. With the maximum part size, this bounds the writer's memory. */
 const AT_A_TIME = 64;
-/** Bytes of a piece, about. */
+/** The approximate size of each yielded piece, in bytes. */
 const PIECE_BYTES = 64 * 1024;
 
 /** Where the parts of a checkpoint come from, e.g. a `SnapshotStore` by {@link partsOf}. */
 export interface PartSource {
-  /** The bytes of each part, in order, or null for one that is missing or damaged. Called with at most 64 names. */
+  /** Returns the bytes of each part in order, with null for a missing or corrupt part. Called with at most 64 names. */
   get(names: readonly PartName[]): Promise<readonly (Uint8Array | null)[]>;
 }
 
-/** What a backup is made of. */
+/** The input of `writeArchive`. */
 export interface ArchiveContent {
-  /** An agreed checkpoint. A lease on its root is the caller's, and is kept until the archive is done. */
+  /** An agreed checkpoint. The caller must hold a lease on its root until the archive is complete. */
   readonly manifest: Manifest;
   readonly parts: PartSource;
   readonly hasher: Hasher;
 }
 
 /**
- * The bytes of an archive, piece by piece, each of about 64 KiB. Nothing is read before it is wanted, so whoever takes
- * the pieces sets the pace; memory does not grow with the checkpoint. The pieces are the caller's.
+ * Streams an archive in pieces of about 64 KiB, which the caller owns. Parts are read on demand, so the consumer sets the pace and memory
+ * does not grow with the checkpoint.
  *
- * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not agreed; `STORAGE_CORRUPT` if a part is missing or
- * damaged, with its name in `details.part`: what was given until then is no archive. What `parts` throws.
+ * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not agreed, or `STORAGE_CORRUPT` with `details.part` if a part is missing or
+ *   corrupt. The output so far is then not a valid archive. Errors of `parts` are passed on.
  */
 export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uint8Array, void> {
   const { manifest, hasher } = content;
@@ -62,7 +62,7 @@ export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uin
   yield pieces.take();
 }
 
-/** All parts that the root reaches: the root first, and each after one that names it. */
+/** Yields all parts reachable from the root: the root first, and every other part after one that refers to it. */
 async function* reached({ manifest, parts, hasher }: ArchiveContent): AsyncGenerator<[PartName, Uint8Array]> {
   const recent = new RecentNames();
   const search = reach(manifest.root, hasher, (name) => recent.has(name));
@@ -101,7 +101,7 @@ function damaged(part: PartName, what: string, cause?: unknown): SmaltiError {
   return new SmaltiError('STORAGE_CORRUPT', message, { cause, details: { part } });
 }
 
-/** Small pieces put together, so that whoever takes them has few. */
+/** Joins small arrays into larger pieces, so that the consumer gets fewer of them. */
 class Pieces {
   #list: Uint8Array[] = [];
   #length = 0;

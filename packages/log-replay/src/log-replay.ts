@@ -6,11 +6,13 @@ import { LogReplayProvider } from './provider.ts';
 import { LogReplaySession } from './session.ts';
 
 /**
- * Catches up by fetching the committed entries that are missing, from all peers at once and the leader last, and
- * applying them in order. Works with any state machine, as long as somebody's log still has the entries: where they
- * were pruned everywhere its session fails with `CANNOT_SYNC`. It never lets the log be pruned by itself.
+ * Creates a sync strategy that fetches the missing committed entries and applies them in order. It fetches from all peers in parallel, and
+ * prefers followers to the leader.
  *
- * @throws SmaltiError `BAD_OPTION` naming an option that is out of its range.
+ * It works with any state machine, as long as some peer's log still has the entries. If all peers have compacted them, the session fails
+ * with `CANNOT_SYNC`. On its own, this strategy never allows log compaction.
+ *
+ * @throws SmaltiError `BAD_OPTION` naming an option that is out of range.
  */
 export function logReplay(options: LogReplayOptions = {}): StateSync<AnyStateMachine, LogReplayMessage> {
   const settings = settingsOf(options);

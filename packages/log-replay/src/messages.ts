@@ -6,5 +6,5 @@ export type Available = EntryRange;
 export type Fetch = EntryFetch;
 export type Unavailable = EntryRefusal;
 
-/** What sessions and providers say to each other. */
+/** The messages between sessions and providers. */
 export type LogReplayMessage = EntryMessage;

@@ -1,35 +1,37 @@
 import { type EntrySettings, type OptionBounds, wholeOptions } from '@smalti/sync-kit';
 
-/** How much and how patiently this node fetches and serves. Nobody's identity: nodes of a group may differ. */
+/** Limits and timeouts for fetching and serving. They do not affect the group id, so the nodes of a group may differ in them. */
 export interface LogReplayOptions {
-  /** The most entries of one request. Default: 2,000. From 1 to 65,536. */
+  /** The maximum number of entries per request. Default: 2,000. Range: 1 to 65,536. */
   readonly batchEntries?: number;
   /**
-   * The most bytes of entries in one answer, asked for or served, if there is more than one entry in it. Default:
-   * 1 MiB. From 1 KiB to 64 MiB; less if the transport carries no message of that length.
+   * The maximum bytes of entries per response, requested or served. A single entry may exceed it, and the transport's message limit may
+   * lower it. Default: 1 MiB. Range: 1 KiB to 64 MiB.
    */
   readonly batchBytes?: number;
   /**
-   * The most memory, in bytes, for entries that were verified and are not durable yet, a few hundred bytes for each
-   * entry's own objects included. Default: 16 MiB. From 64 KiB to 1 GiB. A single entry is taken whatever its size.
+   * The memory limit in bytes for entries that are verified but not yet durable, including a few hundred bytes of overhead each. A single
+   * entry is accepted whatever its size. Default: 16 MiB. Range: 64 KiB to 1 GiB.
    */
   readonly windowBytes?: number;
-  /** How many requests one peer has in flight at once. Default: 4. From 1 to 64. */
+  /** The maximum number of requests in flight per peer. Default: 4. Range: 1 to 64. */
   readonly requestsPerPeer?: number;
   /**
-   * The longest that an answer is waited for, in milliseconds. Default: 25,000. From 100 to 600,000. It is a cap: a
-   * peer that is silent for an election timeout loses its requests to others.
+   * The maximum wait for a response, in milliseconds. The requests of a peer that is silent for an election timeout are reassigned sooner.
+   * Default: 25,000. Range: 100 to 600,000.
    */
   readonly fetchTimeoutMs?: number;
   /**
-   * While the group commits, at most so many bytes of entries a second are fetched (or four times as much as it
-   * commits, if that is more), so that writes keep their latency. A session begins at a sixteenth of it, 64 KiB at
-   * most, and doubles that every tenth of a second. While answers are delayed it takes less, down to an eighth (or twice
-   * as much as the group commits). Default: 1 MiB. Up to 1 GiB; 0 for no limit. A group in which nothing happens
-   * serves as fast as it can.
+   * The fetch rate limit while the group is committing, in bytes per second, which protects write latency. It rises to four times the
+   * group's commit rate if that is higher. An idle group is not throttled.
+   *
+   * A session starts at a sixteenth of the limit, at most 64 KiB per second, and doubles its rate every 100 ms. While responses are delayed
+   * it slows down, to no less than an eighth of this value or twice the commit rate.
+   *
+   * Default: 1 MiB. Range: up to 1 GiB, or 0 for no limit.
    */
   readonly busyBytesPerSecond?: number;
-  /** The most memory, in bytes, for entries that were read and not sent yet. Default: 8 MiB. From 64 KiB to 1 GiB. */
+  /** The memory limit in bytes for entries read for peers but not yet sent. Default: 8 MiB. Range: 64 KiB to 1 GiB. */
   readonly servedBytes?: number;
 }
 

@@ -1,7 +1,7 @@
 import { EntrySession } from '@smalti/sync-kit';
 
 /**
- * Fetches what is missing, from after `verified` up to the ceiling, from all peers that have it, and appends it in
- * order. What was verified stays verified whoever leads.
+ * Fetches the entries after `verified`, up to the ceiling, from all peers that have them, and appends them in order. Verified entries stay
+ * valid across leader changes.
  */
 export class LogReplaySession extends EntrySession {}

@@ -2,11 +2,11 @@ import type { Anchor, PeerId, SyncFarewell } from '@smalti/core';
 import type { SessionContext } from './context.ts';
 import type { SnapshotSyncMessage } from './messages.ts';
 
-/** How often peers are told that there is progress, in milliseconds, and in the time for which they keep it without a word. */
+/** Leases are renewed every `EVERY_MS` milliseconds, or `WORDS` times per lease period if that is more often. */
 const EVERY_MS = 5_000;
 const WORDS = 4;
 
-/** Asks peers to keep a checkpoint, and the log after it, for as long as there is progress. */
+/** Renews the leases that make peers keep a checkpoint and the log after it, for as long as the session makes progress. */
 export class LeaseKeeper {
   readonly #nonce: number;
   readonly #everyMs: number;
@@ -15,13 +15,13 @@ export class LeaseKeeper {
     { readonly anchor: Anchor; readonly at: number; readonly progress: number }
   >();
 
-  /** @param leaseMs of this node: its peers are taken to have the same. */
+  /** @param leaseMs this node's setting, which peers are assumed to share. */
   constructor(nonce: number, leaseMs: number) {
     this.#nonce = nonce;
     this.#everyMs = Math.min(EVERY_MS, leaseMs / WORDS);
   }
 
-  /** @param progress grows as the session gets on. */
+  /** @param progress a number that grows as the session advances. */
   poll(anchor: Anchor, peers: readonly PeerId[], progress: number, cx: SessionContext): void {
     const now = cx.clock.now();
     for (const peer of peers) {
@@ -32,7 +32,7 @@ export class LeaseKeeper {
     }
   }
 
-  /** Nothing more has to be kept for the session. To whom it cannot be said, it ends by itself. */
+  /** Releases the session's leases. A lease on an unreachable peer expires by itself. */
   release(farewell: SyncFarewell<SnapshotSyncMessage>): void {
     for (const [peer, { anchor }] of this.#told) this.#send(peer, anchor, true, farewell);
     this.#told.clear();

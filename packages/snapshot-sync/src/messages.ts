@@ -21,35 +21,35 @@ type Decoded = InstanceType<typeof Schema>;
 
 /** Bytes of a part's name on the wire. */
 export const NAME_BYTES = 32;
-/** Bytes of an encoded message around its parts, at most, and around each of them. */
+/** The maximum encoding overhead of a `parts` message, and of each part in it, in bytes. */
 export const PARTS_OVERHEAD_BYTES = 64;
 export const PART_OVERHEAD_BYTES = 8;
-/** Parts of one request, at most. */
+/** The maximum number of parts per request. */
 export const MAX_NAMES = 4096;
-/** Checkpoints of one offer, at most. */
+/** The maximum number of checkpoints per offer. */
 export const MAX_OFFERED = 16;
 
-/** Asks for what a peer has. The nonce names the session: 1 to 2^53 - 1, drawn at random. */
+/** Asks which checkpoints a peer has. The nonce identifies the session, and is a random number from 1 to 2^53 - 1. */
 export interface Ask {
   readonly type: 'ask';
   readonly nonce: number;
 }
 
-/** A checkpoint that is whole there. */
+/** A checkpoint that a peer has in full. */
 export interface Offered {
   readonly at: Cursor;
   readonly root: PartName;
   readonly bytes: number;
 }
 
-/** What is whole there, the newest first. */
+/** A peer's complete checkpoints, newest first. */
 export interface Offer {
   readonly type: 'offer';
   readonly nonce: number;
   readonly checkpoints: readonly Offered[];
 }
 
-/** Asks for parts: as many from the first on as fit in `maxBytes`, and at least one. */
+/** Requests parts. The response holds as many as fit in `maxBytes`, starting with the first, and at least one. */
 export interface Fetch {
   readonly type: 'fetch';
   readonly nonce: number;
@@ -58,7 +58,7 @@ export interface Fetch {
   readonly maxBytes: number;
 }
 
-/** Parts in the order in which they were asked for, from the first on; one without bytes is not there. */
+/** A prefix of the requested parts, in request order. An empty array means that the peer lacks that part. */
 export interface Parts {
   readonly type: 'parts';
   readonly nonce: number;
@@ -66,7 +66,7 @@ export interface Parts {
   readonly parts: readonly Uint8Array[];
 }
 
-/** Asks that a checkpoint and the log after it be kept, or no longer. */
+/** Takes, renews or releases a lease on a checkpoint and the log after it. */
 export interface Lease {
   readonly type: 'lease';
   readonly nonce: number;
@@ -75,16 +75,16 @@ export interface Lease {
   readonly release: boolean;
 }
 
-/** Of the entries after the checkpoint. */
+/** Wraps a message about the entries after the checkpoint. */
 export interface Entries {
   readonly type: 'entries';
   readonly message: EntryMessage;
 }
 
-/** What sessions and providers say to each other. */
+/** The messages between sessions and providers. */
 export type SnapshotSyncMessage = Ask | Offer | Fetch | Parts | Lease | Entries;
 
-/** Messages of wire version 1. Byte fields that were decoded are views. */
+/** The codec of wire version 1. Decoded byte fields are views into the input. */
 export const messageCodec: Codec<SnapshotSyncMessage> = {
   encode: (message) =>
     message.type === 'parts'
@@ -101,13 +101,13 @@ export const messageCodec: Codec<SnapshotSyncMessage> = {
   },
 };
 
-/** Tags of fields, as protobuf writes them: the number of the field, and how it is written. */
+/** Protobuf field tags, each combining a field number and a wire type. */
 const PARTS = 34;
 const NONCE = 8;
 const ID = 16;
 const PART = 26;
 
-/** A mebibyte of parts is copied once: everything else of the message is a few bytes. */
+/** Encodes by hand, so that the parts, which make up nearly all of the message, are copied only once. */
 function encodeParts({ nonce, id, parts }: Parts): Uint8Array {
   const writer = new ByteWriter(40 + PART_OVERHEAD_BYTES * parts.length);
   const heads = parts.map(({ length }) => writer.u8(PART).varint(length).cut());
@@ -135,7 +135,7 @@ function plain(message: Exclude<SnapshotSyncMessage, Parts>): object {
     case 'ask':
       return { ask: message };
     case 'offer': {
-      // The cursor's fields are named: a spread with more fields makes V8 drop the compiled code that handles cursors.
+      // List the cursor's fields explicitly: spreading it into a larger object makes V8 deoptimize the code that handles cursors.
       const checkpoints = message.checkpoints.map(({ at, root, bytes }) => ({
         index: at.index,
         term: at.term,
@@ -157,7 +157,7 @@ function plain(message: Exclude<SnapshotSyncMessage, Parts>): object {
   }
 }
 
-/** A message that was decoded has every field: those that were not sent have their zero values. */
+/** A decoded message has every field. Fields that were not sent have their zero values. */
 type Whole<T> = { readonly [K in keyof T]-?: NonNullable<T[K]> };
 
 function present<T extends object>(value: T | null | undefined): Whole<T> {
@@ -201,7 +201,7 @@ function bodyOf(message: Decoded): SnapshotSyncMessage {
   }
 }
 
-/** Of the message itself: what was not sent is zero there, and missing in a copy. */
+/** Pass the decoded message itself: fields that were not sent are zero on it, but missing from a copy. */
 function ids({ nonce, id }: { readonly nonce: number; readonly id: number }): { nonce: number; id: number } {
   return { nonce: positive(nonce, 'nonce'), id: positive(id, 'id') };
 }

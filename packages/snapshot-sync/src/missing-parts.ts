@@ -17,68 +17,68 @@ import type { Settings } from './options.ts';
 import { WantedParts } from './wanted-parts.ts';
 import { WholeParts } from './whole-parts.ts';
 
-/** What a node that names others costs with all of them, which are looked at next, in bytes of the longest node. */
+/** The window space reserved for a part that may have children, as a multiple of the format's `maxBytes`. */
 const COST_OF_NODE = SEGMENT_BOUNDS;
-/** What is remembered of a part that is on its way, in bytes. */
+/** The bookkeeping overhead of a part in flight, in bytes. */
 const COST_OF_NAME = 512;
-/** Parts that are read here at once: fewer than what an owner may. */
+/** The maximum number of concurrent local reads, kept below the runtime's limit per session. */
 const MAX_LOOKS = 32;
-/** So much is put at once if there is so much. */
+/** While a put is in flight, the next one waits until it has this many bytes. */
 const PUT_BYTES = 256 * 1024;
-/** The host refuses more at once, unless it is put alone. */
+/** The runtime rejects more bytes in flight than this, unless they are a single put. */
 const MOST_PUT_BYTES = 16 * 1024 * 1024;
-/** Of the window: what has come and is not on the disk yet, which is lost if the process dies. */
+/** The share of the window that may be received but not yet durable. A crash loses this data. */
 const UNSYNCED_SHARE = 1 / 4;
-/** After so many parts that an install has missed, all of the checkpoint is looked at. */
+/** After installs have reported this many missing parts, the whole checkpoint is checked again. */
 const MAX_REPAIRS = 16;
-/** Leases on the store are renewed for so long: what the host allows, about. In milliseconds. */
+/** The duration of leases on the local store, in milliseconds: just below the runtime's maximum. */
 const LEASE_MS = 110_000;
-/** Checkpoints whose parts are kept at once, the last ones that were fetched: the host gives few leases. */
+/** How many of the most recently fetched checkpoints stay leased. The runtime allows only a few leases. */
 const MAX_ROOTS = 8;
 
-/** What became of a part that has come. */
+/** The result of receiving a part. */
 export type Arrival = 'good' | 'unneeded' | 'damaged';
 
 /**
- * The parts of one checkpoint that are not here: found out by descending where names differ, taken from the store where an
- * earlier session has put them, and put into it as they come.
+ * Tracks the parts of one checkpoint that this node lacks. It descends the Merkle tree where hashes differ, reuses parts that an earlier
+ * session stored, and stores new parts as they arrive.
  */
 export class MissingParts {
   readonly #settings: Settings;
   readonly #cx: SessionContext;
-  /** Used for each part, and a context looks at every use. */
+  /** Cached, because it is needed for every part and each access to the context runs a revocation check. */
   readonly #hasher: Hasher;
   readonly #view: SnapshotWriter;
   readonly #whole: WholeParts;
-  /** Everything that this session puts. */
+  /** Protects every part that this session stores. */
   readonly #lease: SnapshotLease;
-  /** What earlier sessions have put, for this checkpoint, the last one, and those before. */
+  /** Protects the parts that earlier sessions stored, one lease per checkpoint. The current checkpoint's is last. */
   readonly #rootLeases: SnapshotLease[] = [];
   #anchor: Anchor;
   #plan: PartPlan;
-  /** Nothing is taken for granted any more. */
+  /** True once local checkpoints are not trusted to be complete, so that every part is checked. */
   #everything = false;
   #repairs = 0;
-  /** What was taken of the plan and is not here, and what it is going to cost. */
+  /** The parts taken from the plan but not yet obtained, with the window space reserved for each. */
   readonly #needed = new Map<PartName, number>();
   #neededBytes = 0;
-  /** Parts of it that nobody was asked for. */
+  /** The needed parts that have not been requested from a peer. */
   readonly #wanted = new WantedParts();
-  /** Parts of it that may be in the store. */
+  /** The needed parts that may be in the local store. */
   #looks: PartName[] = [];
   #looking = 0;
-  /** Parts that an install has missed: wanted by their names alone. */
+  /** The parts that an install reported missing. They are verified only by their hash. */
   readonly #missed = new Set<PartName>();
   #batch = new Map<PartName, Uint8Array>();
   #batchBytes = 0;
   #puttingBytes = 0;
-  /** Bytes that peers have sent and that were good. They only grow. */
+  /** The total bytes of valid parts received from peers. It never decreases. */
   fetchedBytes = 0;
-  /** Bytes of parts in memory at once, at most: fetched, and not in the store yet. */
+  /** The peak bytes of parts that were fetched but not yet stored. */
   mostHeldBytes = 0;
-  /** Parts that were here, or are below one that was. */
+  /** The number of parts and subtrees found locally. */
   reused = 0;
-  /** What ends the session, or null. */
+  /** The error that ends the session, or null. */
   failure: SmaltiError | null = null;
 
   constructor(settings: Settings, anchor: Anchor, view: SnapshotWriter, cx: SessionContext) {
@@ -101,18 +101,18 @@ export class MissingParts {
     return this.#plan.bytes;
   }
 
-  /** Bytes that have to come, as far as that is known: nothing is, before the root is here. */
+  /** The bytes still missing. This is 0 until the root has arrived. */
   get missingBytes(): number {
     const { total, added, reused } = this.#plan.bytes;
     return total - added - reused;
   }
 
-  /** How many parts nobody was asked for. */
+  /** The number of parts that have not been requested. */
   get wanted(): number {
     return this.#wanted.size;
   }
 
-  /** So much has come that is not on the disk yet that nothing more is asked for. */
+  /** True if so much received data is not yet durable that requests must pause. */
   get full(): boolean {
     return this.#puttingBytes + this.#batchBytes >= this.#settings.windowBytes * UNSYNCED_SHARE;
   }
@@ -127,7 +127,7 @@ export class MissingParts {
     return this.#needed.has(name) || this.#missed.has(name);
   }
 
-  /** Goes on with another checkpoint. What was put stays. */
+  /** Switches to another checkpoint. Parts already stored are kept. */
   moveTo(anchor: Anchor): void {
     this.#anchor = anchor;
     this.#everything = false;
@@ -137,20 +137,20 @@ export class MissingParts {
     this.#begin();
   }
 
-  /** There was progress: what is here is kept for longer. */
+  /** Extends the local leases after progress. */
   renew(): void {
     const until = this.#cx.clock.now() + LEASE_MS;
     this.#lease.renew(until);
     this.#rootLeases.at(-1)?.renew(until);
   }
 
-  /** Nothing needs to be kept any more: a checkpoint reaches it. */
+  /** Releases the local leases, once a committed checkpoint protects the parts. */
   release(): void {
     this.#lease.release();
     for (const lease of this.#rootLeases.splice(0)) lease.release();
   }
 
-  /** Finds out what is missing, as far as there is room. Called at each poll. */
+  /** Finds more missing parts while the window has space. Called on each poll. */
   fill(): void {
     if (!this.#whole.done) return;
     while (this.#hasRoom) {
@@ -165,7 +165,7 @@ export class MissingParts {
     while (this.#looking < MAX_LOOKS && this.#look());
   }
 
-  /** For another part, whichever it is. One is let in when nothing else is held, whatever its size. */
+  /** True if the window has space for any one part. An empty window always admits one, whatever its size. */
   get #hasRoom(): boolean {
     const held = this.#puttingBytes + this.#batchBytes + this.#neededBytes;
     return held === 0 || held + this.#mostCost <= this.#settings.windowBytes;
@@ -180,7 +180,7 @@ export class MissingParts {
     return isKnown ? this.#plan.likelyBytes(name) + COST_OF_NAME : this.#mostCost;
   }
 
-  /** Takes so many of what nobody was asked for, of about so many bytes, and one in any case; none while it is full. */
+  /** Takes up to `most` unrequested parts totalling about `bytes`, and at least one if any qualifies. Takes none while `full`. */
   pick(most: number, bytes: number, may: (name: PartName) => boolean): readonly PartName[] {
     const names: PartName[] = [];
     if (this.full) return names;
@@ -196,12 +196,12 @@ export class MissingParts {
     return names;
   }
 
-  /** It was asked for and does not come from there. */
+  /** Requeues a part whose request failed. */
   back(name: PartName): void {
     if (this.needs(name)) this.#wanted.back(name);
   }
 
-  /** A part has come. */
+  /** Verifies a received part and queues it for storing. */
   arrived(name: PartName, bytes: Uint8Array): Arrival {
     if (!this.needs(name)) return 'unneeded';
     if (this.#missed.has(name) && !isNameOf(name, bytes, this.#hasher)) return 'damaged';
@@ -215,7 +215,7 @@ export class MissingParts {
     return 'good';
   }
 
-  /** Puts what has come. Called at each poll. */
+  /** Stores the received parts. Called on each poll. */
   flush(): void {
     if (this.#batch.size === 0) return;
     const bytes = this.#batchBytes;
@@ -230,7 +230,7 @@ export class MissingParts {
     });
   }
 
-  /** An install has missed a part: it comes from a peer, whatever the store said of it. */
+  /** Fetches a part that an install reported missing, even if the store claims to have it. */
   repair(part: PartName): void {
     this.#repairs += 1;
     if (this.#repairs <= MAX_REPAIRS) {
@@ -265,7 +265,7 @@ export class MissingParts {
     return new PartPlan({ root: this.#anchor.root, hasher: this.#hasher, whole });
   }
 
-  /** Reads one part that should be in the store. False if there is none. */
+  /** Starts reading the next part that should be in the store. Returns false if there is none. */
   #look(): boolean {
     const name = this.#looks.shift();
     if (name === undefined) return false;
@@ -280,13 +280,13 @@ export class MissingParts {
     return true;
   }
 
-  /** False if it is not what it must be. */
+  /** Adds a part to the plan. Returns false if it fails verification. */
   #add(name: PartName, bytes: Uint8Array): boolean {
     try {
       this.#plan.add(name, bytes);
     } catch (error) {
       if (!(error instanceof DamagedPart)) throw error;
-      // What a name stands for cannot be otherwise: it is whoever named it that is wrong, and a majority agreed on it.
+      // If the hash matches, no peer can send better bytes. The parent's description is wrong, in a checkpoint that a majority agreed on.
       if (isNameOf(name, bytes, this.#hasher)) this.#fail(`the checkpoint is none: ${error.message}`, error);
       return false;
     }

@@ -1,11 +1,11 @@
 import { type Anchor, SmaltiError } from '@smalti/core';
 
-/** Announcements after which a checkpoint cannot be installed any more: the last three are good. */
+/** Only the last three announced checkpoints can be installed. */
 const GOOD_FOR = 3;
-/** So many moves without less to come, and there is no end in sight. */
+/** The session fails after this many consecutive switches that did not reduce the missing bytes. */
 const MAX_VAIN = 3;
 
-/** Notices which checkpoints are announced, and whether moving to younger ones leads anywhere. */
+/** Tracks the announced checkpoints, and detects when switching to newer ones does not converge. */
 export class Moves {
   readonly #began: number;
   #newest: Anchor | null = null;
@@ -18,19 +18,19 @@ export class Moves {
     this.#began = now;
   }
 
-  /** Called with what the leader has announced last. */
+  /** Records the leader's latest announcement. */
   notice(anchor: Anchor | null): void {
     if (anchor === null || anchor.root === this.#newest?.root) return;
     this.#newest = anchor;
     this.#announced += 1;
   }
 
-  /** True if so many were announced since the current one that it is no good any more. */
+  /** True if so many newer checkpoints were announced that the current one cannot be installed. */
   get outdated(): boolean {
     return this.#announced >= GOOD_FOR;
   }
 
-  /** The session moves to the newest, with so many bytes still missing of the one it leaves. */
+  /** Records a switch to the newest checkpoint, with `missing` bytes of the previous one still unfetched. */
   moved(missing: number): void {
     this.#vain = missing < this.#left ? 0 : this.#vain + 1;
     this.#left = missing;
@@ -38,7 +38,7 @@ export class Moves {
     this.#moves += 1;
   }
 
-  /** Why it is of no use to go on, or null. */
+  /** Returns the error to fail with if the session cannot converge, or null. */
   hopeless(fetchedBytes: number, now: number): SmaltiError | null {
     if (this.#vain < MAX_VAIN) return null;
     const seconds = Math.max(1, now - this.#began) / 1000;

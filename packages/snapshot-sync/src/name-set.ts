@@ -3,8 +3,8 @@ import type { PartName } from '@smalti/core';
 const FIRST_SLOTS = 1024;
 
 /**
- * A set of names in 16 bytes for each: of a name only its first 64 bits are kept. Names that begin alike are taken for
- * one, and one that begins with 64 zeros is never found, which both do not happen by chance.
+ * A compact set of part names that keeps only the first 64 bits of each, in about 16 bytes per name. Names with the same prefix collide,
+ * and a name that starts with 64 zero bits is never found. For hashes, both are negligibly unlikely.
  */
 export class NameSet {
   /** Two numbers for each slot; a slot of zeros is empty. */
@@ -30,7 +30,7 @@ export class NameSet {
     this.#slots[at + 1] = low;
   }
 
-  /** Where it is, or would be. */
+  /** Returns the offset of the name's slot, or of the empty slot where it belongs. */
   #find(high: number, low: number): number {
     const slots = this.#slots;
     const count = slots.length / 2;

@@ -1,47 +1,48 @@
 import { type EntrySettings, type OptionBounds, wholeOptions } from '@smalti/sync-kit';
 
-/** How much and how patiently this node fetches and serves. Nobody's identity: nodes of a group may differ. */
+/** Limits and timeouts for fetching and serving. They do not affect the group id, so the nodes of a group may differ in them. */
 export interface SnapshotSyncOptions {
   /**
-   * The most memory, in bytes, for parts and names of parts that are on their way into the store, and then for entries
-   * on their way into the log. Default: 32 MiB. From 64 KiB to 1 GiB. Once a quarter of it has come and is not on the disk
-   * yet, nothing more is asked for: a node that dies fetches so much again at most, and what was in flight.
+   * The memory limit in bytes for parts and their names on their way to the store, and later for entries on their way to the log. Requests
+   * pause while a quarter of it is received but not yet durable. After a crash, a node therefore refetches at most that much, plus what was
+   * in flight. Default: 32 MiB. Range: 64 KiB to 1 GiB.
    */
   readonly windowBytes?: number;
   /**
-   * The most bytes of parts or entries in one answer, asked for or served. Default: 1 MiB. From 4 KiB to 16 MiB; less if
-   * the transport carries no message of that length. A part that is longer comes alone. A peer is asked for a part of it
-   * first, and for more as long as it answers quickly.
+   * The maximum bytes of parts or entries per response, requested or served. A larger part is sent alone, and the transport's message limit
+   * may lower the value. Requests to a peer start smaller, and grow while it responds quickly. Default: 1 MiB. Range: 4 KiB to 16 MiB.
    */
   readonly batchBytes?: number;
-  /** How many requests one peer has in flight at once. Default: 4. From 1 to 64. */
+  /** The maximum number of requests in flight per peer. Default: 4. Range: 1 to 64. */
   readonly requestsPerPeer?: number;
   /**
-   * The longest that an answer is waited for, in milliseconds. Default: 25,000. From 100 to 600,000. It is a cap: a
-   * peer that is silent for an election timeout loses its requests to others.
+   * The maximum wait for a response, in milliseconds. The requests of a peer that is silent for an election timeout are reassigned sooner.
+   * Default: 25,000. Range: 100 to 600,000.
    */
   readonly fetchTimeoutMs?: number;
   /**
-   * While the group commits, at most so many bytes a second are fetched, so that writes keep their latency; of the
-   * entries after the checkpoint four times as much as it commits, if that is more. A session begins slowly, and takes
-   * less while answers are delayed, down to an eighth. Each younger checkpoint that is announced doubles the rate of
-   * parts, and delays lower it no more. Default: 16 MiB. Up to 1 GiB; 0 for no limit. A group in which nothing happens
-   * serves as fast as it can.
+   * The fetch rate limit while the group is committing, in bytes per second, which protects write latency. For the entries after the
+   * checkpoint it rises to four times the group's commit rate if that is higher. An idle group is not throttled.
+   *
+   * A session starts slowly, and slows down to as little as an eighth while responses are delayed. Each newer checkpoint that is announced
+   * doubles the rate for parts, and delays then stop lowering it.
+   *
+   * Default: 16 MiB. Range: up to 1 GiB, or 0 for no limit.
    */
   readonly busyBytesPerSecond?: number;
-  /** The most bytes of parts that are served in a second, to all peers together. Default: 256 MiB. From 4 KiB to 1 GiB. */
+  /** The maximum bytes of parts served per second, to all peers together. Default: 256 MiB. Range: 4 KiB to 1 GiB. */
   readonly servedBytesPerSecond?: number;
-  /** The most memory, in bytes, for parts that were read and not sent yet. Default: 8 MiB. From 64 KiB to 1 GiB. */
+  /** The memory limit in bytes for parts read for peers but not yet sent. Default: 8 MiB. Range: 64 KiB to 1 GiB. */
   readonly servedBytes?: number;
   /**
    * How long a checkpoint, and the log after it, is kept for a session that shows no progress, in milliseconds.
    * Default: 60,000. From 1,000 to 120,000.
    */
   readonly leaseMs?: number;
-  /** How long it is kept for a session at all, in milliseconds. Default: six hours. From 1,000 to a week. */
+  /** The maximum total time that a checkpoint is kept for one session, in milliseconds. Default: six hours. Range: 1,000 to a week. */
   readonly maxLeaseMs?: number;
   /**
-   * The most bytes of checkpoints other than the newest that are kept for sessions. Default: 4 GiB. Up to 1 PiB; 0 for
+   * The maximum bytes of checkpoints, other than the newest, that are kept for sessions. Default: 4 GiB. Range: up to 1 PiB, or 0 to keep
    * none.
    */
   readonly leasedBytes?: number;
@@ -71,7 +72,7 @@ export function settingsOf(options: SnapshotSyncOptions): Settings {
   return wholeOptions('snapshotSync', BOUNDS, options);
 }
 
-/** The same for the entries after the checkpoint. */
+/** Derives the settings for fetching the entries after the checkpoint. */
 export function entrySettings(settings: Settings): EntrySettings {
   const { windowBytes, batchBytes, requestsPerPeer, fetchTimeoutMs, busyBytesPerSecond, servedBytes } =
     settings;

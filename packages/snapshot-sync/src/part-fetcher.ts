@@ -5,35 +5,35 @@ import { MAX_NAMES, type Offer, type Offered, PARTS_OVERHEAD_BYTES, type Parts }
 import type { MissingParts } from './missing-parts.ts';
 import { entrySettings, type Settings } from './options.ts';
 
-/** All parts are at one position: a peer has the checkpoint, or it has not. */
+/** A peer either has the checkpoint or not, so all parts are modelled as one position. */
 const HERE = { first: 0, last: 0 };
-/** Of an answer at its longest: what a peer is asked for at least, however slow it is, and what at first. */
+/** The smallest request to a slow peer, and the first request to any peer, as fractions of the maximum batch size. */
 const LEAST_SHARE = 1 / 32;
 const FIRST_SHARE = 1 / 8;
-/** What is left is divided among all, but into no smaller pieces than so many parts. */
+/** The remaining parts are divided among all peers, but not into batches smaller than this. */
 const LEAST_NAMES = 16;
 
-/** Asks peers for parts: as long as there are parts to ask for, peers to ask and room for the answers. */
+/** Requests parts while some are missing, a peer can serve them, and the window has space for the responses. */
 export class PartFetcher {
   readonly #settings: Settings;
   readonly #nonce: number;
   readonly #peers: KnownPeers;
   readonly #requests: RequestTable;
   readonly #courtesy: Courtesy;
-  /** By the id of the request, as long as it may be answered. */
+  /** The parts of each request that may still be answered, by request id. */
   readonly #names = new Map<number, readonly PartName[]>();
-  /** In how many requests that are waited for a part is. */
+  /** The number of live requests that include each part. */
   readonly #asked = new Map<PartName, number>();
-  /** Which parts a peer said it lacks, and until when that is believed. */
+  /** The parts that each peer reported missing, with the time until which they are not requested from it again. */
   readonly #lacks = new Map<PeerId, Map<PartName, number>>();
   readonly #offers = new Map<PeerId, readonly Offered[]>();
-  /** How many parts came from whom. */
+  /** The number of parts received from each peer. */
   readonly sources = new Map<PeerId, number>();
-  /** The index of the youngest checkpoint that was announced. */
+  /** The index of the newest announced checkpoint. */
   #announced: number;
-  /** Rounds of questions since somebody could be asked for parts. */
+  /** The rounds of `ask` messages since a peer last had the checkpoint. */
   #rounds = 0;
-  /** Since when somebody answers and nobody has what is missing, or null. */
+  /** Since when peers have been responding without any of them having the missing parts, or null. */
   #unservedSince: number | null = null;
 
   constructor(settings: Settings, nonce: number, cx: SessionContext) {
@@ -58,22 +58,22 @@ export class PartFetcher {
     this.#courtesy = new Courtesy(entrySettings(settings), cx.ceiling, cx.timing, cx.clock.now(), 'parts');
   }
 
-  /** Whom it waits for. */
+  /** The peers with live requests. */
   get busy(): readonly PeerId[] {
     return [...new Set(this.#requests.live.map(({ peer }) => peer))];
   }
 
-  /** What peers say they have, for people. */
+  /** The checkpoints that each peer offered, for error messages. */
   get offers(): ReadonlyMap<PeerId, readonly Offered[]> {
     return this.#offers;
   }
 
-  /** What a peer says of that checkpoint, or null while nobody has offered it. */
+  /** Returns a peer's offer of that checkpoint, or null if no peer has offered it. */
   offerOf(root: PartName): Offered | null {
     return [...this.#offers.values()].flat().find((each) => each.root === root) ?? null;
   }
 
-  /** For how many milliseconds all who answer have lacked what is missing. */
+  /** Returns for how many milliseconds all responding peers have lacked the missing parts. */
   unservedMs(now: number): number {
     return this.#unservedSince === null ? 0 : now - this.#unservedSince;
   }
@@ -100,7 +100,7 @@ export class PartFetcher {
     this.#wake(cx, now);
   }
 
-  /** What is fetched is another checkpoint now. */
+  /** Resets the requests after the session has switched to another checkpoint. */
   moved(missingParts: MissingParts, now: number): void {
     this.#asked.clear();
     this.#lacks.clear();
@@ -117,7 +117,7 @@ export class PartFetcher {
     this.#says(sender, missingParts, cx.clock.now());
   }
 
-  /** Parts of a peer. Those of others' sessions, and those that nobody waits for, change nothing. */
+  /** Handles a `parts` response. Responses to other sessions or to unknown requests are ignored. */
   takeParts(message: Parts, sender: PeerId, missingParts: MissingParts, cx: SessionContext): void {
     const request = message.nonce === this.#nonce ? this.#requests.find(message.id) : undefined;
     const names = this.#names.get(message.id);
@@ -133,27 +133,27 @@ export class PartFetcher {
     if (inTime) for (const name of names) this.#uncover(name);
     const wrong = this.#keep(names, message.parts, request, missingParts, cx);
     for (const name of names) if (!this.#asked.has(name)) missingParts.back(name);
-    // Twice as much at a time is then still far from silence. An answer that is short by itself tells nothing.
+    // Double the batch size only if that stays well within the silence timeout. A small response says nothing about speed.
     const bytes = message.parts.reduce((sum, { length }) => sum + length, 0);
     const quick = inTime && 2 * bytes >= request.bytes && now - request.sentAt <= cx.timing.electionMs / 4;
     if (wrong === null) this.#peers.good(sender, quick);
     else this.blame(sender, wrong, missingParts, cx);
   }
 
-  /** A peer's answer was wrong: what it was asked goes to others, and after a few of them everything. */
+  /** Logs an invalid response and backs off from the peer. After several, all its requests are reassigned. */
   blame(peer: PeerId, reason: string, missingParts: MissingParts, cx: SessionContext): void {
     cx.logger.warn('a peer gave a wrong answer', { peer, reason });
     if (!this.#peers.wrong(peer, cx.clock.now())) return;
     for (const request of this.#requests.giveUp(peer)) this.#giveBack(request, missingParts);
   }
 
-  /** Which request its message answers is not known: all go elsewhere. */
+  /** Reassigns all of a peer's requests after an undecodable message, which could have answered any of them. */
   unreadable(peer: PeerId, missingParts: MissingParts, cx: SessionContext): void {
     this.blame(peer, 'a message that cannot be read', missingParts, cx);
     for (const request of this.#requests.giveUp(peer)) this.#giveBack(request, missingParts);
   }
 
-  /** Keeps what is good, and says what was wrong, or null. */
+  /** Keeps the valid parts of a response. Returns a description of what was invalid, or null. */
   #keep(
     names: readonly PartName[],
     parts: readonly Uint8Array[],
@@ -171,7 +171,7 @@ export class PartFetcher {
     for (const [i, bytes] of parts.entries()) {
       const name = names[i] as PartName;
       if (bytes.length === 0) {
-        // It can be honest, and is worth a look all the same: its disk has rotted, or somebody plays with us. Once is enough.
+        // The peer may be honest, but this suggests disk corruption or interference. Warn once per peer.
         if (!this.#lacks.has(peer)) {
           cx.logger.warn('a peer does not have a part of what it offered', { peer, part: name });
         }
@@ -189,7 +189,7 @@ export class PartFetcher {
     return wrong;
   }
 
-  /** Asks a second peer for what the first has not answered in good time. Whoever is first wins. */
+  /** Hedges slow requests by sending them to a second peer. The first response wins. */
   #hedge(missingParts: MissingParts, cx: SessionContext): void {
     const now = cx.clock.now();
     for (const request of this.#requests.worthHedging(now)) {
@@ -200,7 +200,7 @@ export class PartFetcher {
     }
   }
 
-  /** Divides what is missing among the peers. */
+  /** Divides the missing parts among the peers. */
   #plan(missingParts: MissingParts, cx: SessionContext): void {
     const now = cx.clock.now();
     const full = new Set<PeerId>();
@@ -221,13 +221,13 @@ export class PartFetcher {
     }
   }
 
-  /** Whom to ask next, the leader last. */
+  /** Chooses the peer for the next request, with the leader as the last resort. */
   #choose(except: ReadonlySet<PeerId>, cx: SessionContext): PeerId | null {
     const now = cx.clock.now();
     const leader = cx.leader();
     const able = this.#peers.servers(0, now);
     const others = able.filter((id) => id !== leader);
-    // Whoever is the first to say what it has must not get all the work, and the leader none before the others.
+    // While offers are still arriving, do not give all the work to the first peer that responded, or any to the leader.
     const early = this.#peers.awaits(now, cx.timing.heartbeatMs);
     const limit = early ? 1 : this.#courtesy.requestsPerPeer(now);
     return choosePeer({
@@ -256,7 +256,7 @@ export class PartFetcher {
     return true;
   }
 
-  /** Asks who should be asked what they have: while nobody can be asked for parts, again and again, ever more seldom. */
+  /** Asks peers which checkpoints they have. While no peer can serve parts, repeats this with exponential backoff. */
   #ask(cx: SessionContext): void {
     const now = cx.clock.now();
     const { heartbeatMs, electionMs } = cx.timing;
@@ -270,7 +270,7 @@ export class PartFetcher {
     if (urgent && peers.length > 0) this.#rounds += 1;
   }
 
-  /** Each younger checkpoint brings the moment nearer at which the one that is fetched cannot be installed any more. */
+  /** Speeds up when a newer checkpoint is announced, because the current one will soon be too old to install. */
   #noticeAnchor({ anchor }: SessionContext): void {
     if (anchor === null) return;
     if (anchor.at.index > this.#announced) this.#courtesy.hurry();
@@ -291,7 +291,7 @@ export class PartFetcher {
     this.#unservedSince = unserved ? (this.#unservedSince ?? now) : null;
   }
 
-  /** True if that peer has said before that it lacks all of it. */
+  /** Returns true if the peer has already reported that it lacks every part of the request. */
   #isVain({ id, peer }: Request): boolean {
     const lacks = this.#lacks.get(peer);
     return this.#names.get(id)?.every((name) => lacks?.has(name)) ?? true;
@@ -318,14 +318,14 @@ export class PartFetcher {
     this.#peers.corrects(peer, this.#peers.available(peer));
   }
 
-  /** A peer has left: no answer of it will come. */
+  /** Requeues the requests of a peer that has disconnected. */
   #forget(peer: PeerId, missingParts: MissingParts): void {
     for (const request of this.#requests.drop(peer)) this.#giveBack(request, missingParts);
     this.#lacks.delete(peer);
     this.#offers.delete(peer);
   }
 
-  /** What was asked there is to be asked elsewhere, unless it was already. */
+  /** Requeues a request's parts, unless another live request includes them. */
   #giveBack({ id }: Request, missingParts: MissingParts): void {
     for (const name of this.#names.get(id) ?? []) {
       this.#uncover(name);

@@ -10,13 +10,13 @@ import type { Settings } from './options.ts';
 
 type Context = SyncProviderContext<AnyStateMachine, SnapshotSyncMessage>;
 
-/** The most requests of one peer that wait. What comes beyond is not answered. */
+/** The maximum number of queued requests per peer. Further requests are dropped. */
 const MAX_QUEUED = 16;
-/** The most answers of one peer that are read, or wait to be sent. */
+/** The maximum number of responses per peer that are being read or waiting to be sent. */
 const MAX_OPEN = 2;
-/** Parts that are read at once, for all peers: fewer than an owner may. */
+/** The maximum number of concurrent reads for all peers, kept below the runtime's limit per provider. */
 const MAX_READS = 240;
-/** Parts that one answer reads at once. */
+/** The maximum number of concurrent reads for one response. */
 const READS_EACH = 120;
 const NOTHING = new Uint8Array(0);
 
@@ -27,11 +27,11 @@ interface Guest {
   kept: { readonly message: SnapshotSyncMessage; readonly bytes: number; readonly since: number }[];
 }
 
-/** An answer that is being read. */
+/** A response whose parts are being read. */
 interface Job {
   readonly guest: Guest;
   readonly fetch: Fetch;
-  /** What it may weigh: counted as held until it is known. */
+  /** The maximum size of the response, which is reserved until its real size is known. */
   readonly bound: number;
   readonly parts: (Uint8Array | null)[];
   at: number;
@@ -39,13 +39,10 @@ interface Job {
   bytes: number;
 }
 
-/**
- * Serves parts by their names, whatever checkpoint they are of. What it holds is bounded, and so is the rate; peers are
- * served in turn.
- */
+/** Serves parts by name, whichever checkpoint they belong to. Memory and rate are bounded, and peers are served round-robin. */
 export class PartServer {
   readonly #settings: Settings;
-  /** In the order in which they are served next. */
+  /** The peers, in round-robin order. */
   readonly #guests = new Map<PeerId, Guest>();
   readonly #jobs = new Set<Job>();
   readonly #pace = new Pace();
@@ -56,7 +53,7 @@ export class PartServer {
     this.#settings = settings;
   }
 
-  /** A session has announced itself. What an older one of that peer asked for is forgotten. */
+  /** Registers a peer's session, and drops the requests of its previous one. */
   meet(peer: PeerId, nonce: number): void {
     const guest = this.#guests.get(peer);
     if (guest?.nonce === nonce) return;
@@ -66,7 +63,7 @@ export class PartServer {
 
   take(message: Fetch, sender: PeerId): void {
     const guest = this.#guests.get(sender);
-    // Every session asks before it fetches: another nonce is an older session's, and nobody waits for the answer.
+    // Every session sends `ask` before `fetch`, so a different nonce belongs to a session that has ended.
     if (guest?.nonce === message.nonce && guest.queue.length < MAX_QUEUED) guest.queue.push(message);
   }
 
@@ -102,14 +99,14 @@ export class PartServer {
 
   #send(peer: PeerId, guest: Guest, cx: Context): void {
     for (let reply = guest.kept[0]; reply !== undefined; reply = guest.kept[0]) {
-      // Whoever waited so long has asked elsewhere, and others wait for the room.
+      // Drop a response that has been blocked for this long: the peer has asked elsewhere, and other peers need the memory.
       if (!cx.sendTo(peer, reply.message) && cx.clock.now() - reply.since < 4 * cx.timing.electionMs) return;
       guest.kept.shift();
       this.#bytes -= reply.bytes;
     }
   }
 
-  /** One answer for each peer in turn, as long as there is room. */
+  /** Starts one response per peer, round-robin, while the limits allow. */
   #begin(snapshots: SnapshotView, cx: Context): void {
     for (let began = true; began; ) {
       began = false;
@@ -172,13 +169,13 @@ export class PartServer {
   }
 }
 
-/** As many of the parts as were asked for by bytes, and as a message carries; the first in any case. */
+/** Returns the leading parts that fit in both the request's byte limit and one message, and always the first part. */
 function fitting({ parts, bound }: Job, mostOfMessage: number): { parts: Uint8Array[]; bytes: number } {
   const fit: Uint8Array[] = [];
   let bytes = 0;
   let weight = 0;
   for (const part of parts) {
-    // A part that no message carries is none that can be had here.
+    // A part too large for any message is reported as missing.
     const next = part === null || part.length + PART_OVERHEAD_BYTES > mostOfMessage ? NOTHING : part;
     if (fit.length > 0 && bytes + next.length > bound) break;
     if (weight + next.length + PART_OVERHEAD_BYTES > mostOfMessage) break;

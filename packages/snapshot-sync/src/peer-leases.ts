@@ -11,9 +11,9 @@ import type { Settings } from './options.ts';
 
 type Context = SyncProviderContext<AnyStateMachine, SnapshotSyncMessage>;
 
-/** Peers for whom something is kept at once. More find what they find. */
+/** The maximum number of peers with a lease. Others are served without one. */
 const MAX_LEASES = 12;
-/** Peers of whose last session it is remembered when it began. */
+/** The maximum number of peers whose last session's start time is remembered. */
 const MAX_REMEMBERED = 1_024;
 
 interface Held {
@@ -24,13 +24,13 @@ interface Held {
 }
 
 /**
- * What is kept for sessions of peers: a checkpoint, and the log after it. A session renews as long as it makes progress;
- * bounded in number, in bytes of checkpoints that would be dropped otherwise, and in time.
+ * The leases that peers' sessions hold on a checkpoint and the log after it. A session renews its lease while it makes progress. Leases are
+ * limited in number, in duration, and in the bytes of checkpoints that would otherwise be dropped.
  */
 export class PeerLeases {
   readonly #settings: Settings;
   readonly #held = new Map<PeerId, Held>();
-  /** Since when something has been kept for a session of a peer, also after that was over. */
+  /** When each peer's session took its first lease. This outlives the lease, so that `maxLeaseMs` cannot be reset. */
   readonly #since = new Map<PeerId, { readonly nonce: number; readonly at: number }>();
 
   constructor(settings: Settings) {
@@ -50,7 +50,7 @@ export class PeerLeases {
     const manifests = cx.snapshots?.manifests() ?? [];
     const newest = manifests.at(-1)?.root ?? null;
     if (held !== undefined && same) {
-      // What was the newest when it was asked for may be kept for this alone by now, and counts. Who came first goes first.
+      // The checkpoint may have been superseded since it was leased, and then counts against the limit. Earlier leases have priority.
       if (this.#bytesUpTo(sender, newest) > this.#settings.leasedBytes) {
         this.#refuse(sender, held.offered, cx);
         return;
@@ -63,7 +63,7 @@ export class PeerLeases {
     const manifest = manifests.find(({ root }) => root === message.root);
     if (manifest === undefined || cx.snapshots === null) return;
     const offered = { at: manifest.anchor, root: manifest.root, bytes: manifest.bytes };
-    // The newest is kept anyway: it costs nothing, whatever is kept for others.
+    // The newest checkpoint is kept anyway, so leasing it is free.
     const all = manifest.root === newest ? 0 : this.#bytesUpTo(null, newest, offered);
     if (this.#held.size >= MAX_LEASES || all > this.#settings.leasedBytes) {
       this.#refuse(sender, offered, cx);
@@ -81,13 +81,13 @@ export class PeerLeases {
     this.#held.delete(peer);
   }
 
-  /** What is kept for that peer, which may have been dropped meanwhile, or null. */
+  /** Returns the checkpoint leased to that peer, or null. Its manifest may have been dropped since. */
   keptFor(peer: PeerId, now: number): Offered | null {
     this.#dropEnded(now);
     return this.#held.get(peer)?.offered ?? null;
   }
 
-  /** The lowest anchor that is kept, or null. */
+  /** Returns the lowest index of any leased checkpoint, or null. */
   lowest(now: number): Index | null {
     this.#dropEnded(now);
     const indices = [...this.#held.values()].map(({ offered }) => offered.at.index);
@@ -95,8 +95,8 @@ export class PeerLeases {
   }
 
   /**
-   * Bytes of checkpoints other than the newest that are kept for peers, up to that one in the order in which they came, or
-   * for all of them and what is offered besides. Of sessions that fetch the same it is there once.
+   * Returns the bytes of leased checkpoints, excluding the newest and counting each once. It sums the leases in order of arrival up to that
+   * of `last`, or all of them if `last` is null, and adds `besides`.
    */
   #bytesUpTo(last: PeerId | null, newest: PartName | null, besides: Offered | null = null): number {
     const kept = new Map<PartName, number>();

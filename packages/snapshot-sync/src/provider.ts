@@ -15,14 +15,12 @@ import { PeerLeases } from './peer-leases.ts';
 type Context = SyncProviderContext<AnyStateMachine, SnapshotSyncMessage>;
 type EntryContext = SyncProviderContext<AnyStateMachine, EntryMessage>;
 
-/**
- * Serves the parts of this node's checkpoints, and the entries after them, and keeps both for sessions that need them.
- */
+/** Serves this node's checkpoint parts and the entries after them, and retains both for sessions that hold a lease. */
 export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, SnapshotSyncMessage> {
   readonly #parts: PartServer;
   readonly #entries: EntryServer;
   readonly #leases: PeerLeases;
-  /** Who asked what there is, and found no room for the answer. */
+  /** The peers whose offer could not be sent yet, with their session nonces. */
   readonly #owed = new Map<PeerId, number>();
 
   constructor(settings: Settings) {
@@ -60,7 +58,7 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
     return this.#entries.poll(entryContext(cx));
   }
 
-  /** What the newest agreed checkpoint replaces, unless a session needs the log after an older one. */
+  /** Allows compaction up to the newest agreed checkpoint, or up to an older one that a session has leased. */
   safeToPrunePrefix(cx: Context): Index | null {
     const agreed = cx.snapshots?.manifests().findLast((manifest) => manifest.agreed);
     const lowest = this.#leases.lowest(cx.clock.now());

@@ -7,7 +7,7 @@ import type { PartFetcher } from './part-fetcher.ts';
 /** What a session is doing. */
 export type Phase = 'asking' | 'fetching' | 'installing' | 'replaying';
 
-/** Tells how far a session is, when that has changed. */
+/** Reports a session's progress whenever it changes. */
 export class Reports {
   readonly #rate = new RateMeter();
   #shown = '';
@@ -15,7 +15,7 @@ export class Reports {
   #mostHeldBytes = 0;
   #parts: ReadonlyMap<PeerId, number> = new Map();
 
-  /** Of the checkpoint. */
+  /** Reports progress on the checkpoint. */
   send(
     phase: Phase,
     missingParts: MissingParts,
@@ -46,7 +46,7 @@ export class Reports {
     });
   }
 
-  /** Of the entries, after so many bytes of a checkpoint. */
+  /** Reports progress on the entries that follow a checkpoint of `before` bytes. */
   sendTail(progress: SyncProgress, before: number, cx: SessionContext): void {
     const sources = new Map(this.#parts);
     for (const [peer, count] of progress.sources) sources.set(peer, (sources.get(peer) ?? 0) + count);

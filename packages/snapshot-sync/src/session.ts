@@ -18,14 +18,14 @@ import { PartFetcher } from './part-fetcher.ts';
 import { type Phase, Reports } from './reports.ts';
 import { Tail } from './tail.ts';
 
-/** What one entry changes of a checkpoint, in bytes, about: a leaf and what is above it. */
+/** The estimated checkpoint bytes that one entry changes: a leaf and its ancestors. */
 const BYTES_OF_CHANGE = 8 * 1024;
-/** So many installs that are refused for no part, and it is given up. */
+/** The session fails after this many install rejections that name no missing part. */
 const MAX_REFUSALS = 3;
 
 /**
- * Fetches what is missing of the checkpoint that the leader has announced, installs it, and fetches the entries after it.
- * Where the log alone can fill the gap and no younger checkpoint is known, it fetches entries only.
+ * Fetches the missing parts of the checkpoint that the leader announced, installs it, and fetches the entries after it. If entries can fill
+ * the gap and no newer checkpoint is known, it fetches only entries.
  */
 export class SnapshotSyncSession implements SyncSession<AnyStateMachine, SnapshotSyncMessage> {
   readonly #settings: Settings;
@@ -38,7 +38,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
   #missingParts: MissingParts | null = null;
   #tail: Tail | null = null;
   #refusals = 0;
-  /** Until then no install is tried again. */
+  /** The earliest time at which an install is retried. */
   #retryAt = 0;
   #progress = 0;
   #failure: SmaltiError | null = null;
@@ -65,7 +65,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     if (this.#missingParts !== null) this.#fetcher.unreadable(sender, this.#missingParts, cx);
   }
 
-  /** By what peers say of the checkpoint, and by how much can have changed since one that is here. */
+  /** Estimates the cost from the checkpoint's offered size, and from how much can have changed since the newest local checkpoint. */
   estimate(cx: SessionContext): SyncCost | null {
     const { anchor, snapshots } = cx;
     if (snapshots === null) return { bytes: 0, impossible: 'this node keeps no checkpoints' };
@@ -83,7 +83,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     return { bytes: Math.min(offered.bytes, changed), impossible: null };
   }
 
-  /** Peers keep nothing for it any more, however it ends: most often the engine ends it as soon as it has installed. */
+  /** Releases the leases on peers however the session ends. Usually the engine ends it right after the install. */
   close(farewell: SyncFarewell<SnapshotSyncMessage>): void {
     this.#leases.release(farewell);
   }
@@ -99,7 +99,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     return end;
   }
 
-  /** Decides what has to be done first. */
+  /** Decides whether to start with a checkpoint or with entries. */
   #begin(cx: SessionContext): void {
     const { anchor, mustInstall, snapshots } = cx;
     if (!mustInstall && (anchor === null || snapshots === null || anchor.at.index <= cx.verified.index)) {
@@ -139,7 +139,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     return this.#failure === null ? 'pending' : { failed: this.#failure };
   }
 
-  /** Goes on with a younger checkpoint if that has to be, or costs nothing. */
+  /** Switches to a newer checkpoint if that is necessary, or if nothing has been fetched yet. */
   #reconsider(missingParts: MissingParts, cx: SessionContext): void {
     if (this.#phase === 'installing') return;
     const { anchor, clock, timing } = cx;
@@ -199,7 +199,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     }
   }
 
-  /** Fetches entries, until it is done or a checkpoint is needed after all. */
+  /** Fetches entries until the session is done, or falls back to a checkpoint if that fails. */
   #follow(tail: Tail, cx: SessionContext): SessionPoll {
     const end = tail.poll(cx);
     if (end === 'pending' || end === 'again') return end;
@@ -217,7 +217,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     return this.#ended();
   }
 
-  /** What is needed is kept, here and there, as long as there is progress. */
+  /** Renews the local and remote leases while the session makes progress. */
   #keep(missingParts: MissingParts, cx: SessionContext): void {
     const progress = missingParts.fetchedBytes + missingParts.reused + cx.verified.index;
     const installing = this.#phase === 'installing';

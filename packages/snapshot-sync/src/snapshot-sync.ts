@@ -5,12 +5,13 @@ import { SnapshotSyncProvider } from './provider.ts';
 import { SnapshotSyncSession } from './session.ts';
 
 /**
- * Catches up by fetching those parts of a checkpoint that are not here, from all peers at once and the leader last, by
- * installing it, and by fetching the entries after it. Needs a machine that can be captured, and a group that is joined
- * with checkpoints. It lets the log be pruned up to the newest checkpoint that is agreed on, and keeps what sessions of
- * peers need for a bounded time.
+ * Creates a sync strategy that fetches the missing parts of a checkpoint, installs it, and fetches the entries after it. It fetches from
+ * all peers in parallel, and prefers followers to the leader.
  *
- * @throws SmaltiError `BAD_OPTION` naming an option that is out of its range.
+ * It requires a `SnapshotStateMachine` and a group with checkpoints. It allows log compaction up to the newest agreed checkpoint, and
+ * retains what peers' sessions need for a limited time.
+ *
+ * @throws SmaltiError `BAD_OPTION` naming an option that is out of range.
  */
 export function snapshotSync(
   options: SnapshotSyncOptions = {},

@@ -1,8 +1,8 @@
 import type { PartName } from '@smalti/core';
 
-/** Names of parts that nobody was asked for, in the order in which they are asked for. */
+/** The queue of parts that have not been requested yet. */
 export class WantedParts {
-  /** Those that were asked for in vain: whoever reads the checkpoint while it comes waits for them first. */
+  /** Retries go first, because a reader that streams the checkpoint is blocked on them. */
   readonly #again = new Set<PartName>();
   readonly #fresh = new Set<PartName>();
 
@@ -14,7 +14,7 @@ export class WantedParts {
     if (!this.#again.has(name)) this.#fresh.add(name);
   }
 
-  /** It was asked for, and did not come. */
+  /** Requeues a part whose request failed. */
   back(name: PartName): void {
     this.#fresh.delete(name);
     this.#again.add(name);

@@ -9,12 +9,12 @@ import {
 } from '@smalti/core';
 import { NameSet } from './name-set.ts';
 
-/** Parts that are read at a time: fewer than what one owner may, so that others find room. */
+/** The number of concurrent reads, kept below the runtime's limit per session to leave capacity for other reads. */
 const AT_A_TIME = 32;
 
 /**
- * Which parts are reached by a checkpoint that is whole here: what of another checkpoint is among them need not be looked
- * at, with all that is below it. Found out by reading the parts that name others, some hundredths of the whole.
+ * The set of parts reachable from complete local checkpoints. When another checkpoint refers to one of them, that whole subtree can be
+ * skipped. Building the set reads only the parts that have children, a few percent of the total.
  */
 export class WholeParts {
   readonly #view: SnapshotView;
@@ -24,17 +24,17 @@ export class WholeParts {
   readonly #changed: () => void;
   #done = false;
 
-  /** `changed` is called when it is done. */
+  /** `changed` is called when the set is complete. */
   constructor(view: SnapshotView, hasher: Hasher, changed: () => void) {
     this.#view = view;
     this.#hasher = hasher;
     this.#changed = changed;
-    // The oldest first, as they are taken from the end.
+    // Manifests are ordered oldest first, so popping scans the newest first.
     this.#left = [...view.manifests()];
     this.#next();
   }
 
-  /** True when all were looked at. */
+  /** True once all local checkpoints have been scanned. */
   get done(): boolean {
     return this.#done;
   }
@@ -66,7 +66,7 @@ export class WholeParts {
           this.#read(step.value.get, (parts) => this.#go(search, found, parts));
           return;
         }
-        // A checkpoint that lacks a part is none: what else it has is taken one by one.
+        // Skip an incomplete checkpoint. Its remaining parts can still be reused individually.
         if (step.value.names.some((name) => !this.#view.has(name))) break;
         for (const name of step.value.names) found.add(name);
       }
@@ -76,7 +76,7 @@ export class WholeParts {
     this.#next();
   }
 
-  /** Reads some parts; if one is missing the whole checkpoint is given up. */
+  /** Reads parts in batches. If one is missing, skips the whole checkpoint. */
   #read(names: readonly PartName[], then: (parts: readonly Uint8Array[]) => void): void {
     const parts: (Uint8Array | null)[] = [];
     let at = 0;

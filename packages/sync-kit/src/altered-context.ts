@@ -1,6 +1,6 @@
 /**
- * A context in which some members are others, for a strategy that hands its context on to what it is made of. All else
- * is that of the context, its end included.
+ * Returns a view of a context with some members overridden, for a strategy that delegates to components. All other members are forwarded,
+ * so the view is revoked with the context.
  */
 export function alteredContext<Altered extends object>(context: object, own: Partial<Altered>): Altered {
   return new Proxy(own, {

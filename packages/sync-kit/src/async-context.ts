@@ -9,22 +9,21 @@ import {
 } from '@smalti/core';
 import type { Sleepers } from './sleepers.ts';
 
-/** A message that came; null if it was none that the codec reads. */
+/** A received message. `message` is null if it could not be decoded. */
 export interface Received<Message> {
   readonly sender: PeerId;
   readonly message: Message | null;
 }
 
-/** What of the session's context is the same for promises. */
+/** The members of a session's context that an async session uses unchanged. */
 type Plain<Machine extends AnyStateMachine, Message> = Omit<
   SyncSessionContext<Machine, Message>,
   'append' | 'install' | 'start' | 'wakeAfter'
 >;
 
 /**
- * The context of a session that is written with promises. All that `SyncSessionContext` says holds; what has a
- * callback there is a promise here. When the session ends, promises that are waited for reject with
- * `CONTEXT_REVOKED`, and every later use throws it or rejects with it.
+ * The context of an async session. It follows the rules of `SyncSessionContext`, with promises instead of callbacks. When the session ends,
+ * pending promises reject with `CONTEXT_REVOKED`, and every later use throws or rejects with that error.
  */
 export interface AsyncSessionContext<Machine extends AnyStateMachine, Message>
   extends Readonly<Plain<Machine, Message>> {
@@ -35,8 +34,8 @@ export interface AsyncSessionContext<Machine extends AnyStateMachine, Message>
   /** As `log.read`. */
   read(first: Index, last: Index, maxBytes: number): Promise<readonly Entry[]>;
   /**
-   * The next message, in the order in which they came. Null if none has come within `withinMs` milliseconds (default:
-   * no limit). While nobody waits, so many are kept as `asyncSession` was told to; those that come after are lost.
+   * Resolves to the next message in arrival order, or to null after `withinMs` milliseconds (default: no timeout). While no call is
+   * pending, up to `maxQueued` messages are buffered and further ones are dropped.
    */
   receive(withinMs?: number): Promise<Received<Message> | null>;
   /** Resolves after that many milliseconds of the session's clock. */
@@ -48,7 +47,7 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-/** Makes promises of callbacks, and ends them all when the session ends. */
+/** Converts callbacks to promises, and rejects the pending ones when the session ends. */
 export class Promises {
   readonly #waiting = new Set<Waiting>();
   #ended: SmaltiError | null = null;
@@ -57,7 +56,7 @@ export class Promises {
     return this.#ended;
   }
 
-  /** A promise for what `begin` gives to its callback. What `begin` throws rejects it. */
+  /** Returns a promise that `begin` settles through its callback. If `begin` throws, the promise rejects. */
   make<T>(begin: (settle: (error: unknown, value: T) => void) => void): Promise<T> {
     const promise = new Promise<T>((resolve, reject) => {
       if (this.#ended !== null) {
@@ -77,7 +76,7 @@ export class Promises {
         reject(error);
       }
     });
-    // Nobody may be waiting when the session ends, and that is no fault of the process.
+    // The promise may have no handler when the session ends, which must not cause an unhandled rejection.
     promise.catch(() => {});
     return promise;
   }
@@ -90,7 +89,7 @@ export class Promises {
   }
 }
 
-/** What comes in for a session that is written with promises. */
+/** The message queue of an async session. */
 export class Inbox<Message> {
   readonly #limit: number;
   readonly #kept: Received<Message>[] = [];
@@ -106,7 +105,7 @@ export class Inbox<Message> {
     else if (this.#kept.length < this.#limit) this.#kept.push(received);
   }
 
-  /** Calls back with the next message: at once, or when it comes. Gives a way to take it back with null. */
+  /** Calls `taker` with the next message, immediately if one is queued. Returns a function that cancels the wait by passing null. */
   take(taker: (received: Received<Message> | null) => void): () => void {
     const kept = this.#kept.shift();
     if (kept !== undefined) {
@@ -123,7 +122,7 @@ export class Inbox<Message> {
   }
 }
 
-/** Makes the context of a session that is written with promises. */
+/** Creates the context of an async session. */
 export function asyncContext<Machine extends AnyStateMachine, Message>(
   cx: SyncSessionContext<Machine, Message>,
   promises: Promises,

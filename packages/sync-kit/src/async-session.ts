@@ -12,7 +12,7 @@ import { type AsyncSessionContext, asyncContext, Inbox, Promises } from './async
 import { Sleepers } from './sleepers.ts';
 
 export interface AsyncSessionOptions {
-  /** How many messages are kept while nobody waits for one. Default: 256. Those that come after are lost. */
+  /** The number of messages buffered while no `receive` is pending. Further messages are dropped. Default: 256. */
   readonly maxQueued?: number;
 }
 
@@ -20,11 +20,10 @@ const MAX_QUEUED = 256;
 const TAG = 'session';
 
 /**
- * A session written as one async function: what it resolves with is where the local log ends, durably, and what it
- * throws ends the session as failed (an error other than `CANNOT_SYNC` becomes the cause of one). For
- * `StateSync.createSession`.
+ * Creates a session from one async function, for use in `StateSync.createSession`. The function must resolve to the durable end of the
+ * local log. If it throws, the session fails with `CANNOT_SYNC`, and any other error becomes the cause.
  *
- * The signal is aborted when the session ends from outside; promises of the context that are waited for reject then.
+ * If the runtime ends the session, the signal is aborted and the context's pending promises reject.
  *
  * @throws RangeError if `maxQueued` is not an integer of at least 1.
  */

@@ -1,9 +1,9 @@
 import type { PeerId } from '@smalti/core';
 
 export interface Choice {
-  /** Who can serve what is wanted, the last resort among them. */
+  /** The peers that can serve the request, which may include `lastResort`. */
   readonly servers: readonly PeerId[];
-  /** Who is spared: usually the leader, which has other work. Null if nobody is. */
+  /** The peer to spare, or null. This is usually the leader, which has other work. */
   readonly lastResort: PeerId | null;
   /** How many requests a peer may have in flight. */
   readonly limit: number;
@@ -13,8 +13,8 @@ export interface Choice {
 }
 
 /**
- * The peer with the fewest requests in flight that has room for one more. The last resort is asked only when no other
- * has room, and for one thing at a time as long as others serve: it is relieved, and counts where it is one of two.
+ * Returns the least-loaded peer that can take another request, or null. `lastResort` is chosen only if all others are at their limit, and
+ * gets one request at a time while others can serve. That keeps its load low, but still uses it when it is one of only two servers.
  */
 export function choosePeer({ servers, lastResort, limit, inFlight, except }: Choice): PeerId | null {
   let chosen: PeerId | null = null;

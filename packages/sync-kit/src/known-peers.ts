@@ -1,25 +1,23 @@
 import type { PeerId, PeerIdentity } from '@smalti/core';
 import { holds, type Span } from './span.ts';
 
-/** How peers that fail are treated. Times are in milliseconds, and double with each failure until a good answer. */
+/** The backoff policy for failing peers. Times are in milliseconds, and double with each failure until a good response. */
 export interface PeerPolicy {
-  /** The first rest of a peer that was too slow or too busy. */
+  /** The initial backoff for a peer that was slow or overloaded. */
   readonly slowRestMs: number;
-  /** The first rest of a peer whose answer was wrong. */
+  /** The initial backoff for a peer that sent an invalid response. */
   readonly wrongRestMs: number;
-  /** The longest rest. */
+  /** The maximum backoff. */
   readonly maxRestMs: number;
-  /** After so many wrong answers a peer is asked only when nobody else is left. */
+  /** After this many invalid responses, a peer is used only if no other is available. */
   readonly wrongLimit: number;
-  /** A peer that is too slow is asked for less at a time, down to this share of the usual. Default: a quarter. */
+  /** Requests to a slow peer shrink, down to this fraction of the normal batch size. Default: 0.25. */
   readonly leastShare?: number;
-  /** The share that a peer is asked for first, before it is known how fast it is. Default: all. */
+  /** The fraction of the normal batch size for a peer whose speed is not known yet. Default: 1. */
   readonly firstShare?: number;
 }
 
-/**
- * What is expected of a peer: `good`; `resting` after a failure; `barred` after too many wrong answers.
- */
+/** A peer's status: `good`, `resting` during the backoff after a failure, or `barred` after too many invalid responses. */
 export type Standing = 'good' | 'resting' | 'barred';
 
 interface PeerRecord {
@@ -40,8 +38,8 @@ interface PeerRecord {
 }
 
 /**
- * The peers of a session: who is there, what they say they have, and how far they are trusted with work. Those that
- * leave are remembered, so that nobody gets rid of a bad name by coming back.
+ * Tracks a session's peers: which are connected, which range each has, and how reliable each has been. Records survive a disconnection, so
+ * a peer cannot clear its failures by reconnecting.
  */
 export class KnownPeers {
   readonly #policy: PeerPolicy;
@@ -51,12 +49,12 @@ export class KnownPeers {
     this.#policy = policy;
   }
 
-  /** Ids of those that are bonded, in the order of their ids. */
+  /** The ids of the bonded peers, in the order in which `meet` first saw them. */
   get bonded(): readonly PeerId[] {
     return [...this.#records].filter(([, { bonded }]) => bonded).map(([id]) => id);
   }
 
-  /** Takes notice of who is bonded now. A peer that restarted meanwhile has left and joined. */
+  /** Updates the set of bonded peers. A peer that restarted since the last call is reported as both left and joined. */
   meet(bonds: readonly PeerIdentity[]): {
     readonly joined: readonly PeerId[];
     readonly left: readonly PeerId[];
@@ -83,23 +81,23 @@ export class KnownPeers {
     return { joined: joined.map(({ id }) => id), left };
   }
 
-  /** It was asked what it has. */
+  /** Records that the peer was asked for its available range. */
   asked(id: PeerId, now: number): void {
     const firstAskedAt = this.#records.get(id)?.firstAskedAt ?? now;
     this.#update(id, { askedAt: now, firstAskedAt, askAgain: false });
   }
 
-  /** It says what it has: null is nothing. */
+  /** Records the range that the peer reported. Null means that it has nothing. */
   says(id: PeerId, available: Span | null, now: number): void {
     this.#update(id, { available, saidAt: now });
   }
 
-  /** It says in place of an answer that it has something else. */
+  /** Records the range that the peer reported instead of serving a request, and schedules it to be asked again. */
   corrects(id: PeerId, available: Span | null): void {
     this.#update(id, { available, askAgain: true });
   }
 
-  /** It gave a good answer. If that was in time it can be asked for more at a time. */
+  /** Records a valid response. If it was in time, the peer's batch size grows. */
   good(id: PeerId, inTime: boolean): void {
     const record = this.#records.get(id);
     if (record === undefined) return;
@@ -108,7 +106,7 @@ export class KnownPeers {
     if (inTime) record.share = Math.min(1, record.share * 2);
   }
 
-  /** It did not answer in time, or was too busy to. What fails while it rests is the same failure. */
+  /** Records a timeout or an overloaded peer. Further failures during the backoff count as the same failure. */
   slow(id: PeerId, now: number): void {
     const record = this.#records.get(id);
     if (record === undefined || now < record.restsUntil) return;
@@ -116,7 +114,7 @@ export class KnownPeers {
     this.#rest(record, now, this.#policy.slowRestMs, false);
   }
 
-  /** Its answer was wrong. True if it is asked no more while there is anybody else. */
+  /** Records an invalid response. Returns true if the peer is now barred, and used only if no other is available. */
   wrong(id: PeerId, now: number): boolean {
     const record = this.#records.get(id);
     if (record === undefined) return false;
@@ -131,22 +129,22 @@ export class KnownPeers {
     return now < record.restsUntil ? 'resting' : 'good';
   }
 
-  /** Which share of the usual amount it is asked for at a time: up to 1. */
+  /** Returns the fraction of the normal batch size to request from the peer, at most 1. */
   share(id: PeerId): number {
     return this.#records.get(id)?.share ?? 1;
   }
 
-  /** What it said it has, or null. */
+  /** Returns the range that the peer last reported, or null. */
   available(id: PeerId): Span | null {
     return this.#records.get(id)?.available ?? null;
   }
 
-  /** When it last said what it has, or null. */
+  /** Returns when the peer last reported its range, or null. */
   saidAt(id: PeerId): number | null {
     return this.#records.get(id)?.saidAt ?? null;
   }
 
-  /** True if somebody was asked for the first time less than so many milliseconds ago, and has not answered. */
+  /** Returns true if some peer was first asked less than `withinMs` ago and has not responded. */
   awaits(now: number, withinMs: number): boolean {
     return [...this.#records.values()].some(
       ({ bonded, saidAt, firstAskedAt }) =>
@@ -155,8 +153,8 @@ export class KnownPeers {
   }
 
   /**
-   * Who can be asked for what is at that position now. Those in good standing; if there are none, those that rest for
-   * slowness and have said meanwhile what they have; if there are none either, the barred whose rest is over.
+   * Returns the peers to ask for `position`. It prefers peers in good standing, then slow peers in backoff that have reported their range
+   * since, then barred peers whose backoff has ended.
    */
   servers(position: number, now: number): readonly PeerId[] {
     const having = [...this.#records].filter(
@@ -175,8 +173,8 @@ export class KnownPeers {
   }
 
   /**
-   * Who should be asked what it has: everybody every `everyMs`, and not within `leastMs` of the last time; earlier
-   * than `everyMs` those that were never asked or have failed since, and everybody if it is `urgent`.
+   * Returns the peers that are due to be asked for their range. A new peer is due at once, and the others every `everyMs`. The interval is
+   * `leastMs` for peers that have failed since, and for all peers if `urgent` is set.
    */
   toAsk(now: number, everyMs: number, leastMs: number, urgent: boolean): readonly PeerId[] {
     return this.bonded.filter((id) => {
@@ -186,7 +184,7 @@ export class KnownPeers {
     });
   }
 
-  /** When the next rest ends, or null. */
+  /** Returns when the next backoff ends, or null. */
   nextRestEnd(now: number): number | null {
     const ends = [...this.#records.values()]
       .filter(({ bonded }) => bonded)

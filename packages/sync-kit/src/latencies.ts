@@ -1,10 +1,10 @@
 const SAMPLES = 128;
 
-/** How long answers took lately: the last 128. */
+/** Keeps the last 128 response times. */
 export class Latencies {
   readonly #samples: number[] = [];
   #at = 0;
-  /** The samples in order, or null if some came since it was asked for: it is asked for at every turn. */
+  /** The sorted samples, or null after a new sample. They are cached because percentiles are read on every turn. */
   #sorted: readonly number[] | null = null;
 
   record(ms: number): void {
@@ -13,7 +13,7 @@ export class Latencies {
     this.#sorted = null;
   }
 
-  /** The least time within which that share (0 to 1) of the answers came, in milliseconds; null before the first. */
+  /** Returns the response time in milliseconds at the quantile `share` (0 to 1), or null if there are no samples. */
   percentile(share: number): number | null {
     this.#sorted ??= this.#samples.toSorted((a, b) => a - b);
     const sorted = this.#sorted;

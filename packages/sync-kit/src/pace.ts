@@ -1,19 +1,19 @@
-/** Holds a rate over time: what was spent is paid off at the rate, and until then nothing more is. */
+/** A rate limiter. Spending creates a debt that is paid off at the given rate, and the caller waits until it is paid. */
 export class Pace {
   readonly #burstMs: number;
   #paidAt = Number.NEGATIVE_INFINITY;
 
-  /** @param burstMs how much of the rate may be saved up while nothing is spent. Default: 20. */
+  /** @param burstMs how many milliseconds of unused rate can be saved for a burst. Default: 20. */
   constructor(burstMs = 20) {
     this.#burstMs = burstMs;
   }
 
-  /** Spends an amount, at the rate that holds now. */
+  /** Spends `amount` at the current rate `perSecond`. */
   spend(amount: number, perSecond: number, now: number): void {
     this.#paidAt = Math.max(this.#paidAt, now - this.#burstMs) + (amount * 1000) / perSecond;
   }
 
-  /** Milliseconds until everything is paid off; 0 if it is. */
+  /** Returns the milliseconds until the debt is paid, or 0 if there is none. */
   waitMs(now: number): number {
     return Math.max(0, this.#paidAt - now);
   }

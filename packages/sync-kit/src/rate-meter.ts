@@ -1,4 +1,4 @@
-/** An amount that grows, and how fast it does: an average in which the last `memoryMs` weigh most. */
+/** Measures how fast a total grows, as an exponential moving average with the time constant `memoryMs`. */
 export class RateMeter {
   readonly #memoryMs: number;
   #total = 0;
@@ -11,7 +11,7 @@ export class RateMeter {
     this.#memoryMs = memoryMs;
   }
 
-  /** Tells the total at a time. Totals that fall begin anew. */
+  /** Records the total at time `now`. A total that has decreased becomes the new baseline. */
   record(total: number, now: number): void {
     if (this.#at === null || total < this.#total) {
       this.#at = now;
@@ -27,10 +27,10 @@ export class RateMeter {
     this.#total = total;
   }
 
-  /** Milliseconds until so much more will have come, or null if nothing is known to come. */
+  /** Estimates the milliseconds until the total has grown by `left`. Returns null if no growth has been measured. */
   remainingMs(left: number): number | null {
     if (left <= 0) return 0;
-    // What was seen for less time than is remembered has been weighed against a beginning at rest.
+    // The average starts at zero, so correct its bias while the observed time is short.
     const seen = 1 - Math.exp(-this.#seenMs / this.#memoryMs);
     return this.#perMs > 0 ? Math.round((left * seen) / this.#perMs) : null;
   }

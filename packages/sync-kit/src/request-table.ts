@@ -2,36 +2,36 @@ import type { PeerId } from '@smalti/core';
 import { Latencies } from './latencies.ts';
 import { holds, type Span } from './span.ts';
 
-/** One question to one peer. */
+/** A request to one peer. */
 export interface Request {
   readonly id: number;
   readonly peer: PeerId;
   readonly span: Span;
-  /** What its answer may weigh. */
+  /** The maximum size of the response. */
   readonly bytes: number;
   readonly sentAt: number;
-  /** The request that this one repeats elsewhere, or null. */
+  /** The id of the request that this one hedges, or null. */
   readonly hedgeOf: number | null;
 }
 
 export interface RequestPatience {
   /** How long a peer may be silent, in milliseconds, before its requests are given to others. */
   readonly silenceMs: number;
-  /** The longest that any request is waited for, in milliseconds. */
+  /** The maximum wait for any request, in milliseconds. */
   readonly capMs: number;
-  /** The least time after which a request is worth asking elsewhere too, in milliseconds. */
+  /** The minimum age at which a request is hedged to a second peer, in milliseconds. */
   readonly hedgeMs: number;
 }
 
-/** Answers that come after their time are still waited for, so many at most. */
+/** The maximum number of timed-out requests whose responses are still accepted. */
 const MAX_LATE = 64;
 
 /**
- * What was asked and not answered. Ids are unique within the table and begin at 1.
+ * Tracks unanswered requests. Ids are unique within the table and start at 1.
  *
- * A peer is given up for silence, not for slowness: each answer of it renews the time of its other requests. What was
- * given up is `late`: it counts for nothing any more, and its answer is still known if it comes within `capMs`, so
- * that a slow link makes progress.
+ * Requests time out when their peer is silent, not when it is slow: each response extends the deadline of that peer's other requests. A
+ * timed-out request becomes `late`. It stops counting as in flight, but its response is still accepted within `capMs`, so that a slow link
+ * makes progress.
  */
 export class RequestTable {
   readonly #patience: RequestPatience;
@@ -46,12 +46,12 @@ export class RequestTable {
     this.#patience = patience;
   }
 
-  /** Those that are waited for, in the order in which they were sent. */
+  /** The requests in flight, in the order they were sent. */
   get live(): readonly Request[] {
     return [...this.#live.values()];
   }
 
-  /** What the answers that are waited for may weigh. */
+  /** The maximum total size of the responses to requests in flight. */
   get bytes(): number {
     let bytes = 0;
     for (const request of this.#live.values()) bytes += request.bytes;
@@ -63,17 +63,17 @@ export class RequestTable {
     return this.#lastId + 1;
   }
 
-  /** How many of a peer's answers are waited for. */
+  /** Returns the number of requests in flight to a peer. */
   inFlight(peer: PeerId): number {
     return count(this.#live.values(), peer);
   }
 
-  /** How many answers of a peer are late, and may still come. */
+  /** Returns the number of late requests that a peer may still answer. */
   late(peer: PeerId): number {
     return count(this.#late.values(), peer);
   }
 
-  /** True if a peer was asked for that position after that time, and may still answer though it is late. */
+  /** Returns true if the peer has a late request for `position` that was sent after `since`. */
   owes(peer: PeerId, position: number, since: number): boolean {
     for (const { span, sentAt, ...request } of this.#late.values()) {
       if (request.peer === peer && sentAt > since && holds(span, position)) return true;
@@ -84,7 +84,7 @@ export class RequestTable {
   add(request: Omit<Request, 'id' | 'hedgeOf'>, hedgeOf: number | null = null): Request {
     const added: Request = { ...request, id: ++this.#lastId, hedgeOf };
     this.#live.set(added.id, added);
-    // Two at a time for one span: a third would only add to whatever makes both slow.
+    // Allow at most two requests per span. A third would only add to the load that slows both.
     if (hedgeOf !== null) this.#hedged.add(hedgeOf).add(added.id);
     return added;
   }
@@ -94,7 +94,7 @@ export class RequestTable {
     return this.#live.get(id) ?? this.#late.get(id);
   }
 
-  /** It was answered. True if it was in time. */
+  /** Records a response. Returns true if the request had not timed out. */
   answered(request: Request, now: number): boolean {
     const inTime = this.#live.has(request.id);
     this.#forget(request.id);
@@ -103,7 +103,7 @@ export class RequestTable {
     return inTime;
   }
 
-  /** Gives up what was waited for too long, and says what. */
+  /** Marks the requests that have timed out as late, and returns them. */
   expire(now: number): Request[] {
     for (const [id, request] of this.#late) {
       if (now - request.sentAt >= this.#patience.capMs) this.#forget(id);
@@ -113,14 +113,14 @@ export class RequestTable {
     return expired;
   }
 
-  /** Gives up all that was asked of a peer, though it may still answer, and says what. */
+  /** Marks all of a peer's requests as late, and returns them. The peer may still answer. */
   giveUp(peer: PeerId): Request[] {
     const given = this.live.filter((request) => request.peer === peer);
     for (const request of given) this.#makeLate(request);
     return given;
   }
 
-  /** Forgets all that was asked of a peer: no answer will come. Says what was waited for. */
+  /** Removes all requests to a peer that will not answer. Returns those that were in flight. */
   drop(peer: PeerId): Request[] {
     const dropped = this.live.filter((request) => request.peer === peer);
     for (const request of [...dropped, ...this.#late.values()]) {
@@ -130,13 +130,13 @@ export class RequestTable {
     return dropped;
   }
 
-  /** Those that are worth asking elsewhere too, the oldest first. */
+  /** Returns the requests that are slow enough to hedge, oldest first. */
   worthHedging(now: number): Request[] {
     const after = this.#hedgeAfter();
     return this.live.filter(({ id, sentAt }) => now - sentAt >= after && !this.#hedged.has(id));
   }
 
-  /** When one of the methods above will have something new to say, or null. */
+  /** Returns the next time at which a request times out or becomes worth hedging, or null. */
   nextAt(now: number): number | null {
     const after = this.#hedgeAfter();
     let next: number | null = null;
@@ -173,7 +173,7 @@ export class RequestTable {
     this.#live.delete(id);
     this.#late.delete(id);
     this.#hedged.delete(id);
-    // The other half of the pair may be asked elsewhere again, now that it is alone.
+    // The other request of the pair is now alone, so it may be hedged again.
     const twin = request?.hedgeOf ?? [...this.#live.values()].find(({ hedgeOf }) => hedgeOf === id)?.id;
     if (twin !== undefined) this.#hedged.delete(twin);
   }

@@ -1,7 +1,7 @@
 import type { PeerId } from '@smalti/core';
 import { holesOf, type Span } from './span.ts';
 
-/** Items that follow each other, from one peer. */
+/** Consecutive items from one peer. */
 export interface Run<Item> {
   readonly first: number;
   readonly items: readonly Item[];
@@ -14,16 +14,16 @@ interface Held<Item> extends Run<Item> {
 }
 
 /**
- * Puts runs that come in any order into one order, within a bound of bytes. What is held begins at or after `next`,
- * and never overlaps. Items at one position are taken to be equal: whoever offers them has checked them.
+ * A reorder buffer with a byte limit, for runs that arrive in any order. Buffered runs start at or after `next` and never overlap. Items at
+ * the same position are assumed to be equal, so the caller must verify them first.
  *
- * The bound counts what is held and what was taken and not yet released. Only an item at `next` is taken beyond it,
- * and only while nothing else is: there would be no progress otherwise.
+ * The limit counts buffered items, and items taken but not yet released. To guarantee progress, one item at `next` may exceed it if nothing
+ * else is counted.
  */
 export class RunAssembler<Item> {
   readonly #budget: number;
   readonly #sizeOf: (item: Item) => number;
-  /** Ascending. */
+  /** The buffered runs, in ascending order. */
   #held: Held<Item>[] = [];
   #next: number;
   #heldBytes = 0;
@@ -47,7 +47,7 @@ export class RunAssembler<Item> {
     return this.#heldBytes + this.#takenBytes;
   }
 
-  /** The most that `bytes` has been. */
+  /** The peak value of `bytes`. */
   get mostBytes(): number {
     return this.#mostBytes;
   }
@@ -57,7 +57,7 @@ export class RunAssembler<Item> {
     return this.#takenBytes;
   }
 
-  /** What is held, ascending. */
+  /** The buffered ranges, in ascending order. */
   get spans(): readonly Span[] {
     return this.#held.map(({ first, last }) => ({ first, last }));
   }
@@ -69,8 +69,8 @@ export class RunAssembler<Item> {
   }
 
   /**
-   * Takes of a run what is new, the nearest to `next` first, as far as there is room; to make room, what is held
-   * farther away is dropped. Gives the number of items that are held now and were not before.
+   * Buffers the new items of a run, lowest position first, as far as they fit. Runs at higher positions are dropped to make space. Returns
+   * the number of items added.
    */
   offer({ first, items, source }: Run<Item>): number {
     const whole = { first: Math.max(first, this.#next), last: first + items.length - 1 };
@@ -102,7 +102,7 @@ export class RunAssembler<Item> {
     return { run, bytes: run.bytes };
   }
 
-  /** Lets go of the run at `next`: it has turned out to be none that can be taken. */
+  /** Drops the run at `next`, for example because it has turned out to be invalid. */
   discard(): void {
     const run = this.#held[0];
     if (run?.first !== this.#next) return;
@@ -110,12 +110,12 @@ export class RunAssembler<Item> {
     this.#heldBytes -= run.bytes;
   }
 
-  /** What was taken is kept elsewhere now, or was given up. */
+  /** Frees the budget of a taken run, once the run is stored or abandoned. */
   release(bytes: number): void {
     this.#takenBytes -= bytes;
   }
 
-  /** Goes on at another position: forwards, and what is held before it is dropped; or backwards, after a refusal. */
+  /** Sets `next`. Moving forwards drops the items before it. Move backwards to refetch after a rejected append. */
   moveTo(next: number): void {
     this.#next = next;
     const held = this.#held;
@@ -133,7 +133,7 @@ export class RunAssembler<Item> {
     }
   }
 
-  /** As many of the items, from the first on, as find room. */
+  /** Returns the longest prefix of the items that fits. */
   #fit(first: number, items: readonly Item[]): { readonly items: readonly Item[]; readonly bytes: number } {
     const all = this.#weigh(items);
     this.#makeRoom(first, all);

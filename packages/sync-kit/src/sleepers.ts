@@ -3,18 +3,18 @@ interface Sleeper {
   readonly then: () => void;
 }
 
-/** Who waits for a time, woken by whoever looks at the clock. */
+/** A list of timers without a clock. The owner calls `wake` with the current time. */
 export class Sleepers {
   readonly #sleepers = new Set<Sleeper>();
 
-  /** Gives a way to take it back. */
+  /** Adds a timer, and returns a function that cancels it. */
   add(until: number, then: () => void): () => void {
     const sleeper: Sleeper = { until, then };
     this.#sleepers.add(sleeper);
     return () => this.#sleepers.delete(sleeper);
   }
 
-  /** Wakes those whose time has come, the earliest first. */
+  /** Fires the timers that are due, earliest first. */
   wake(now: number): void {
     const due = [...this.#sleepers].filter(({ until }) => until <= now).sort((a, b) => a.until - b.until);
     for (const sleeper of due) {
@@ -22,7 +22,7 @@ export class Sleepers {
     }
   }
 
-  /** The earliest time that somebody waits for, or null. */
+  /** The time of the earliest timer, or null. */
   get next(): number | null {
     let next: number | null = null;
     for (const { until } of this.#sleepers) next = next === null ? until : Math.min(next, until);

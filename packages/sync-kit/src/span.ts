@@ -1,20 +1,20 @@
-/** Positions that follow each other, both ends inclusive: entries of a log, items of a snapshot, parts of a file. */
+/** An inclusive range of positions, such as log entries, snapshot items or parts of a file. */
 export interface Span {
   readonly first: number;
   readonly last: number;
 }
 
-/** How many positions it has; 0 if `last` is below `first`. */
+/** Returns the number of positions in the span, or 0 if `last` is below `first`. */
 export function lengthOf(span: Span): number {
   return Math.max(0, span.last - span.first + 1);
 }
 
-/** True if the position lies in it. */
+/** Returns true if the span contains the position. */
 export function holds(span: Span, position: number): boolean {
   return position >= span.first && position <= span.last;
 }
 
-/** What both have, or null. */
+/** Returns the overlap of two spans, or null. */
 export function intersect(a: Span, b: Span): Span | null {
   const first = Math.max(a.first, b.first);
   const last = Math.min(a.last, b.last);
@@ -22,7 +22,8 @@ export function intersect(a: Span, b: Span): Span | null {
 }
 
 /**
- * What of `whole` none of the others covers: disjoint, ascending. The others may overlap each other and reach beyond.
+ * Returns the disjoint ranges of `whole` that `covered` leaves out, in ascending order. The spans in `covered` may overlap each other and
+ * extend beyond `whole`.
  */
 export function holesOf(whole: Span, covered: Iterable<Span>): Span[] {
   const holes: Span[] = [];

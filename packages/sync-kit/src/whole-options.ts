@@ -1,12 +1,12 @@
 import { SmaltiError } from '@smalti/core';
 
-/** Default, least and greatest value of each option. */
+/** The default, minimum and maximum of each option. */
 export type OptionBounds<Options> = Readonly<Record<keyof Options, readonly [number, number, number]>>;
 
 /**
- * Options that are whole numbers, with nothing left open.
+ * Validates integer options and fills in their defaults.
  *
- * @param owner whose they are, for messages.
+ * @param owner the name of the function that takes the options, for error messages.
  * @throws SmaltiError `BAD_OPTION` naming an option that is not an integer within its range.
  */
 export function wholeOptions<Options extends { readonly [K in keyof Options]: number }>(

@@ -3,11 +3,12 @@ import type { CheckpointFormat } from './format.ts';
 const WHOLE = 0x1_0000_0000;
 
 /**
- * A number from 0 to 2^32 - 1 that a key draws at a level, of the key's CRC-32. It depends on the key alone: a value
- * that changes moves no border. Each level draws anew, or a border of one would be a border of all above it.
+ * Hashes a key's CRC-32 and a tree level to a number from 0 to 2^32 - 1, which decides whether a chunk boundary follows the key. Values
+ * play no part, so changing a value moves no boundary. The level is mixed in, or a boundary at one level would be a boundary at all levels
+ * above it.
  *
- * CRC-32 is the cheapest hash that every machine has. It is linear, so that numbered keys would come out in a pattern;
- * the rest (the end of MurmurHash3) breaks it.
+ * CRC-32 is the cheapest hash available everywhere, but it is linear, so sequential keys would form a pattern. The MurmurHash3 finalizer
+ * breaks that pattern.
  */
 export function drawOf(keyCrc: number, level: number): number {
   let hash = keyCrc ^ Math.imul(level, 0x9e3779b1);
@@ -17,11 +18,12 @@ export function drawOf(keyCrc: number, level: number): number {
 }
 
 /**
- * True if a node ends after the entry that was added last: the entry makes up `entryBytes` of its `nodeBytes`, and
- * drew that number. Chances go by bytes, so that borders are as far apart where entries are long as where they are
- * short. Beyond the target they are twice as high: sizes differ less then, and few nodes grow to the bound, where the
- * border would depend on where the node began. More than twice would let borders take longer to fall together again
- * behind an item that came or went.
+ * Returns true if a chunk boundary follows the entry just added. The entry takes `entryBytes` of the node's `nodeBytes`, and `draw` is its
+ * hash from `drawOf`.
+ *
+ * The probability is proportional to the entry's size, so nodes have the same average size for long and short entries. It doubles beyond
+ * the target size. That narrows the size distribution, and few nodes reach `maxBytes`, where the boundary would depend on where the node
+ * began. With a higher factor, boundaries would take longer to realign after an insertion or deletion.
  */
 export function endsAfter(
   draw: number,

@@ -8,28 +8,28 @@ import { type CheckpointHeader, type CheckpointRoot, encodeRoot, type Section } 
 import type { CutPart } from './split-item.ts';
 import { TreeBuilder } from './tree-builder.ts';
 
-/** What is cut into a checkpoint. */
+/** The input of a {@link CheckpointCutter}. */
 export interface CheckpointParts {
   readonly header: CheckpointHeader;
-  /** What goes into it, by the names of the sections. Held still until the cutter is done. */
+  /** The items of each section, by section name. They must not change until the cutter has finished. */
   readonly sections: ReadonlyMap<string, ItemSource>;
   readonly hasher: Hasher;
-  /** Where the bytes of parts are put. Default: each has memory of its own. */
+  /** Allocates the bytes of parts. By default each part gets its own buffer. */
   readonly memory?: PartMemory;
 }
 
-/** A checkpoint that was cut. */
+/** A finished checkpoint. */
 export interface CutCheckpoint {
   readonly root: CheckpointRoot;
-  /** Of the root: it names the whole state. */
+  /** The hash of the root, which identifies the whole state. */
   readonly name: CutPart['name'];
-  /** Bytes of all its parts, the root included: what a manifest says. */
+  /** The total size of all parts, including the root, as recorded in the manifest. */
   readonly bytes: number;
 }
 
 /**
- * Cuts a captured state into parts, a little at a time. What comes out depends on header and items alone, never on the
- * steps. Pure: it holds the open node of each level and nothing else, so whoever calls it keeps the parts.
+ * Splits a captured state incrementally into a Merkle tree of parts, using content-defined chunking. The output depends only on the header
+ * and the items, never on the step sizes. The cutter does no I/O and holds only the open node of each level: the caller stores the parts.
  *
  * @example
  * ```ts
@@ -46,33 +46,33 @@ export class CheckpointCutter {
   readonly #work: Generator<void, CutCheckpoint>;
   #out: CutPart[] = [];
   #done = 0;
-  /** Up to where the step goes that is taken. */
+  /** The value of `#done` at which the current step ends. */
   #end = 0;
   #result: CutCheckpoint | null = null;
 
-  /** @throws RangeError if the format is not known here, or not possible. */
+  /** @throws RangeError if the format is unknown or invalid. */
   constructor(parts: CheckpointParts) {
     checkFormat(parts.header.format);
     this.#parts = parts;
     this.#work = this.#cut();
   }
 
-  /** The checkpoint, once everything was cut; else null. */
+  /** The finished checkpoint, or null while items remain. */
   get result(): CutCheckpoint | null {
     return this.#result;
   }
 
-  /** Bytes that were cut so far: of items that stand in their leaves, and of the parts of those that are split. */
+  /** The bytes processed so far: inline items, plus the parts of split items. */
   get done(): number {
     return this.#done;
   }
 
   /**
-   * Cuts about `bytes` more, at most one item or part beyond, and gives the parts that are complete: children before
-   * parents, the root last. A part may come again, if the same bytes stand at several places.
+   * Processes about `bytes` more, overshooting by at most one item or part. Returns the completed parts, children before parents and the
+   * root last. A part may be returned again if the same bytes occur in several places. After an error the cutter is unusable.
    *
-   * @throws InvariantError if items are not in canonical order; what the source throws; RangeError if an item or the
-   * root is beyond its bound. Nothing more can be cut then.
+   * @throws InvariantError if the items are not in canonical order.
+   * @throws RangeError if an item or the root exceeds its size limit. Errors of the item source are passed on.
    */
   step(bytes: number): readonly CutPart[] {
     invariant(bytes > 0, 'a step has some bytes');

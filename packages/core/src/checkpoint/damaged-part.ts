@@ -1,7 +1,7 @@
 import { brand } from '../errors/brand.ts';
 import type { PartName } from '../storage/snapshot-store.ts';
 
-/** A part is missing, its bytes are not what its name says, or they are not what stands above it. */
+/** Thrown when a part is missing, does not match its hash, or contradicts its parent's description of it. */
 export class DamagedPart extends Error {
   static {
     brand(DamagedPart, 'DamagedPart');

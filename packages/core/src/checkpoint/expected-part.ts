@@ -6,53 +6,53 @@ import { type Child, decodePart, type Part } from './part-codec.ts';
 import { isNameOf, nameOfPart } from './part-name.ts';
 import { childLengths, segmentBytes, splitPartBytes, splitTopBytes } from './split-item.ts';
 
-/** What a part must be, as what names it says. */
+/** A parent's description of a part, against which the part is verified. */
 export type ExpectedPart =
   | {
       readonly kind: 'node';
       readonly name: PartName;
-      /** Null for the top of a tree, of which any level will do. */
+      /** Null for the top node of a tree, which may have any level. */
       readonly level: number | null;
       readonly items: number;
       readonly bytes: number;
     }
   | SplitPart;
 
-/** A segment, or a list of them. */
+/** A segment of a split item, or a list of segments. */
 export interface SplitPart {
   readonly kind: 'split';
   readonly name: PartName;
-  /** Bytes of the item that it covers. */
+  /** How many bytes of the item this part covers. */
   readonly length: number;
 }
 
-/** A part that is what it must be, and what its parts must be in turn. */
+/** A verified part, with the descriptions of its children. */
 export interface CheckedPart {
   readonly part: Part;
   readonly below: readonly ExpectedPart[];
 }
 
-/** Bytes of a part and of all below it. */
+/** Returns the total size of a part and its descendants, in bytes. */
 export function bytesBelow(expected: ExpectedPart, format: CheckpointFormat): number {
   return expected.kind === 'node' ? expected.bytes : splitPartBytes(expected.length, format);
 }
 
-/** Bytes of a part itself, at most; exactly so many if it is of an item that is split. */
+/** Returns the maximum size of the part itself, in bytes. For a part of a split item this is the exact size. */
 export function mostBytesOf(expected: ExpectedPart, format: CheckpointFormat): number {
   if (expected.kind === 'split') return splitTopBytes(expected.length, format);
   return format.maxBytes;
 }
 
-/** True if a part may name others. A leaf with an item that is split has more bytes below it than a part can have. */
+/** Returns true if a part may have children. A leaf with a split item is recognized by a subtree size above `maxBytes`. */
 export function namesOthers(expected: ExpectedPart, format: CheckpointFormat): boolean {
   if (expected.kind === 'split') return expected.length > segmentBytes(format);
   return expected.level !== 0 || expected.bytes > format.maxBytes;
 }
 
 /**
- * Checks a part under what names it: its hash, its bounds, its level, and that numbers of items and bytes add up.
+ * Verifies a part against its parent's description: hash, size limit, level, and the item and byte totals.
  *
- * @throws DamagedPart if it is not what it must be.
+ * @throws DamagedPart if a check fails.
  */
 export function checkPart(
   bytes: Uint8Array,

@@ -2,35 +2,35 @@ import { ByteReader, DecodeError } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 
 /**
- * Everything that determines how a state is cut into parts. It stands in the marker entry, so that every replica cuts
- * in the same way, and in the root, so that whoever has a checkpoint knows how it was made.
+ * The parameters that determine how a state is split into parts. The marker entry carries them, so that all replicas produce the same
+ * parts. The root repeats them, so that a checkpoint is self-describing.
  */
 export interface CheckpointFormat {
-  /** Of the parts' encoding, of the rule for borders and of the hash that names parts (SHA-256), all together. */
+  /** One version for the part encoding, the chunk boundary rule and the hash function (SHA-256). */
   readonly version: number;
-  /** Bytes of a leaf or an inner node before a border may come by itself. */
+  /** The size in bytes that a leaf or inner node must reach before a content-defined boundary can end it. */
   readonly minBytes: number;
-  /** Bytes that they have on average, about. */
+  /** The approximate average size of a leaf or inner node, in bytes. */
   readonly targetBytes: number;
   /**
-   * Bytes that no leaf, no inner node and no list of segments ever exceeds. An item that fits no leaf is split into
-   * segments, which have up to {@link SEGMENT_BOUNDS} times as many.
+   * The maximum size of a leaf, an inner node or a segment list, in bytes. An item too large for a leaf is split into segments, which may
+   * be up to {@link SEGMENT_BOUNDS} times this size.
    */
   readonly maxBytes: number;
 }
 
 /**
- * How much longer than other parts a segment may be. What belongs to one value is mostly changed as a whole, so that
- * shorter ones would save little, and each costs whoever fetches and reads it about the same, whatever its length.
+ * The maximum size of a segment, as a multiple of `maxBytes`. A value usually changes as a whole, so smaller segments would deduplicate
+ * little, and fetching and reading a part costs about the same whatever its size.
  */
 export const SEGMENT_BOUNDS = 4;
 
-/** The newest version that this program writes; it reads no other. */
+/** The checkpoint format version that this release writes. It reads no other version. */
 export const CHECKPOINT_VERSION = 1;
 
 /**
- * Leaves of 2 KiB on average: small enough that a changed item costs little, and large enough that names are 2 % of a
- * checkpoint.
+ * The default format has leaves of 2 KiB on average: small enough that a changed item is cheap, and large enough that hashes take only 2 %
+ * of a checkpoint.
  */
 export const DEFAULT_CHECKPOINT_FORMAT: CheckpointFormat = Object.freeze({
   version: CHECKPOINT_VERSION,
@@ -39,12 +39,12 @@ export const DEFAULT_CHECKPOINT_FORMAT: CheckpointFormat = Object.freeze({
   maxBytes: 4096,
 });
 
-/** Two entries of an inner node and more, so that each level is smaller than the one below. */
+/** Fits at least two entries in an inner node, so that each level has fewer nodes than the one below. */
 const LEAST_MIN = 256;
-/** Up to this a segment fits into any message, and the rule for borders computes with safe integers. */
+/** Up to this size a segment fits in any message, and the boundary rule stays within safe integers. */
 const MOST_MAX = 128 * 1024;
 
-/** @throws RangeError unless 256 <= minBytes < targetBytes < maxBytes <= 131072, whole numbers, and a known version. */
+/** @throws RangeError unless the version is known and the sizes are integers with 256 <= minBytes < targetBytes < maxBytes <= 131072. */
 export function checkFormat(format: CheckpointFormat): CheckpointFormat {
   const { version, minBytes, targetBytes, maxBytes } = format;
   if (version !== CHECKPOINT_VERSION) {
@@ -63,13 +63,13 @@ export function checkFormat(format: CheckpointFormat): CheckpointFormat {
   return format;
 }
 
-/** Equal formats give equal bytes. */
+/** Writes a format in its canonical encoding. */
 export function writeFormat(writer: ByteWriter, format: CheckpointFormat): void {
   const { version, minBytes, targetBytes, maxBytes } = format;
   writer.varint(version).varint(minBytes).varint(targetBytes).varint(maxBytes);
 }
 
-/** @throws DecodeError if it is no format that is known here. */
+/** @throws DecodeError if the format is unknown or invalid. */
 export function readFormat(reader: ByteReader): CheckpointFormat {
   const at = reader.offset;
   const format = {
@@ -85,14 +85,14 @@ export function readFormat(reader: ByteReader): CheckpointFormat {
   }
 }
 
-/** A format as it stands in a marker entry. */
+/** Encodes a format as it appears in a marker entry. */
 export function encodeFormat(format: CheckpointFormat): Uint8Array {
   const writer = new ByteWriter(16);
   writeFormat(writer, checkFormat(format));
   return writer.finish();
 }
 
-/** @throws DecodeError if the bytes are no format that is known here. */
+/** @throws DecodeError if the bytes are not a known, valid format. */
 export function decodeFormat(bytes: Uint8Array): CheckpointFormat {
   const reader = new ByteReader(bytes);
   const format = readFormat(reader);

@@ -1,4 +1,4 @@
-/** The tree of a checkpoint: cut, walked, compared, verified. For stores of checkpoints, and for ways to catch up by them. */
+/** Builds, walks, compares and verifies a checkpoint's Merkle tree. For authors of checkpoint stores and sync strategies. */
 export {
   CheckpointCutter,
   type CheckpointParts,

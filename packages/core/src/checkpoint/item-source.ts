@@ -1,20 +1,20 @@
 import { invariant } from '../errors/invariant.ts';
 import type { Snapshot, SnapshotItem } from '../machine/state-machine.ts';
 
-/** Items in canonical order, to be cut: a `Snapshot`, or what is like one. */
+/** A source of items in canonical order, such as a `Snapshot`. */
 export type ItemSource = Pick<Snapshot, 'length' | 'items'>;
 
-/** Items of a list as a source. */
+/** Wraps an array as an item source. */
 export function itemSource(items: readonly SnapshotItem[]): ItemSource {
   return { length: items.length, items: (from, to) => items.slice(from, to) };
 }
 
-/** The most items that are asked for at a time. */
+/** The maximum number of items requested from a source at once. */
 const MOST = 256;
 
 /**
- * Gives the items, about `bytes` at a time: a machine may have to encode them, and one that has long items must not encode
- * hundreds of them at once.
+ * Yields the items in batches of about `bytes`. A state machine may have to encode items on demand, and must not be made to encode hundreds
+ * of large ones at once.
  */
 export function* itemsOf(source: ItemSource, bytes: number): Generator<readonly SnapshotItem[], void> {
   let average = bytes;

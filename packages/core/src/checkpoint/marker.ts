@@ -3,9 +3,9 @@ import { ByteWriter } from '../codec/byte-writer.ts';
 import { type CheckpointFormat, checkFormat, readFormat, writeFormat } from './format.ts';
 
 /**
- * The payload of a marker entry: "checkpoint here", with all that determines what comes out and does not follow from the
- * log before it, as the version of the machine does. A node that cannot write this reports no root, instead of another
- * one.
+ * The payload of a marker entry, which makes every replica take a checkpoint at its index. It holds all parameters of the checkpoint that
+ * do not follow from the preceding log (the machine version does). A node that does not support them reports no root rather than a
+ * different one.
  */
 export interface Marker {
   readonly format: CheckpointFormat;
@@ -19,7 +19,7 @@ export function encodeMarker({ format }: Marker): Uint8Array {
   return writer.finish();
 }
 
-/** @throws DecodeError if the bytes are no marker, or of a format that is not known here. */
+/** @throws DecodeError if the bytes are not a marker, or name an unknown format. */
 export function decodeMarker(bytes: Uint8Array): Marker {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();

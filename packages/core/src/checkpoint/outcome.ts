@@ -5,11 +5,13 @@ import { type Index, toIndex } from '../vocabulary/cursor.ts';
 import { NAME_BYTES, nameFromBytes, nameToBytes } from './part-name.ts';
 
 /**
- * The payload of an outcome entry: what became of the checkpoint at a marker.
+ * The payload of an outcome entry, which records the result of the checkpoint at a marker.
  *
- * `agreed`: a majority of the configuration in force at the marker (in a joint one, of both) reported this root.
- * `disputed`: no root can reach that any more. `abandoned`: it took too long. In all three cases the next marker may be
- * written: one is open at a time.
+ * - `agreed`: a majority of the configuration at the marker (of both halves, if it is joint) reported this root.
+ * - `disputed`: no root can reach a majority any more.
+ * - `abandoned`: agreement timed out.
+ *
+ * Only one checkpoint is open at a time. Any outcome allows the leader to write the next marker.
  */
 export type CheckpointOutcome =
   | { readonly verdict: 'agreed'; readonly marker: Index; readonly root: PartName }
@@ -24,7 +26,7 @@ export function encodeOutcome(outcome: CheckpointOutcome): Uint8Array {
   return writer.finish();
 }
 
-/** @throws DecodeError if the bytes are no outcome. */
+/** @throws DecodeError if the bytes are not an outcome. */
 export function decodeOutcome(bytes: Uint8Array): CheckpointOutcome {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();

@@ -3,23 +3,23 @@ import type { ByteWriter } from '../codec/byte-writer.ts';
 import type { PartName } from '../storage/snapshot-store.ts';
 import { NAME_BYTES, nameFromBytes, nameToBytes } from './part-name.ts';
 
-/** What a part begins with, so that bytes of one kind are never taken for another. */
+/** The first byte of a part. It keeps one kind of part from being parsed as another. */
 export const PartKind = { leaf: 1, inner: 2, segment: 3, segments: 4, root: 5 } as const;
 
-/** Bytes of a part before its content. */
+/** The size of a part's header, in bytes. */
 export const LEAF_HEAD = 1;
 export const SEGMENT_HEAD = 1;
 
-/** Bytes of an item's key and value together, at most, as they are split into segments. */
+/** The maximum size of an item in bytes: its key and value, as encoded for splitting into segments. */
 export const MAX_ITEM_BYTES = 0x4000_0000;
 
-/** An item that stands in its leaf. */
+/** An item stored directly in its leaf. */
 export interface InlineEntry {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 }
 
-/** An item that is too large for a leaf: the length of its encoding, and the top of the segments that it is split into. */
+/** An item too large for a leaf: its encoded length, and the name of the top part of its segment tree. */
 export interface SplitEntry {
   readonly length: number;
   readonly top: PartName;
@@ -27,26 +27,26 @@ export interface SplitEntry {
 
 export type LeafEntry = InlineEntry | SplitEntry;
 
-/** What an inner node says of a child. */
+/** An inner node's reference to a child. */
 export interface Child {
   readonly name: PartName;
-  /** Items below it. */
+  /** The number of items in the child's subtree. */
   readonly items: number;
-  /** Bytes of all parts below it and its own, each as often as it is named. */
+  /** The size of the child's subtree in bytes, including the child. A part counts once per reference. */
   readonly bytes: number;
 }
 
 /**
- * A leaf that is read. Its entries are made when they are asked for: many leaves are only checked.
+ * A decoded leaf. Its entries are created on demand, because many leaves are only verified.
  *
- * A class and no literal with a getter: V8 keeps the getter of each such object, and with it the bytes of the part,
- * until it collects all of its heap.
+ * This is a class rather than an object literal with a getter: V8 retains each literal's getter, and with it the part's bytes, until the
+ * next full garbage collection.
  */
 export class Leaf {
   readonly kind = 'leaf';
   readonly level = 0;
   readonly items: number;
-  /** Those of its entries that are split. */
+  /** The entries that refer to split items. */
   readonly splits: readonly SplitEntry[];
   readonly #bytes: Uint8Array;
 
@@ -61,7 +61,7 @@ export class Leaf {
   }
 }
 
-/** A part that is read. `level` is 0 for a leaf, and for an inner node one more than its children's. */
+/** A decoded part. `level` is 0 for a leaf; an inner node is one level above its children. */
 export type Part =
   | Leaf
   | { readonly kind: 'inner'; readonly level: number; readonly children: readonly Child[] }
@@ -75,12 +75,12 @@ export function varintBytes(value: number): number {
   return bytes;
 }
 
-/** Bytes of an item as an entry of a leaf. */
+/** Returns the encoded size of an inline item, in bytes. */
 export function inlineBytes({ key, value }: InlineEntry): number {
   return varintBytes(2 * key.length) + key.length + varintBytes(value.length) + value.length;
 }
 
-/** An even number, twice the key's length, begins an item; 1 begins one that is split. */
+/** Writes a leaf entry. An inline item starts with twice its key length, which is even; a split item starts with 1. */
 export function writeEntry(writer: ByteWriter, entry: LeafEntry): void {
   if ('key' in entry) {
     writer
@@ -97,10 +97,10 @@ export function writeChild(writer: ByteWriter, { name, items, bytes }: Child): v
 }
 
 /**
- * Reads any part but the inside of a root. Views, not copies. Exactly the bytes that encoding gives are taken: what is
- * decoded and encoded again is the same.
+ * Decodes a part, except for the contents of a root. The result holds views into `bytes`. Only the canonical encoding is accepted, so
+ * encoding the result gives the same bytes again.
  *
- * @throws DecodeError if the bytes are no part.
+ * @throws DecodeError if the bytes are not a part.
  */
 export function decodePart(bytes: Uint8Array): Part {
   const reader = new ByteReader(bytes);
@@ -125,7 +125,7 @@ export function decodePart(bytes: Uint8Array): Part {
 function readLeaf(bytes: Uint8Array, reader: ByteReader): Leaf {
   const splits: SplitEntry[] = [];
   let items = 0;
-  // Of the key before: where it is. Nothing is made of a key only to be compared.
+  // The offsets of the previous key. Keys are compared in place to avoid allocations.
   let before = -1;
   let beforeEnd = -1;
   do {
@@ -155,13 +155,13 @@ function readSplit(reader: ByteReader, at: number): SplitEntry {
   return { length, top: nameFromBytes(reader.raw(NAME_BYTES)) };
 }
 
-/** Of a leaf that was read. */
+/** Returns the entries of a leaf that `readLeaf` has validated. */
 function entriesOf(bytes: Uint8Array, splits: readonly SplitEntry[]): LeafEntry[] {
   const entries: LeafEntry[] = [];
   const { buffer, byteOffset } = bytes;
   const reader = new ByteReader(bytes);
   reader.skip(LEAF_HEAD);
-  /** As `subarray`, which takes longer, and most of all for a `Buffer`. */
+  /** Faster than `subarray`, especially for a `Buffer`. */
   const view = (length: number): Uint8Array => {
     const at = byteOffset + reader.offset;
     reader.skip(length);
@@ -180,7 +180,7 @@ function entriesOf(bytes: Uint8Array, splits: readonly SplitEntry[]): LeafEntry[
   return entries;
 }
 
-/** As `compareBytes`, of two stretches of the same bytes. */
+/** Like `compareBytes`, for two ranges of one array. */
 function compareWithin(bytes: Uint8Array, a: number, aEnd: number, b: number, bEnd: number): number {
   const shared = Math.min(aEnd - a, bEnd - b);
   for (let i = 0; i < shared; i++) {

@@ -1,23 +1,22 @@
-/** Where the bytes of parts that are cut are put. */
+/** Allocates the bytes of new parts. */
 export interface PartMemory {
-  /** So many bytes, with anything in them, to be written by whoever asks. */
+  /** Returns `length` bytes with arbitrary contents, for the caller to fill. */
   take(length: number): Uint8Array;
 }
 
-/** Each part has memory of its own, which is let go of with the part. */
+/** Gives each part its own buffer, which is freed with the part. */
 export const ownMemory: PartMemory = { take: (length) => new Uint8Array(length) };
 
-/** Bytes that are taken from the system at once. A part that is longer has memory of its own. */
+/** The size of one allocation, in bytes. A larger part gets its own buffer. */
 const BLOCK_BYTES = 256 * 1024;
 
 /**
- * Memory for parts that is used again and again, by whoever puts what was cut before going on. Of a large state there are
- * hundreds of thousands of parts; if each had memory of its own, it would be outside the heap, and the garbage collector
- * would run over the whole heap for every 64 MiB or so of them.
+ * A reusable arena for parts, for callers that store each step's parts before taking the next step. A large state has hundreds of thousands
+ * of parts. Separate buffers would be off-heap, and about every 64 MiB of them would trigger a full garbage collection.
  */
 export class ReusedPartMemory implements PartMemory {
   readonly #blocks: Uint8Array[] = [];
-  /** Blocks that are full, and what is used of the one after them. */
+  /** The number of full blocks, and the bytes used in the next block. */
   #full = 0;
   #used = 0;
 
@@ -33,7 +32,7 @@ export class ReusedPartMemory implements PartMemory {
     return (this.#blocks[this.#full] as Uint8Array).subarray(from, this.#used);
   }
 
-  /** What was taken is written over from now on: nobody may look at it any more. */
+  /** Makes the memory available again. The caller must not read any array returned by an earlier `take`. */
   reuse(): void {
     this.#full = 0;
     this.#used = 0;

@@ -2,7 +2,7 @@ import { fromHex, toHex } from '../codec/hex.ts';
 import type { Hasher } from '../ports/hasher.ts';
 import type { PartName } from '../storage/snapshot-store.ts';
 
-/** Bytes of a part's name where it stands in another part. */
+/** The size of a part's name (its SHA-256) inside another part, in bytes. */
 export const NAME_BYTES = 32;
 
 /** @throws RangeError if the text is not 64 lower-case hex digits. */
@@ -15,18 +15,19 @@ export function toPartName(text: string): PartName {
   return text as PartName;
 }
 
-/** The name of a part: SHA-256 of its bytes, as they are before anything compresses them. */
+/** Returns the name of a part: the SHA-256 of its uncompressed bytes. */
 export function nameOfPart(bytes: Uint8Array, hasher: Hasher): PartName {
   return (hasher.sha256Hex?.(bytes) ?? toHex(hasher.sha256(bytes))) as PartName;
 }
 
-/** Names of bytes that were hashed in this process, for as long as those are in memory. */
+/** Caches the names of arrays that this process has hashed, for as long as each array is alive. */
 const known = new WeakMap<Uint8Array, PartName>();
 
 /**
- * True if that is the name of these bytes, which are left alone from now on: they are hashed when it is asked first, and
- * not again by whoever gets the same ones next. A part that has come from a peer is verified for the session, for the
- * store that it is put into, and one that was read for whoever reads; what is read from a disk is always another array.
+ * Returns true if `name` is the hash of `bytes`. A match is cached for this array, so the caller must not modify it afterwards.
+ *
+ * The cache lets the sync session, the store and later readers all verify a part at the cost of one hash. Bytes read from disk are always a
+ * new array, so they are always hashed.
  */
 export function isNameOf(name: PartName, bytes: Uint8Array, hasher: Hasher): boolean {
   if (known.get(bytes) === name) return true;
@@ -35,24 +36,24 @@ export function isNameOf(name: PartName, bytes: Uint8Array, hasher: Hasher): boo
   return true;
 }
 
-/** True if {@link isNameOf} has said so of these very bytes: nothing is hashed, and whoever has them leaves them alone. */
+/** Returns true if {@link isNameOf} has already verified this very array. Computes no hash, and relies on the array being unmodified. */
 export function isVerified(name: PartName, bytes: Uint8Array): boolean {
   return known.get(bytes) === name;
 }
 
-/** The name of a part that was made here, which is left alone from now on: {@link isNameOf} knows it. */
+/** Hashes a newly built part and caches the name for {@link isNameOf}. The caller must not modify the bytes afterwards. */
 export function nameNewPart(bytes: Uint8Array, hasher: Hasher): PartName {
   const name = nameOfPart(bytes, hasher);
   known.set(bytes, name);
   return name;
 }
 
-/** A name as it stands in a part. */
+/** Converts a name to the 32 bytes stored in a part. */
 export function nameToBytes(name: PartName): Uint8Array {
   return fromHex(name);
 }
 
-/** The 32 bytes of a name, as read from a part. */
+/** Converts the 32 bytes stored in a part to a name. */
 export function nameFromBytes(bytes: Uint8Array): PartName {
   return toHex(bytes) as PartName;
 }

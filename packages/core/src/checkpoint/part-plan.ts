@@ -6,53 +6,54 @@ import type { CheckpointFormat } from './format.ts';
 import type { CheckpointRoot } from './root.ts';
 import { openRoot } from './verify.ts';
 
-/** What a plan is made with. */
+/** The options of a {@link PartPlan}. */
 export interface PartPlanParts {
   readonly root: PartName;
   readonly hasher: Hasher;
   /**
-   * True if this part and everything below it is at hand, as it is when a whole checkpoint reaches it: it is not looked
-   * at. Of parts that are merely at hand, something below may be missing: they are taken like the others, and their
-   * bytes come from where they are.
+   * Returns true if this part and its whole subtree are stored locally, for example because a complete checkpoint reaches it. The plan then
+   * skips the subtree. A part that is merely present may lack descendants: `take` returns it like any other, and the caller supplies its
+   * bytes from the local store.
    */
   readonly whole: (name: PartName) => boolean;
 }
 
-/** Bytes of a checkpoint, as far as it is known. Each part counts as often as it is named. */
+/** The byte counts of a checkpoint, as far as they are known. A part counts once per reference. */
 export interface PlanBytes {
-  /** Of all parts; 0 until the root is known. */
+  /** The size of all parts, or 0 until the root is known. */
   readonly total: number;
-  /** Of parts that were added. */
+  /** The size of the parts passed to `add`. */
   readonly added: number;
-  /** Of parts that were whole. */
+  /** The size of the subtrees skipped because they are complete locally. */
   readonly reused: number;
 }
 
-/** Parts that stand side by side under the same one, and were not taken. */
+/** Sibling parts that `take` has not returned yet. */
 interface OpenRun {
   readonly parts: readonly ExpectedPart[];
-  /** Which of them is the next, and where that begins in the checkpoint, each part counted as often as it is named. */
+  /** The index of the next part, and its byte offset in the checkpoint, where a part counts once per reference. */
   next: number;
   at: number;
 }
 
-/** A part that was taken, and where it begins. */
+/** A part returned by `take`, with its byte offset in the checkpoint. */
 interface Taken {
   readonly expected: ExpectedPart;
   readonly at: number;
 }
 
 /**
- * Finds out which parts of a checkpoint are missing, while they come: it descends only where nothing whole is at
- * hand. Parts are added in any order, each verified under the one that names it. They are taken in the order in which the
- * checkpoint is read, so that whoever reads it can begin before all are there, and what is open stays small: the height
- * of the tree times the names in a node, and what was taken.
+ * Works out which parts of a checkpoint are missing while they are being fetched. It descends only into subtrees that are not complete
+ * locally. Parts may be added in any order, and each is verified against its parent.
+ *
+ * `take` returns parts in the order in which the checkpoint is read, so a reader can start before all have arrived. That order also bounds
+ * the plan's memory to the tree height times the fan-out, plus the parts in flight.
  */
 export class PartPlan {
   readonly #parts: PartPlanParts;
-  /** What is to be taken, the next ones last. No run begins within another. */
+  /** A stack of the parts still to be taken, with the next ones last. No run starts inside another. */
   readonly #open: OpenRun[] = [];
-  /** What was taken and has not come; several parts may name the same one, and must agree on what it is. */
+  /** The parts in flight. Several parents may refer to the same part, and it must match the description of each. */
   readonly #taken = new Map<PartName, Taken[]>();
   #rootTaken = false;
   #root: CheckpointRoot | null = null;
@@ -64,7 +65,7 @@ export class PartPlan {
     this.#parts = parts;
   }
 
-  /** The root, once it was added; else null. */
+  /** The root, or null until it has been added. */
   get root(): CheckpointRoot | null {
     return this.#root;
   }
@@ -74,7 +75,7 @@ export class PartPlan {
     return this.#root !== null && this.#open.length === 0 && this.#taken.size === 0;
   }
 
-  /** How many parts were taken and have not come. */
+  /** The number of parts taken but not yet added. */
   get underWay(): number {
     return this.#taken.size + (this.#rootTaken && this.#root === null ? 1 : 0);
   }
@@ -83,7 +84,7 @@ export class PartPlan {
     return { total: this.#total, added: this.#added, reused: this.#reused };
   }
 
-  /** Takes up to so many parts that are missing and that were not taken. Empty if nothing is open now. */
+  /** Returns up to `most` missing parts and marks them as in flight. The result is empty if no further part is known yet. */
   take(most: number): readonly PartName[] {
     if (this.#root === null) {
       if (this.#rootTaken || most < 1) return [];
@@ -110,9 +111,9 @@ export class PartPlan {
   }
 
   /**
-   * Adds a part that was taken; false if it was not, and nothing was done.
+   * Adds a part returned by `take`. Returns false, and does nothing, if the part is not in flight.
    *
-   * @throws DamagedPart if the bytes are not what they must be: they are still missing then, and can be added again.
+   * @throws DamagedPart if verification fails. The part stays in flight and can be added again.
    */
   add(name: PartName, bytes: Uint8Array): boolean {
     if (this.#root === null) {
@@ -135,7 +136,7 @@ export class PartPlan {
     return true;
   }
 
-  /** A part that was taken does not come: it can be taken again, and is the next. Does nothing if it was not taken. */
+  /** Puts back a part that will not arrive, so that `take` returns it next. Does nothing if the part is not in flight. */
   giveBack(name: PartName): void {
     if (this.#root === null && name === this.#parts.root) this.#rootTaken = false;
     const taken = this.#taken.get(name);
@@ -145,8 +146,8 @@ export class PartPlan {
   }
 
   /**
-   * Bytes of a part that was taken: exactly if it names no others or is of an item that is split, else about. Asked once the
-   * root is known.
+   * Estimates the size in bytes of a part in flight. The result is exact for a part without children or of a split item. Call this only
+   * after the root is known.
    */
   likelyBytes(name: PartName): number {
     const [taken] = this.#taken.get(name) ?? [];
@@ -156,13 +157,13 @@ export class PartPlan {
       : bytesBelow(taken.expected, this.format);
   }
 
-  /** True if a part that was taken may name others, which are to be taken next. Asked once the root is known. */
+  /** Returns true if a part in flight may have children, which would be taken next. Call this only after the root is known. */
   mayNameOthers(name: PartName): boolean {
     const [taken] = this.#taken.get(name) ?? [];
     return taken !== undefined && namesOthers(taken.expected, this.format);
   }
 
-  /** The format of the checkpoint. Asked once the root is known. */
+  /** The format of the checkpoint. Read it only after the root is known. */
   get format(): CheckpointFormat {
     invariant(this.#root !== null, 'the root of a plan is known');
     return this.#root.format;
@@ -179,7 +180,7 @@ export class PartPlan {
     this.#openAll(tops, bytes);
   }
 
-  /** The first that was not taken. */
+  /** Removes and returns the first part that has not been taken. */
   #next(format: CheckpointFormat): Taken | null {
     const run = this.#open.at(-1);
     if (run === undefined) return null;
@@ -193,7 +194,7 @@ export class PartPlan {
 
   #openAll(parts: readonly ExpectedPart[], at: number): void {
     if (parts.length === 0) return;
-    // Parts come about in the order in which they were taken: what they name goes to the end, or near it.
+    // Parts arrive roughly in the order they were taken, so their children belong at or near the top of the stack.
     let place = this.#open.length;
     while (place > 0 && (this.#open[place - 1] as OpenRun).at < at) place -= 1;
     this.#open.splice(place, 0, { parts, next: 0, at });

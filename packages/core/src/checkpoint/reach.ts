@@ -4,20 +4,19 @@ import { checkPart, type ExpectedPart, namesOthers } from './expected-part.ts';
 import type { CheckpointFormat } from './format.ts';
 import { openRoot } from './verify.ts';
 
-/** Names that a root reaches, each as often as it is named, or a request for the bytes of some of them. */
+/** One step of {@link reach}: reachable names (once per reference), or a request for the bytes of some parts. */
 export type ReachStep = { readonly names: readonly PartName[] } | { readonly get: readonly PartName[] };
 
-/** A search in progress. After a `get` it is resumed with the bytes of each part, in order, or null for one that is missing. */
+/** A traversal in progress. After a `get`, resume it with the bytes of each part in order, using null for a missing part. */
 export type Reach = Generator<ReachStep, void, readonly (Uint8Array | null)[] | undefined>;
 
 const AT_A_TIME = 64;
 
 /**
- * Finds all parts that a root reaches: what a store must keep. Only parts that name others are asked for, some
- * hundredths of the whole. What is missing is named and not looked into; nor is what `known` says was named before,
- * with everything below it.
+ * Lists all parts reachable from a root, which are the parts that a store must keep. It reads only parts that may have children, a few
+ * percent of the total. A missing part is listed but not descended into. A part for which `known` returns true is skipped with its subtree.
  *
- * @throws DamagedPart if a part is not what it must be.
+ * @throws DamagedPart if a part fails verification.
  */
 export function* reach(root: PartName, hasher: Hasher, known: (name: PartName) => boolean): Reach {
   if (known(root)) return;

@@ -7,12 +7,12 @@ import { PartKind } from './part-codec.ts';
 import { NAME_BYTES, nameFromBytes, nameToBytes } from './part-name.ts';
 import type { Tree } from './tree-builder.ts';
 
-/** Bytes of a root, at most: it lists sections, and holds a configuration. */
+/** The maximum size of a root, in bytes. A root holds the section list and a configuration. */
 export const MAX_ROOT_BYTES = 256 * 1024;
-/** How many sections a checkpoint can have. */
+/** The maximum number of sections in a checkpoint. */
 export const MAX_SECTIONS = 64;
 
-/** What a checkpoint says of itself. */
+/** The metadata of a checkpoint. */
 export interface CheckpointHeader {
   readonly format: CheckpointFormat;
   readonly cluster: ClusterId;
@@ -23,32 +23,32 @@ export interface CheckpointHeader {
   readonly time: number;
   readonly machine: {
     readonly signature: string;
-    /** Which version of it was in force at the anchor: its items are encoded as that one says. */
+    /** The machine version in effect at the anchor, which determines how the items are encoded. */
     readonly version: number;
   };
   /**
-   * The frame of the entry that brought the configuration in force at the anchor: of a configuration, or of entry 1.
-   * The group's own matter: nothing here looks at it.
+   * The frame of the entry that set the configuration in effect at the anchor: a configuration entry or the genesis entry. Only the group's
+   * runtime interprets it.
    */
   readonly configuration: Uint8Array;
 }
 
-/** One kind of items: the machine's, or what the group keeps besides. */
+/** A named tree of items, such as the state machine's or the client sessions'. */
 export interface Section extends Tree {
   /** 1 to 64 characters of `a-z 0-9 -`, e.g. `machine`. Unique. */
   readonly name: string;
 }
 
-/** The top of a checkpoint: its name stands for the whole state. */
+/** The root of a checkpoint's Merkle tree. Its hash identifies the whole state. */
 export interface CheckpointRoot extends CheckpointHeader {
-  /** In the order of their names. */
+  /** Sorted by name. */
   readonly sections: readonly Section[];
 }
 
 /**
- * The root as a part.
+ * Encodes a root as a part.
  *
- * @throws RangeError if the sections are too many, not in order or ill-named, or the root is longer than 256 KiB.
+ * @throws RangeError if the sections are too many, unsorted or badly named, or if the root exceeds 256 KiB.
  */
 export function encodeRoot(root: CheckpointRoot): Uint8Array {
   const { format, cluster, group, anchor, time, machine, configuration, sections } = root;
@@ -68,7 +68,7 @@ export function encodeRoot(root: CheckpointRoot): Uint8Array {
   return bytes;
 }
 
-/** @throws DecodeError if the bytes are no root of a format that is known here. */
+/** @throws DecodeError if the bytes are not a root in a known format. */
 export function decodeRoot(bytes: Uint8Array): CheckpointRoot {
   if (bytes.length > MAX_ROOT_BYTES) throw new DecodeError(`a root of ${bytes.length} bytes`, 0);
   const reader = new ByteReader(bytes);

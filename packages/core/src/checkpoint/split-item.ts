@@ -14,26 +14,26 @@ import {
 import type { PartMemory } from './part-memory.ts';
 import { NAME_BYTES, nameNewPart, nameToBytes } from './part-name.ts';
 
-// An item that fits no leaf is encoded and split into segments of a fixed length. Lists of their names, and lists of
-// lists, have as many names as fit; what a list covers follows from the length of the item alone.
+// An item too large for a leaf is encoded and split into fixed-size segments. Lists of segment names, and lists of lists, hold as many
+// names as fit. The shape of this tree therefore depends only on the item's length.
 
-/** A part that was cut. */
+/** A newly built part. */
 export interface CutPart {
   readonly name: PartName;
   readonly bytes: Uint8Array;
 }
 
-/** Bytes of an item in a segment, at most. */
+/** Returns the maximum number of item bytes in one segment. */
 export function segmentBytes({ maxBytes }: CheckpointFormat): number {
   return SEGMENT_BOUNDS * maxBytes - SEGMENT_HEAD;
 }
 
-/** True if the item fits no leaf. */
+/** Returns true if the item is too large for a leaf. */
 export function mustSplit(item: InlineEntry, { maxBytes }: CheckpointFormat): boolean {
   return inlineBytes(item) > maxBytes - LEAF_HEAD;
 }
 
-/** Bytes that are split. @throws RangeError if they are more than {@link MAX_ITEM_BYTES}. */
+/** Returns the item's encoded length for splitting. @throws RangeError if it exceeds {@link MAX_ITEM_BYTES}. */
 export function splitLength({ key, value }: InlineEntry): number {
   const length = 4 + key.length + value.length;
   if (length > MAX_ITEM_BYTES) {
@@ -44,7 +44,7 @@ export function splitLength({ key, value }: InlineEntry): number {
   return length;
 }
 
-/** What each child of the list over so many bytes covers; the last covers the rest. */
+/** Returns how many bytes each child covers in a list that covers `length` bytes. The last child covers the remainder. */
 export function childLength(length: number, format: CheckpointFormat): number {
   const names = Math.floor((format.maxBytes - 1) / NAME_BYTES);
   let covered = segmentBytes(format);
@@ -52,7 +52,7 @@ export function childLength(length: number, format: CheckpointFormat): number {
   return covered;
 }
 
-/** Lengths of what the children of the list over so many bytes cover. */
+/** Returns the lengths covered by the children of a list that covers `length` bytes. */
 export function childLengths(length: number, format: CheckpointFormat): number[] {
   const each = childLength(length, format);
   const lengths: number[] = [];
@@ -60,13 +60,13 @@ export function childLengths(length: number, format: CheckpointFormat): number[]
   return lengths;
 }
 
-/** Bytes of the part at the top of so many bytes that are split: of their one segment, or of a list. */
+/** Returns the size of the top part for `length` split bytes: either their only segment or a list. */
 export function splitTopBytes(length: number, format: CheckpointFormat): number {
   if (length <= segmentBytes(format)) return SEGMENT_HEAD + length;
   return 1 + NAME_BYTES * Math.ceil(length / childLength(length, format));
 }
 
-/** Bytes of all parts that so many bytes are split into. */
+/** Returns the total size of the parts that `length` bytes are split into. */
 export function splitPartBytes(length: number, format: CheckpointFormat): number {
   if (length <= segmentBytes(format)) return SEGMENT_HEAD + length;
   const each = childLength(length, format);
@@ -77,7 +77,7 @@ export function splitPartBytes(length: number, format: CheckpointFormat): number
   return 1 + names * NAME_BYTES + below;
 }
 
-/** Cuts an item into segments and lists. Gives one part after the other, and in the end the name of the top. */
+/** Splits an item into segments and lists. Yields each part, and returns the name of the top part. */
 export function* cutSplitItem(
   item: InlineEntry,
   format: CheckpointFormat,
@@ -117,7 +117,7 @@ function* cutRange(
   return name;
 }
 
-/** The key's length in four bytes, the key, the value: fills a segment with a stretch of it, after what one begins with. */
+/** Fills a segment with its header and a slice of the item's encoding: a 4-byte key length, the key, then the value. */
 function segmentOf({ key, value }: InlineEntry, from: number, segment: Uint8Array): Uint8Array {
   const head = new ByteWriter(4).u32(key.length).finish();
   const length = segment.length - SEGMENT_HEAD;
@@ -132,7 +132,7 @@ function segmentOf({ key, value }: InlineEntry, from: number, segment: Uint8Arra
   return segment;
 }
 
-/** The item that was split, of views. @throws DecodeError if the bytes of its segments, one after the other, are none. */
+/** Decodes a split item from its concatenated segments, as views. @throws DecodeError if the bytes are not an item. */
 export function joinedItem(bytes: Uint8Array): InlineEntry {
   const reader = new ByteReader(bytes);
   const key = reader.raw(reader.u32());

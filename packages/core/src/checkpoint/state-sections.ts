@@ -1,12 +1,11 @@
 /**
- * The sections of a checkpoint of a group, by what they hold. Together with the root's header they are all that a
- * replica knows at the marker.
+ * The section names of a group's checkpoint. Together with the root's header, these sections hold a replica's whole state at the marker.
  */
 export const StateSection = {
-  /** One item, of an empty key: the frame of entry 1, which the log need not have any more. */
+  /** One item with an empty key: the frame of the genesis entry, which may have been compacted out of the log. */
   birth: 'birth',
-  /** The items of the machine. */
+  /** The state machine's items. */
   machine: 'machine',
-  /** The table of client sessions: an item of an empty key for its head, and one for each session. */
+  /** The client session table: a header item with an empty key, then one item per session. */
   sessions: 'sessions',
 } as const;

@@ -20,33 +20,32 @@ import { ownMemory, type PartMemory } from './part-memory.ts';
 import { NAME_BYTES, nameNewPart } from './part-name.ts';
 import { type CutPart, cutSplitItem, splitLength, splitPartBytes } from './split-item.ts';
 
-/** A tree of parts, as the root names it. */
+/** A tree of parts, as described in the root. */
 export interface Tree {
-  /** The top, or null if there are no items. */
+  /** The name of the top node, or null if there are no items. */
   readonly top: PartName | null;
   readonly items: number;
-  /** Bytes of all its parts, each as often as it is named. */
+  /** The size of all parts of the tree, in bytes. A part counts once per reference. */
   readonly bytes: number;
 }
 
-/** A node that is not closed yet. */
+/** A node that is still being filled. */
 interface OpenNode {
   readonly writer: ByteWriter;
-  /** Of the node below it, or of items. */
+  /** The number of children, or of items in a leaf. */
   count: number;
   items: number;
-  /** Bytes of the parts below it. */
+  /** The size of the node's descendants, in bytes. */
   below: number;
   /** The child that was added last, for inner nodes. */
   child: Child | null;
-  /** CRC-32 of the last key below it. */
+  /** The CRC-32 of the last key in the node's subtree. */
   crc: number;
 }
 
 /**
- * Builds the tree over items that come in canonical order, from the leaves up. Parts come out as soon as they are
- * complete, children before parents; only the open node of each level is held. What comes out depends on the items
- * and the format alone.
+ * Builds a Merkle tree bottom-up from items in canonical order. It emits each part as soon as it is complete, children before parents, and
+ * holds only the open node of each level. The output depends only on the items and the format.
  */
 export class TreeBuilder {
   readonly #format: CheckpointFormat;
@@ -54,13 +53,13 @@ export class TreeBuilder {
   readonly #memory: PartMemory;
   readonly #emit: (part: CutPart) => void;
   readonly #open: (OpenNode | undefined)[] = [];
-  /** Of each level: its nodes are written one after the other. */
+  /** One writer per level, reused for each node of that level. */
   readonly #writers: ByteWriter[] = [];
   /** How many nodes of each level were closed. */
   readonly #closed: number[] = [];
   #last: Uint8Array | null = null;
 
-  /** `emit` is called with each part, within the calls of this builder. */
+  /** `emit` is called synchronously with each completed part. */
   constructor(
     format: CheckpointFormat,
     hasher: Hasher,
@@ -74,9 +73,9 @@ export class TreeBuilder {
   }
 
   /**
-   * Adds an item. Yields after each part of an item that is split, so that even a long one can be cut in steps.
+   * Adds an item. If the item is split, yields after each of its parts, so that a large item can be processed in steps.
    *
-   * @throws InvariantError if its key is not greater than the last one: a bug of whoever gave the items.
+   * @throws InvariantError if its key is not greater than the previous key, which is a bug in the item source.
    */
   *add(item: SnapshotItem): Generator<number, void> {
     if (this.addShort(item)) return;
@@ -96,9 +95,9 @@ export class TreeBuilder {
   }
 
   /**
-   * The same of an item that fits into a leaf, as most do, at once. False if it does not: then nothing was added.
+   * Adds an item that fits in a leaf, as most do, without a generator. Returns false, and adds nothing, if it does not fit.
    *
-   * @throws InvariantError as {@link add}.
+   * @throws InvariantError as {@link add} does.
    */
   addShort(item: SnapshotItem): boolean {
     const bytes = inlineBytes(item);
@@ -110,7 +109,7 @@ export class TreeBuilder {
     return true;
   }
 
-  /** The key comes after the last one. Gives its CRC-32. */
+  /** Checks that the key is greater than the previous key, and returns its CRC-32. */
   #follow(key: Uint8Array): number {
     if (this.#last !== null && compareBytes(this.#last, key) >= 0) {
       const [shown, before] = [toHex(key.subarray(0, 40)), toHex(this.#last.subarray(0, 40))];
@@ -123,7 +122,7 @@ export class TreeBuilder {
     return this.#hasher.crc32(key);
   }
 
-  /** There are no more items. Called once, last. */
+  /** Closes the open nodes and returns the tree. Call it once, after the last item. */
   finish(): Tree {
     for (let level = 0; level <= this.#open.length; level++) {
       const node = this.#open[level];
@@ -136,7 +135,7 @@ export class TreeBuilder {
     return { top: null, items: 0, bytes: 0 };
   }
 
-  /** The open node of a level, with room for an entry of so many bytes. */
+  /** Returns the open node of a level, starting a new one if an entry of `bytes` would not fit. */
   #nodeFor(level: number, bytes: number): OpenNode {
     const open = this.#open[level];
     if (open !== undefined) {

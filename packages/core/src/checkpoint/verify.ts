@@ -9,9 +9,9 @@ import { TreeBuilder } from './tree-builder.ts';
 import { type Walk, type WalkStep, walkTree } from './walk.ts';
 
 /**
- * Reads a root from the bytes of a part.
+ * Verifies and decodes a root.
  *
- * @throws DamagedPart if the bytes are not those of that name, or no root of a format that is known here.
+ * @throws DamagedPart if the bytes do not match the name, or are not a root in a known format.
  */
 export function openRoot(name: PartName, bytes: Uint8Array, hasher: Hasher): CheckpointRoot {
   if (!isNameOf(name, bytes, hasher)) {
@@ -26,11 +26,11 @@ export function openRoot(name: PartName, bytes: Uint8Array, hasher: Hasher): Che
 }
 
 /**
- * Verifies a whole checkpoint: every part, order and number of the items, all bytes, and that it is cut at the places
- * at which this program would cut it, which no hash says. For tools and tests: it costs as much as reading and cutting
- * all of it again.
+ * Verifies a whole checkpoint: every part, the order and number of items, and the byte totals. It also checks that the chunk boundaries are
+ * where this release would put them, which hashes cannot show. Meant for tools and tests: it costs as much as reading and rebuilding the
+ * checkpoint.
  *
- * @throws DamagedPart.
+ * @throws DamagedPart if a check fails.
  */
 export function* verifyCheckpoint(name: PartName, hasher: Hasher): Walk<CheckpointRoot> {
   const [bytes] = (yield { get: [name] }) ?? [];

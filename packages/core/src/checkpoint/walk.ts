@@ -9,27 +9,27 @@ import type { LeafEntry } from './part-codec.ts';
 import { joinedItem, mustSplit } from './split-item.ts';
 import type { Tree } from './tree-builder.ts';
 
-/** What a walk gives: a request for the bytes of parts, or items in canonical order. */
+/** One step of a walk: a request for the bytes of some parts, or items in canonical order. */
 export type WalkStep = { readonly get: readonly PartName[] } | { readonly items: readonly SnapshotItem[] };
 
 /**
- * A walk in progress. After a `get` it is resumed with the bytes of each part, in order, or null for one that is
- * missing; after `items` with nothing.
+ * A walk in progress. After a `get`, resume it with the bytes of each part in order, using null for a missing part. After `items`, resume
+ * it without a value.
  */
 export type Walk<T = void> = Generator<WalkStep, T, WalkAnswer>;
 export type WalkAnswer = readonly (Uint8Array | null)[] | undefined;
 
-/** Parts that are asked for at a time: what bounds the memory of a walk, together with the height of the tree. */
+/** The number of parts requested at once. With the tree height, this bounds the memory of a walk. */
 const AT_A_TIME = 64;
-/** Bytes of split items of a leaf that are given at a time, but for a single longer one. */
+/** The maximum bytes of split items yielded at once, unless a single item is larger. */
 const GROUP_BYTES = 256 * 1024;
 
 /**
- * Walks a tree and gives its items. Each part is verified under what names it, and the items are in order and as many
- * as were announced; so what was given is right even if the walk ends early. Views into the parts' bytes, not copies.
- * Pure: whoever drives it gets the parts, and takes pauses.
+ * Walks a tree and yields its items, as views into the parts' bytes. Each part is verified against its parent, including item order and
+ * count, so the items yielded so far are valid even if the walk ends early. The walk does no I/O: the caller fetches the parts and decides
+ * when to pause.
  *
- * @throws DamagedPart, naming a part that is missing or not what it must be.
+ * @throws DamagedPart naming the part that is missing or invalid.
  */
 export function* walkTree(tree: Tree, format: CheckpointFormat, hasher: Hasher): Walk {
   if (tree.top === null) return;
@@ -58,10 +58,10 @@ class TreeWalker {
     }
   }
 
-  /** Gives the items in groups, so that neither many long ones are held at once, nor each is waited for by itself. */
+  /** Yields a leaf's items in groups, to avoid both holding many large items at once and waiting for each one separately. */
   *#leaf(leaf: ExpectedPart, entries: readonly LeafEntry[], below: readonly ExpectedPart[]): Walk {
     if (below.length === 0) {
-      // Within a leaf they are in order, or it would not have been read: only where it begins is new.
+      // Decoding has checked the order within the leaf, so only its first key needs checking.
       const items = entries as readonly SnapshotItem[];
       this.#follows(leaf, items[0] as SnapshotItem);
       this.#last = (items.at(-1) as SnapshotItem).key;
@@ -101,10 +101,10 @@ class TreeWalker {
     throw new DamagedPart(leaf.name, 'its items are not in the order of their keys');
   }
 
-  /** The items that were split, by their tops. Each piece has its place in its item, so that they may come in any order. */
+  /** Reassembles split items from their top parts. Each segment has a known offset, so segments can be read in any order. */
   *#splits(tops: readonly SplitPart[]): Walk<SnapshotItem[]> {
     const items: Uint8Array[] = [];
-    // What is left to be got, and where it belongs: lists give way to what they name.
+    // The parts still to read, each with its item and offset. A list is replaced by its children.
     let left = tops.map((part, of) => ({ part, of, at: 0 }));
     while (left.length > 0) {
       const now = left.slice(0, AT_A_TIME);

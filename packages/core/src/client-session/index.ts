@@ -1,4 +1,4 @@
-/** What makes a command count once: the table of client sessions, and its items in a checkpoint. */
+/** The client session table, which deduplicates commands for exactly-once writes, and its encoding in checkpoints. */
 export type { SessionState } from './open-session.ts';
 export type { SessionCapture } from './session-capture.ts';
 export type { SessionTableHead } from './session-head.ts';

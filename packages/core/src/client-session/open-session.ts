@@ -2,22 +2,22 @@ import type { SessionKey } from './session-key.ts';
 import { REPLY_OVERHEAD } from './session-limits.ts';
 import type { SessionReply } from './session-reply.ts';
 
-/** Dropped replies at the front of a list of so many are cleared away together. */
+/** The reply array is compacted once at least this many slots at its front are dropped. */
 const SWEEP = 64;
 
-/** What a session is. */
+/** The state of one client session. */
 export interface SessionState {
   readonly key: SessionKey;
-  /** The index of the entry that it began with. */
+  /** The index of the entry that opened the session. */
   readonly openedAt: number;
-  /** The number that is applied next. */
+  /** The next sequence number to apply. */
   readonly next: number;
-  /** Session time, and index, of the last entry of it. */
+  /** The session time and the index of the session's latest entry. */
   readonly used: number;
   readonly usedAt: number;
-  /** Those that are kept: of the numbers right before `next`. */
+  /** The cached replies, for the sequence numbers just before `next`. */
   readonly replies: readonly SessionReply[];
-  /** Bytes of its replies, and their overhead. */
+  /** The size of the cached replies in bytes, including overhead. */
   readonly bytes: number;
 }
 
@@ -29,13 +29,13 @@ export class OpenSession implements SessionState {
   used: number;
   usedAt: number;
   bytes = 0;
-  /** How often the table had been captured when it changed last. */
+  /** The copy-on-write generation: how many captures the table had taken when this session last changed. */
   era = 0;
-  /** Its neighbours in the order of use. */
+  /** The neighbours in the LRU list. */
   before: OpenSession | null = null;
   after: OpenSession | null = null;
   #replies: (SessionReply | null)[] = [];
-  /** Replies before it are dropped. */
+  /** Replies before this array index have been dropped. */
   #head = 0;
 
   constructor(key: SessionKey, openedAt: number, used: number, usedAt: number) {
@@ -49,19 +49,19 @@ export class OpenSession implements SessionState {
     return this.#replies.slice(this.#head) as SessionReply[];
   }
 
-  /** As it is now. */
+  /** Returns a copy of the current state. */
   copy(): SessionState {
     const { key, openedAt, next, used, usedAt, replies, bytes } = this;
     return { key, openedAt, next, used, usedAt, replies, bytes };
   }
 
-  /** Undefined if it is not kept. */
+  /** Returns the cached reply, or undefined if there is none. */
   replyTo(sequence: number): SessionReply | undefined {
     const at = this.#replies.length - (this.next - sequence);
     return at < this.#head ? undefined : (this.#replies[at] ?? undefined);
   }
 
-  /** What became of the next number. @returns bytes more. */
+  /** Caches the reply to `next` and advances it. @returns the bytes added. */
   keep(reply: SessionReply): number {
     this.#replies.push(reply);
     this.next += 1;
@@ -70,7 +70,7 @@ export class OpenSession implements SessionState {
     return more;
   }
 
-  /** @returns bytes less. */
+  /** Drops the replies up to and including `sequence`. @returns the bytes freed. */
   dropThrough(sequence: number): number {
     const kept = this.next - (this.#replies.length - this.#head);
     let less = 0;
@@ -78,7 +78,7 @@ export class OpenSession implements SessionState {
     return less;
   }
 
-  /** Called if there is one. @returns bytes less. */
+  /** Drops the oldest reply, which must exist. @returns the bytes freed. */
   dropOldest(): number {
     const oldest = this.#replies[this.#head];
     this.#replies[this.#head] = null;
@@ -96,12 +96,12 @@ export class OpenSession implements SessionState {
   }
 }
 
-/** Sessions in the order in which they were used last. */
+/** A linked list of sessions, least recently used first. */
 export class SessionLine {
   first: OpenSession | null = null;
   #last: OpenSession | null = null;
 
-  /** Puts it at the end, whether it is in the line or not. */
+  /** Moves the session to the end, adding it if it is not in the list. */
   toEnd(session: OpenSession): void {
     if (this.#last === session) return;
     this.remove(session);

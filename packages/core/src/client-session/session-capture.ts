@@ -6,32 +6,31 @@ import type { SessionTableHead } from './session-head.ts';
 import { headItem, sessionItem } from './session-items.ts';
 import type { SessionKey } from './session-key.ts';
 
-/** What a capture is made of. */
+/** The inputs of a capture. */
 export interface SessionCaptureParts {
   readonly head: SessionTableHead;
-  /** Sessions that were not changed since the capture are of this era, or of one before. */
+  /** A session of this generation or an earlier one has not changed since the capture. */
   readonly era: number;
-  /** Of the table, which goes on changing them. */
+  /** The table's live sessions, which keep changing. */
   readonly sessions: ReadonlyMap<SessionKey, OpenSession>;
-  /** The same by the first byte of their keys. */
+  /** The same sessions, sharded by the first byte of the key. */
   readonly shards: readonly (ReadonlySet<OpenSession> | undefined)[];
   readonly released: (capture: SessionCapture) => void;
 }
 
 /**
- * A table of client sessions at one moment, as items of a checkpoint, while the table goes on. Making it costs nothing
- * that grows with the table: a session is copied when it changes for the first time after it, and names are put in
- * order when their items are asked for, one shard after the other.
+ * A copy-on-write snapshot of the client session table, read as checkpoint items. Creating it takes constant time: a session is copied when
+ * it first changes afterwards, and keys are sorted one shard at a time as items are requested.
  */
 export class SessionCapture implements ItemSource {
   readonly era: number;
   readonly length: number;
   readonly #parts: SessionCaptureParts;
-  /** Of each shard: which of the items its first session is. One more for the end. */
+  /** The item index of each shard's first session, followed by the total length. */
   readonly #starts: readonly number[];
-  /** Sessions that have changed since, as they were. */
+  /** The captured state of the sessions that have changed since. */
   readonly #saved: (Map<SessionKey, SessionState> | undefined)[] = [];
-  /** The shard whose items were asked for last, and its keys in order. */
+  /** The most recently read shard, with its sorted keys. */
   #sorted: { readonly shard: number; readonly keys: readonly SessionKey[] } | null = null;
 
   constructor(parts: SessionCaptureParts) {
@@ -45,7 +44,7 @@ export class SessionCapture implements ItemSource {
     this.length = starts.at(-1) as number;
   }
 
-  /** A session of the table is about to change for the first time since the capture. */
+  /** Saves a session that is about to change for the first time since the capture. */
   save(shard: number, session: SessionState): void {
     this.#saved[shard] ??= new Map();
     this.#saved[shard].set(session.key, session);
@@ -64,7 +63,7 @@ export class SessionCapture implements ItemSource {
     return items;
   }
 
-  /** Lets go of it. Called once. */
+  /** Releases the capture. Call it once. */
   release(): void {
     this.#parts.released(this);
   }

@@ -1,9 +1,9 @@
-/** What a table consists of besides its sessions. */
+/** The state of the table apart from its sessions. */
 export interface SessionTableHead {
   /** Session time, in milliseconds. */
   readonly time: number;
-  /** Group time of the last entry that moved it. */
+  /** The group time of the last entry that advanced session time. */
   readonly stamp: number;
-  /** No session that was made up before this index was applied where it was made up may begin. */
+  /** A session cannot open if its client had applied less than this index when it created the session id. */
   readonly floor: number;
 }

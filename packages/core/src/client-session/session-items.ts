@@ -8,13 +8,13 @@ import { CLIENT_SESSION_BYTES, type SessionKey, sessionKeyAt, writeSessionKey } 
 
 const FORMAT = 1;
 
-/** What the table consists of besides its sessions: the item of an empty key, which is the first. */
+/** Encodes the table's header as the first item, which has an empty key. */
 export function headItem({ time, stamp, floor }: SessionTableHead): SnapshotItem {
   const value = new ByteWriter(32).u8(FORMAT).varint(time).varint(stamp).varint(floor).finish();
   return { key: new Uint8Array(0), value };
 }
 
-/** A session, by its name. Equal sessions give equal items, however they came about. */
+/** Encodes a session, keyed by its id. Equal sessions give equal items, whatever their history. */
 export function sessionItem(session: SessionState): SnapshotItem {
   const { replies } = session;
   const writer = new ByteWriter(64 + session.bytes);
@@ -30,7 +30,7 @@ function keyBytes(key: SessionKey): Uint8Array {
   return writer.finish();
 }
 
-/** @throws DecodeError if it is not what {@link headItem} gives. */
+/** @throws DecodeError if the item was not written by {@link headItem}. */
 export function readHead({ key, value }: SnapshotItem): SessionTableHead {
   if (key.length > 0) throw new DecodeError('a table of sessions without a head', 0);
   const reader = new ByteReader(value);
@@ -41,7 +41,7 @@ export function readHead({ key, value }: SnapshotItem): SessionTableHead {
   return head;
 }
 
-/** @throws DecodeError if it is not what {@link sessionItem} gives. */
+/** @throws DecodeError if the item was not written by {@link sessionItem}. */
 export function readSession({ key, value }: SnapshotItem): OpenSession {
   if (key.length !== CLIENT_SESSION_BYTES) throw new DecodeError(`a session of ${key.length} bytes`, 0);
   const reader = new ByteReader(value);
@@ -51,7 +51,7 @@ export function readSession({ key, value }: SnapshotItem): OpenSession {
   while (reader.remaining > 0) {
     const last = toIndex(reader.varint());
     const term = toTerm(reader.varint());
-    // Of its own: the item is a view of something larger.
+    // Copy the bytes, because the item is a view into a larger buffer.
     session.keep({ last, term, bytes: reader.bytes().slice() });
   }
   return session;

@@ -1,19 +1,19 @@
 import type { ByteWriter } from '../codec/byte-writer.ts';
 import { fromHex } from '../codec/hex.ts';
 
-/** The name of a client session: 16 random bytes, as 32 hex digits. Never used twice. */
+/** The id of a client session: 16 random bytes as 32 hex digits. Ids are never reused. */
 export type ClientSessionId = string & { readonly __brand: 'ClientSessionId' };
 
-/** The same 16 bytes as 8 characters of 2 bytes each: cheap to make and to look up. Their order is that of the bytes. */
+/** A session id packed into 8 two-byte characters, which is cheap to create and look up. Keys sort like the id's bytes. */
 export type SessionKey = string & { readonly __brand: 'SessionKey' };
 
-/** Bytes of a client session's name. */
+/** The size of a client session id, in bytes. */
 export const CLIENT_SESSION_BYTES = 16;
 
-/** A command of a client session, in a few words that can be stored and sent: what `outcome` asks by. */
+/** Identifies a command within a client session. It can be stored or sent, and passed to `outcome` later. */
 export interface CommandId {
   readonly session: ClientSessionId;
-  /** The number within the session, from 1. */
+  /** The sequence number within the session, starting at 1. */
   readonly sequence: number;
 }
 
@@ -27,7 +27,7 @@ export function toClientSessionId(text: string): ClientSessionId {
   return text as ClientSessionId;
 }
 
-/** The key in 16 bytes that begin at `at`. */
+/** Reads a session key from the 16 bytes at offset `at`. */
 export function sessionKeyAt(bytes: Uint8Array, at: number): SessionKey {
   const unit = (i: number): number => ((bytes[at + i] ?? 0) << 8) | (bytes[at + i + 1] ?? 0);
   return String.fromCharCode(

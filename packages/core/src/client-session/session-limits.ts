@@ -1,19 +1,17 @@
-/*
- * The bounds are of the format: every replica has the same, in every version that can read the log.
- */
+/* These limits are part of the log format. They must be the same on every replica and in every release that reads the log. */
 
-/** A session that nothing was heard of for so long, in milliseconds of session time, is forgotten: an hour. */
+/** A session expires after this much session time without an entry: one hour, in milliseconds. */
 export const SESSION_IDLE_MS = 3_600_000;
 /**
- * Session time is group time that never takes a longer step, in milliseconds: a clock that jumps, or a night in which
- * nothing is written, does not end the sessions of clients that are there.
+ * The most that one entry can advance session time, in milliseconds. Session time otherwise follows group time. The cap keeps a clock jump,
+ * or a night without writes, from expiring the sessions of live clients.
  */
 export const SESSION_STEP_MS = 60_000;
-/** Sessions there may be; the one that was idle for the longest time makes room for a new one. */
+/** The maximum number of sessions. Beyond it, a new session evicts the least recently used one. */
 export const MAX_SESSIONS = 65_536;
-/** Bytes of replies that one session may keep, {@link REPLY_OVERHEAD} for each included; the oldest are dropped. */
+/** The maximum bytes of cached replies per session, including {@link REPLY_OVERHEAD} for each. The oldest are dropped first. */
 export const MAX_SESSION_REPLY_BYTES = 8 * 1024 * 1024;
-/** The same for all sessions; those of the session that was idle for the longest time are dropped first. */
+/** The maximum bytes of cached replies in all sessions. The least recently used session loses its replies first. */
 export const MAX_REPLY_BYTES = 64 * 1024 * 1024;
-/** What a reply counts for besides its bytes. */
+/** The bytes charged for each reply on top of its length. */
 export const REPLY_OVERHEAD = 64;

@@ -4,33 +4,33 @@ import { type Codec, decodeTrusted } from '../codec/codec.ts';
 import { RejectCommand, SmaltiError } from '../errors/smalti-error.ts';
 import type { Index, Term } from '../vocabulary/cursor.ts';
 
-/** What became of a number of a session: where, and the results, encoded. */
+/** The cached reply to one sequence number: its position in the log and its encoded results. */
 export interface SessionReply {
-  /** The index of the last part; a run's entries are contiguous. */
+  /** The index of the command's entry, or of the last entry of an atomic run, whose entries are contiguous. */
   readonly last: Index;
   readonly term: Term;
-  /** See {@link encodeResults}: empty for a number that was filled without effect. */
+  /** The output of {@link encodeResults}. Empty if the sequence number was used up by a fill. */
   readonly bytes: Uint8Array;
 }
 
-/** The bytes of a number that was filled without effect. */
+/** The reply to a sequence number that was used up by a fill, without effect. */
 export const NO_RESULTS = new Uint8Array(0);
 
-/** One result, which is empty. */
+/** The encoding of a single empty result. */
 const EMPTY_RESULT = new Uint8Array(1);
 
 const RESULT = 0;
 const REJECTION = 1;
 const UNWRITTEN = 4;
 
-/** The bytes of a command that was applied, and whose results its codec could not write. */
+/** The reply to a command that was applied, but whose results the codec could not encode. */
 export const UNWRITTEN_RESULTS = new Uint8Array([UNWRITTEN]);
 
 /**
- * The results of a command, or of the parts of a run, as bytes of their own: equal on every replica, since the results
- * are and their codec is deterministic.
+ * Encodes the results of a command or an atomic run, without sharing memory with them. The bytes are equal on every replica, because the
+ * results are equal and the codec is deterministic.
  *
- * @throws what the codec throws.
+ * @throws whatever the codec throws.
  */
 export function encodeResults<Result>(
   results: readonly (Result | RejectCommand)[],
@@ -38,7 +38,7 @@ export function encodeResults<Result>(
 ): Uint8Array {
   const only = results[0];
   if (results.length === 1 && !(only instanceof RejectCommand)) {
-    // By far the most frequent. The bytes of a codec may be a part of something large, or of what may change.
+    // The common case. Copy the codec's bytes, which may be a view into a large or mutable buffer.
     const encoded = codec.encode(only as Result);
     if (encoded.length === 0) return EMPTY_RESULT;
     const bytes = new Uint8Array(1 + encoded.length);
@@ -58,8 +58,10 @@ export function encodeResults<Result>(
 }
 
 /**
- * @throws DecodeError, or what the codec throws, if the bytes are not results; SmaltiError `ENCODING` if they are
- * {@link UNWRITTEN_RESULTS}.
+ * Decodes the output of `encodeResults`.
+ *
+ * @throws DecodeError, or the codec's error, if the bytes are not results.
+ * @throws SmaltiError `ENCODING` if the bytes are {@link UNWRITTEN_RESULTS}.
  */
 export function decodeResults<Result>(bytes: Uint8Array, codec: Codec<Result>): (Result | RejectCommand)[] {
   const reader = new ByteReader(bytes);

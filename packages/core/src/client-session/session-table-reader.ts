@@ -6,12 +6,12 @@ import { readHead, readSession } from './session-items.ts';
 import { MAX_SESSIONS } from './session-limits.ts';
 import { SessionTable } from './session-table.ts';
 
-/** Makes a table of its items, which come in the order of their keys. */
+/** Rebuilds a session table from its checkpoint items, which must arrive in key order. */
 export class SessionTableReader {
   #head: SessionTableHead | null = null;
   readonly #sessions = new Map<number, OpenSession>();
 
-  /** @throws DecodeError if they are not what a captured table gives. The table cannot be made any more then. */
+  /** @throws DecodeError if the items are not those of a captured table. The reader is unusable afterwards. */
   add(items: readonly SnapshotItem[]): void {
     for (const item of items) {
       if (this.#head === null) this.#head = readHead(item);
@@ -27,7 +27,7 @@ export class SessionTableReader {
     this.#sessions.set(session.usedAt, session);
   }
 
-  /** There are no more items. Sessions are forgotten in the same order as by the table that was captured. */
+  /** Returns the table after the last item. It evicts sessions in the same order as the table that was captured. */
   finish(): SessionTable {
     if (this.#head === null) throw new DecodeError('a table of sessions without a head', 0);
     const order = Float64Array.from(this.#sessions.keys()).sort();

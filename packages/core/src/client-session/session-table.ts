@@ -13,22 +13,22 @@ import {
 } from './session-limits.ts';
 import type { SessionReply } from './session-reply.ts';
 
-/** Once replies have to be dropped, so much of the bound is freed that it does not happen with every command. */
+/** The headroom freed when replies exceed their limit, so that eviction does not run for every command. */
 const FREED = MAX_REPLY_BYTES / 8;
 
-/** What the table says to something under a number of a session. */
+/** The table's decision on a sequence number of a session. */
 export type SessionVerdict =
-  /** It is the next: it is to be applied now, and `answer` to be called. */
+  /** This is the next number: apply the command now, then call `answer`. */
   | { readonly type: 'next' }
-  /** It is there, without doing anything more: the answer to number 0. */
+  /** The session exists, and nothing is to be applied. This is the verdict on number 0. */
   | { readonly type: 'open' }
-  /** The number was used before, and this is what became of it. */
+  /** The number is a duplicate, and this is its cached reply. */
   | { readonly type: 'replied'; readonly reply: SessionReply }
-  /** The number was used before, and what became of it is not kept any more. */
+  /** The number is a duplicate, and its reply has been dropped. */
   | { readonly type: 'gone' }
-  /** Lower numbers are missing: it is not applied, and leaves no trace. */
+  /** Lower numbers are missing. The command is not applied, and its number stays unused. */
   | { readonly type: 'out-of-order'; readonly next: number }
-  /** There is no such session: it never was, it was closed, or it was forgotten. */
+  /** The session was never opened, was closed, or has expired. */
   | { readonly type: 'unknown' };
 
 const NEXT: SessionVerdict = { type: 'next' };
@@ -49,25 +49,25 @@ function shardOf(key: SessionKey): number {
 }
 
 /**
- * The client sessions of a group: what makes a command count once, in however many entries it is (Raft thesis §6.3).
- * It is a part of the replicated state: the entries alone decide what is in it, so it is equal on all replicas.
+ * The client sessions of a group. They make a command take effect once, however many entries contain it (Raft thesis §6.3). The table is
+ * replicated state: it depends only on the log, so it is equal on all replicas.
  *
- * A session that was forgotten must not begin again by a late copy of its first command, or that would count twice. The
- * copy names the index that its maker had applied, which is less than the one at which the session began. So `floor`,
- * the highest index at which a forgotten session began, tells the copy from a session that is really new.
+ * A late duplicate of a session's first command must not reopen the session after it has expired, or the command would apply twice. That
+ * command carries the index its client had applied, which is below the index at which the session opened. `floor` is the highest opening
+ * index of any expired or evicted session, so it separates duplicates from new sessions.
  */
 export class SessionTable {
   readonly #sessions = new Map<SessionKey, OpenSession>();
-  /** The same by the first byte of their keys, which chance draws: a capture need not put all of them in order at once. */
+  /** The sessions, sharded by the first byte of their random keys, so that a capture need not sort all of them at once. */
   readonly #shards: (Set<OpenSession> | undefined)[] = [];
   readonly #line = new SessionLine();
   #time: number;
   #stamp: number;
   #floor: number;
   #bytes = 0;
-  /** How often the table was captured. */
+  /** The copy-on-write generation: the number of captures taken so far. */
   #era = 0;
-  /** Those that were not released. */
+  /** The captures that have not been released. */
   #captures: readonly SessionCapture[] = [];
 
   constructor(
@@ -84,7 +84,7 @@ export class SessionTable {
     return this.#sessions.size;
   }
 
-  /** Bytes of replies, with the overhead of each. */
+  /** The size of all cached replies in bytes, including overhead. */
   get replyBytes(): number {
     return this.#bytes;
   }
@@ -93,14 +93,14 @@ export class SessionTable {
     return { time: this.#time, stamp: this.#stamp, floor: this.#floor };
   }
 
-  /** Undefined if there is no such session. */
+  /** Returns the session, or undefined if it does not exist. */
   get(key: SessionKey): SessionState | undefined {
     return this.#sessions.get(key);
   }
 
   /**
-   * The whole table as it is now, in items of a checkpoint: equal tables give equal items, however they came about.
-   * Costs nothing that grows with the table. Called at a marker; the capture is released.
+   * Captures the table as checkpoint items, in constant time. Equal tables give equal items, whatever their history. The runtime calls this
+   * at a marker, and must release the capture.
    */
   capture(): SessionCapture {
     const capture = new SessionCapture({
@@ -117,15 +117,15 @@ export class SessionTable {
     return capture;
   }
 
-  /** What {@link take} would say of a number, if nothing opens the session; it leaves no trace. */
+  /** Returns the verdict that {@link take} would give if the entry opens no session. Changes nothing. */
   look(key: SessionKey, sequence: number): SessionVerdict {
     const session = this.#sessions.get(key);
     return session === undefined ? UNKNOWN : verdictOf(session, sequence);
   }
 
   /**
-   * What is to become of the entry at `index`, of group time `stamp`. Called once for each entry that is under a number
-   * of a session; after `next` the caller applies it and calls {@link answer} before anything else.
+   * Decides what to do with the entry at `index`, whose group time is `stamp`. Call it once for each entry that has a session sequence
+   * number. After the verdict `next`, apply the entry and call {@link answer} before any other method.
    */
   take(place: SessionPlace, index: number, stamp: number): SessionVerdict {
     this.#moveTime(stamp);
@@ -139,7 +139,7 @@ export class SessionTable {
     return verdictOf(session, place.sequence);
   }
 
-  /** What became of the number that {@link take} has just called the next. */
+  /** Caches the reply to the sequence number for which {@link take} has just returned `next`. */
   answer(key: SessionKey, reply: SessionReply): void {
     const session = this.#sessions.get(key);
     invariant(session !== undefined, 'a session that was asked last is there');
@@ -149,14 +149,14 @@ export class SessionTable {
     if (this.#bytes > MAX_REPLY_BYTES) this.#free(MAX_REPLY_BYTES - FREED);
   }
 
-  /** Its client says that it needs the session no longer, and that no copy of its commands is under way. */
+  /** Closes a session. Its client guarantees that no duplicate of its commands is still in flight. */
   close(key: SessionKey, stamp: number): void {
     this.#moveTime(stamp);
     const session = this.#sessions.get(key);
     if (session !== undefined) this.#remove(session);
   }
 
-  /** A session is about to change: captures keep it as it was. */
+  /** Copies a session into the live captures before it changes. */
   #changes(session: OpenSession): void {
     const { era } = session;
     if (era === this.#era) return;

@@ -1,7 +1,7 @@
 import { brand } from '../errors/brand.ts';
 import { textCodec } from './codec.ts';
 
-/** Thrown when bytes are not what they should be. `offset` is where, from the beginning of what was being read. */
+/** Thrown for malformed bytes. `offset` is the position of the error from the start of the input. */
 export class DecodeError extends Error {
   static {
     brand(DecodeError, 'DecodeError');
@@ -19,11 +19,11 @@ export class DecodeError extends Error {
 /** Reads what {@link ByteWriter} wrote, and throws {@link DecodeError} on anything else. Never reads past the end. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
-  /** Made when it is needed: much of what is read has no numbers of fixed length. */
+  /** Created lazily, because many inputs have no fixed-width numbers. */
   #wide: DataView | null = null;
   #at: number;
 
-  /** @param from the first byte that is read. */
+  /** @param from the offset of the first byte to read. */
   constructor(bytes: Uint8Array, from = 0) {
     this.#bytes = bytes;
     this.#at = from;
@@ -68,18 +68,18 @@ export class ByteReader {
     throw new DecodeError('a number is beyond 2^53 - 1', start);
   }
 
-  /** Goes on after so many bytes. */
+  /** Skips `length` bytes. */
   skip(length: number): void {
     this.#take(length);
   }
 
-  /** A view, not a copy. */
+  /** Reads `length` bytes and returns a view, not a copy. */
   raw(length: number): Uint8Array {
     const at = this.#take(length);
     return this.#bytes.subarray(at, at + length);
   }
 
-  /** A view, not a copy. @throws DecodeError if it is longer than `limit` bytes. */
+  /** Reads length-prefixed bytes and returns a view, not a copy. @throws DecodeError if the length exceeds `limit`. */
   bytes(limit: number = Number.MAX_SAFE_INTEGER): Uint8Array {
     const start = this.#at;
     const length = this.varint();
@@ -97,7 +97,7 @@ export class ByteReader {
     }
   }
 
-  /** States that nothing is left. @throws DecodeError otherwise. */
+  /** Asserts that all bytes were read. @throws DecodeError otherwise. */
   end(): void {
     if (this.remaining > 0) throw new DecodeError(`${this.remaining} bytes too many`, this.#at);
   }
@@ -122,7 +122,7 @@ export class ByteReader {
 export function readSafeInteger(view: DataView, at: number): number {
   const high = view.getUint32(at + 4, true);
   const low = view.getUint32(at, true);
-  // A product is a float to V8, and makes one of every field that it comes to: code that was compiled for these is dropped.
+  // Avoid the multiplication: V8 treats the product as a float, changes the fields it is stored in, and deoptimizes their readers.
   if (high === 0) return low;
   if (high > 0x1f_ffff) throw new DecodeError('a number is beyond 2^53 - 1', at);
   return high * 0x1_0000_0000 + low;

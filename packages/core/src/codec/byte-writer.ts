@@ -1,17 +1,17 @@
 import { textCodec } from './codec.ts';
 
-/** A text up to this length has its length in one byte, and is written here if it is ASCII: encoders take longer to call. */
+/** ASCII text up to this length has a one-byte length prefix and is copied by hand, which is faster than calling an encoder. */
 const SHORT_TEXT = 0x7f;
 
-/** Up to this length bytes are copied here: `set` takes longer to call. */
+/** Up to this length, copying bytes in a loop is faster than calling `set`. */
 const SHORT_BYTES = 40;
 
 /** Writes numbers, text and bytes into a growing buffer. The counterpart of {@link ByteReader}. */
 export class ByteWriter {
   #bytes: Uint8Array;
-  /** Made when it is needed: much of what is written has no numbers of fixed length. */
+  /** Created lazily, because many outputs have no fixed-width numbers. */
   #wide: DataView | null = null;
-  /** Where the piece begins that is being written: those before it were cut off. */
+  /** The offset of the piece being written. Earlier pieces were returned by `cut`. */
   #start = 0;
   /** Where the next byte goes. */
   #length = 0;
@@ -40,7 +40,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** A safe integer of at least 0, as 8 bytes. @throws RangeError if it is not one. */
+  /** Writes a non-negative safe integer as 8 bytes. @throws RangeError for any other value. */
   u64(value: number): this {
     this.#room(8);
     writeSafeInteger(this.#view, this.#length, value);
@@ -48,7 +48,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** A safe integer of at least 0 in 1 to 8 bytes, 7 bits each, lowest first. @throws RangeError if it is not one. */
+  /** Writes a non-negative safe integer in 1 to 8 bytes, 7 bits each, lowest first. @throws RangeError for any other value. */
   varint(value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`not a safe integer: ${value}`);
     this.#room(8);
@@ -61,7 +61,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** Bytes as they are; their length is known otherwise. */
+  /** Writes bytes without a length prefix. */
   raw(bytes: Uint8Array): this {
     const { length } = bytes;
     this.#room(length);
@@ -71,24 +71,24 @@ export class ByteWriter {
     return this;
   }
 
-  /** A length as a varint, and the bytes. */
+  /** Writes bytes, prefixed with their length as a varint. */
   bytes(bytes: Uint8Array): this {
     return this.varint(bytes.length).raw(bytes);
   }
 
-  /** UTF-8 with its length before it. */
+  /** Writes UTF-8 text, prefixed with its length in bytes. */
   text(text: string): this {
     return this.#shortAscii(text) ? this : this.bytes(textCodec.encode(text));
   }
 
-  /** What was written so far, as a view: write no more after it, or {@link reset} and be done with it. */
+  /** Returns a view of the bytes written. Write nothing more afterwards, unless you are done with the view and call {@link reset}. */
   finish(): Uint8Array {
     return this.#bytes.subarray(this.#start, this.#length);
   }
 
   /**
-   * The same, and begins anew behind it: one writer makes much that is small, in memory that is got for all of it together, and goes
-   * when the last of it does.
+   * Like `finish`, but starts a new piece after the returned one. Many small pieces can so share one buffer, which is freed with the last
+   * of them.
    */
   cut(): Uint8Array {
     const written = this.finish();
@@ -97,8 +97,8 @@ export class ByteWriter {
   }
 
   /**
-   * Forgets what was written, and keeps the memory: what `finish` gave is written over from now on. Makes room at once for
-   * what will have so many bytes.
+   * Discards the current piece and keeps the memory, so later writes overwrite the view that `finish` returned. Reserves space for
+   * `capacity` bytes.
    */
   reset(capacity = 0): this {
     this.#length = this.#start;
@@ -111,9 +111,9 @@ export class ByteWriter {
     return this.#wide;
   }
 
-  /** False, and nothing is written, if it is longer, or not ASCII. */
+  /** Writes short ASCII text. Returns false, and writes nothing, for any other text. */
   #shortAscii(text: string): boolean {
-    // Programs without types give numbers, or nothing: that is text as well.
+    // Untyped callers may pass a number or undefined, which the general path converts to text.
     if (typeof text !== 'string' || text.length > SHORT_TEXT) return false;
     const { length } = text;
     this.#room(1 + length);
@@ -143,7 +143,7 @@ export class ByteWriter {
   }
 }
 
-/** Writes a safe integer of at least 0 as 8 bytes, little-endian. @throws RangeError if it is not one. */
+/** Writes a non-negative safe integer as 8 bytes, little-endian. @throws RangeError for any other value. */
 export function writeSafeInteger(view: DataView, at: number, value: number): void {
   if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`not a safe integer: ${value}`);
   view.setUint32(at, value >>> 0, true);

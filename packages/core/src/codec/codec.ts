@@ -1,20 +1,20 @@
 /**
- * Turns values into bytes and back. `decode(encode(v))` gives a value equal to `v`; encoding is deterministic; a
- * codec of what arrives from outside throws on any bytes it did not make, and never reads past them. Calls are
- * synchronous; what they give may share memory with what they got.
+ * Converts values to bytes and back. Encoding must be deterministic, and `decode(encode(v))` must equal `v`. A codec for untrusted input
+ * must throw on any bytes it could not have produced, and never read past their end. Both methods are synchronous, and their result may
+ * share memory with their argument.
  */
 export interface Codec<T> {
   encode(value: T): Uint8Array;
   decode(bytes: Uint8Array): T;
 }
 
-/** Bytes as they are. */
+/** Passes bytes through unchanged. */
 export const bytesCodec: Codec<Uint8Array> = { encode: (value) => value, decode: (bytes) => bytes };
 
 const encoder = new TextEncoder();
 const strictDecoder = new TextDecoder('utf-8', { fatal: true });
 
-/** UTF-8 of a string. Decoding throws on bytes that are not UTF-8. */
+/** Encodes strings as UTF-8. Decoding throws on invalid UTF-8. */
 export const textCodec: Codec<string> = {
   encode: (value) => encoder.encode(value),
   decode: (bytes) => strictDecoder.decode(bytes),

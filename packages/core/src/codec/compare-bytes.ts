@@ -1,4 +1,7 @@
-/** Compares as unsigned bytes, a beginning before what it begins: below 0, 0 or above 0. The order of order keys. */
+/**
+ * Compares two arrays lexicographically as unsigned bytes, and returns a negative number, 0 or a positive number. A prefix sorts first.
+ * This is the order of snapshot keys.
+ */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const shared = Math.min(a.length, b.length);
   for (let i = 0; i < shared; i++) {

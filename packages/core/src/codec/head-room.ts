@@ -1,12 +1,12 @@
-/** Bytes that a message gets in front of it on its way, at most: whose strategy's it is, and of which group. */
+/** The maximum size of the headers prepended to an outgoing message, which name its strategy and its group. */
 const ROOM = 160;
 
-/** Messages from here that have nothing in front of them yet. */
+/** The arrays whose headroom is still unused. */
 const free = new WeakSet<Uint8Array>();
 
 /**
- * Memory for a long message, to be filled by whoever asks. There is room in front of it, so that those who hand it on need
- * not copy it to say what it is: see {@link behind}.
+ * Allocates an array for a large message, with headroom in front of it. Lower layers can then prepend their headers without copying the
+ * message: see {@link behind}.
  */
 export function roomyBytes(length: number): Uint8Array {
   const bytes = new Uint8Array(ROOM + length).subarray(ROOM);
@@ -20,8 +20,8 @@ export function hasRoom(head: number, bytes: Uint8Array): boolean {
 }
 
 /**
- * A head and what follows it, in one piece. What is followed may share memory with that, and stays as it is; the room in
- * front of it is taken, and next time it is copied.
+ * Returns `head` followed by `bytes` in one array. If `bytes` has headroom, the result uses it and shares memory with `bytes`, whose
+ * contents do not change. Headroom is used only once, so a second call with the same array copies it.
  */
 export function behind(head: Uint8Array, bytes: Uint8Array): Uint8Array {
   const length = head.length + bytes.length;

@@ -1,12 +1,12 @@
 /**
- * The same bytes, for somebody who keeps them for long: copied if most of the memory that they lie in holds something else.
- * A few bytes of a message that carried much, or of a pool of buffers, keep all of that in memory.
+ * Returns bytes that are safe to retain for long. They are copied if they fill less than half of their buffer, because a small view into a
+ * large message or buffer pool keeps all of it alive.
  */
 export function ownBytes(bytes: Uint8Array): Uint8Array {
   return 2 * bytes.length >= bytes.buffer.byteLength ? bytes : Uint8Array.from(bytes);
 }
 
-/** The same for pieces that all lie in the memory of the first one: they are copied together, or not at all. */
+/** Like `ownBytes`, for views that all share the first one's buffer. They are copied together or not at all. */
 export function ownPieces(pieces: readonly Uint8Array[]): readonly Uint8Array[] {
   const [first] = pieces;
   if (first === undefined) return pieces;

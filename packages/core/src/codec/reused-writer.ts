@@ -1,21 +1,20 @@
-/** What grows as it is written to, and gives a copy of what was written. A writer of protobufjs is one. */
+/** A growing writer that returns a copy of its contents, such as the writer of protobufjs. */
 export interface ReusableWriter {
-  /** What was written, copied. */
+  /** Returns a copy of the bytes written. */
   finish(): Uint8Array;
-  /** Forgets what was written, and keeps the memory. */
+  /** Discards the contents and keeps the memory. */
   reset(): unknown;
 }
 
-/** A writer with more memory than this is not kept, in bytes. */
+/** A writer is not reused after a message larger than this, in bytes. */
 const KEPT_BYTES = 2 * 1024 * 1024;
 
 /**
- * Encodes message after message with one writer. A new writer for each grows by doubling, so that a message costs
- * several times its length in memory outside the heap: the garbage collector counts it, and runs over the whole heap
- * for it.
+ * Reuses one writer to encode many messages. A new writer per message grows by doubling, and so allocates several times the message size
+ * off-heap, which triggers full garbage collections.
  *
- * @param create makes a writer.
- * @returns what encodes, given what to write.
+ * @param create creates a writer.
+ * @returns a function that runs its callback on the writer and returns the bytes.
  */
 export function reusedWriter<W extends ReusableWriter>(
   create: () => W,
@@ -23,7 +22,7 @@ export function reusedWriter<W extends ReusableWriter>(
   let kept: W | null = null;
   return (write) => {
     const writer = kept ?? create();
-    // One that is left in the middle of a message, by an error, is never used again.
+    // If `write` throws in the middle of a message, the writer must not be reused.
     kept = null;
     write(writer);
     const bytes = writer.finish();

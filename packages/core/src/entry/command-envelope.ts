@@ -8,83 +8,80 @@ import { ByteReader, DecodeError } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import { fromHex } from '../codec/hex.ts';
 
-/** Which part of an atomic run a command is. */
+/** The position of a command in an atomic run, a sequence of commands that are applied together or not at all. */
 export interface RunPart {
-  /** From 0. */
+  /** The zero-based position in the run. */
   readonly part: number;
-  /** How many parts the run has: 1 for a command by itself. */
+  /** The number of commands in the run, or 1 for a single command. */
   readonly of: number;
 }
 
 /**
- * A command outside any client session: at most one entry is ever made of it. The node that sent it knows it again by
- * (origin, request), whatever index it landed on.
+ * A command outside any client session. It is appended to the log at most once. The sending node recognizes it by (origin, request),
+ * whatever index it gets.
  */
 export interface PlainCommand extends RunPart {
   readonly type: 'plain';
-  /** A random number of the sending process: 16 hex digits. */
+  /** A random id of the sending process: 16 hex digits. */
   readonly origin: string;
-  /** Counts the sender's requests, from 1. */
+  /** The sender's request counter, starting at 1. */
   readonly request: number;
   readonly command: Uint8Array;
 }
 
-/** What everything under a number of a client session says. */
+/** The fields shared by all envelopes that use a sequence number of a client session. */
 export interface SessionPlace {
   readonly session: SessionKey;
-  /** Counts what the session's client asks for, from 1. A whole run has one number. */
+  /** The sequence number, starting at 1. A whole run has one number. */
   readonly sequence: number;
-  /** Replies up to this number are no longer needed: less than `sequence`. */
+  /** The client no longer needs the replies up to this number, which is less than `sequence`. */
   readonly through: number;
   /**
-   * Null, or the index that the client's node had applied when it made up the session, which begins with this entry
-   * if it does not exist.
+   * The index that the client's node had applied when it created the session id. If it is not null, this entry opens the session unless the
+   * session exists.
    */
   readonly opening: number | null;
 }
 
-/** A command that takes effect once, in however many entries it is. */
+/** A command that takes effect once, however many entries contain it. */
 export interface SessionCommand extends SessionPlace, RunPart {
   readonly type: 'command';
   readonly command: Uint8Array;
 }
 
-/** Uses up a number of a session without effect, if nothing has used it before. 0 is no number: it only opens. */
+/** Uses up a sequence number without effect, unless it is already used. Number 0 only opens the session. */
 export interface SessionFill extends SessionPlace {
   readonly type: 'fill';
 }
 
-/** The client needs its session no longer. */
+/** Closes a client session. */
 export interface SessionClose {
   readonly type: 'close';
   readonly session: SessionKey;
 }
 
 /**
- * The payload of a command entry: whose it is, and which part of an atomic run.
+ * The payload of a command entry. It identifies the sender and the command's position in an atomic run.
  *
- * A run of `of` > 1 commands takes as many consecutive entries of one term. It takes effect when its last part is
- * applied; a run that another entry interrupts (its leader fell before the rest was replicated) has no effect, on
- * any replica.
+ * A run of `of` > 1 commands occupies that many consecutive entries of one term, and takes effect when its last entry is applied. If
+ * another entry interrupts the run, because its leader failed before replicating the rest, the run has no effect on any replica.
  */
 export type CommandEnvelope = PlainCommand | SessionCommand | SessionFill | SessionClose;
 
-/** Bytes of an envelope around its command, at most. */
+/** The maximum bytes that an envelope adds to its command. */
 export const MAX_ENVELOPE_BYTES = 1 + CLIENT_SESSION_BYTES + 5 * 8;
 
-/** The most parts an atomic run may have. */
+/** The maximum number of commands in an atomic run. */
 export const MAX_RUN_PARTS = 65_536;
 
 const TYPES = ['plain', 'command', 'fill', 'close'] as const;
 const [PLAIN, COMMAND, FILL, CLOSE] = [0, 1, 2, 3];
 
-/*
- * The first byte: the type, in two bits, and what follows besides that is not usual.
- */
+/* The first byte holds the type in its low two bits, and these flags for optional fields. */
 const OPENING = 4;
 const RUN = 8;
 
-/** @param writer of many envelopes: each is cut off. Default: one of its own. */
+/** @param writer a writer to share between many envelopes. By default each envelope gets its own. */
 export function encodeEnvelope(envelope: CommandEnvelope, writer?: ByteWriter): Uint8Array {
   const out = writer?.reset() ?? new ByteWriter(MAX_ENVELOPE_BYTES + bytesIn(envelope));
   switch (envelope.type) {
@@ -131,10 +128,10 @@ function writeCommand(
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
 
 /**
- * Reads an envelope. The command in it is a view.
+ * Decodes an envelope. Its command is a view into `bytes`.
  *
- * @param from where it begins; it is all that follows.
- * @throws DecodeError if the bytes are not one.
+ * @param from the offset of the envelope, which extends to the end of `bytes`.
+ * @throws DecodeError if the bytes are not an envelope.
  */
 export function decodeEnvelope(bytes: Uint8Array, from = 0): CommandEnvelope {
   const reader = new ByteReader(bytes, from);

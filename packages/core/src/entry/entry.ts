@@ -1,11 +1,11 @@
 import type { Index, Term } from '../vocabulary/cursor.ts';
 
 /**
- * What an entry is for. The numbers are on disks and wires and never change their meaning. An entry of a kind that
- * a node does not know stops its applying, because going on would diverge.
+ * The kinds of log entries. The numbers are stored on disk and sent to peers, so their meaning never changes. A node stops applying at an
+ * entry of an unknown kind, because continuing would make its state diverge.
  */
 export const EntryKind = {
-  /** Entry 1 of every cluster: its birth. Payload: see `Genesis`. */
+  /** Entry 1, which bootstraps a cluster. Payload: see `Genesis`. */
   genesis: 1,
   /** Written by every new leader (Raft §8), so that it can commit. No payload. */
   empty: 2,
@@ -15,22 +15,22 @@ export const EntryKind = {
   configuration: 4,
   /** A sync strategy's own bytes (`feedCommand`). */
   sync: 5,
-  /** "Checkpoint here". Payload: see `Marker`. */
+  /** Makes every replica take a checkpoint at this index. Payload: see `Marker`. */
   marker: 6,
   /** Moves group time and nothing else. */
   tick: 7,
-  /** What became of a checkpoint. Payload: see `CheckpointOutcome`. */
+  /** Records the result of a checkpoint. Payload: see `CheckpointOutcome`. */
   outcome: 8,
-  /** From here on commands mean what this version of the machine says. Payload: see `encodeMachineVersion`. */
+  /** Switches the machine version for all later commands. Payload: see `encodeMachineVersion`. */
   version: 9,
-  /** The command in an entry before it is not applied. Payload: see `Skip`. */
+  /** Makes every replica skip the command in an earlier entry. Payload: see `Skip`. */
   skip: 10,
 } as const;
 export type EntryKind = (typeof EntryKind)[keyof typeof EntryKind];
 
 /**
- * One entry of the log. It is made once, by the leader that creates it, and then travels unchanged, as the bytes of
- * its `frame`, over wires, disks and sync: the checksum in it covers cluster, index, term, kind, stamp and payload.
+ * One entry of the log. The leader encodes it once, and its `frame` then travels unchanged through the network, storage and state sync. The
+ * frame's checksum covers the cluster id, index, term, kind, stamp and payload.
  */
 export interface Entry {
   readonly index: Index;
@@ -38,6 +38,6 @@ export interface Entry {
   readonly kind: EntryKind;
   /** Group time in milliseconds: never less than that of the entry before. */
   readonly stamp: number;
-  /** The frame: header and payload. A view into the batch it was made or read in. */
+  /** The header and payload, as a view into the batch in which the entry was created or read. */
   readonly frame: Uint8Array;
 }

@@ -19,7 +19,7 @@ import { type Entry, EntryKind } from './entry.ts';
  *  36       payload
  */
 
-/** Bytes of a frame before its payload. */
+/** The size of a frame's header, in bytes. */
 export const FRAME_HEADER_BYTES = 36;
 /** The largest payload an entry may have: 16 MiB. Groups set a lower bound for commands. */
 export const MAX_PAYLOAD_BYTES = 16 * 1024 * 1024;
@@ -27,13 +27,13 @@ export const MAX_PAYLOAD_BYTES = 16 * 1024 * 1024;
 const FORMAT = 1;
 const CHECKED_FROM = 8;
 
-/** What an entry is made of, before it has its place. */
+/** An entry that has no index, term or stamp yet. */
 export interface EntryDraft {
   readonly kind: EntryKind;
   readonly payload: Uint8Array;
 }
 
-/** Makes and checks frames of one cluster. */
+/** Encodes and verifies the entry frames of one cluster. */
 export class Framer {
   readonly cluster: ClusterId;
   readonly #hasher: Hasher;
@@ -46,8 +46,8 @@ export class Framer {
   }
 
   /**
-   * Makes entries `first`, `first + 1`, … of one term and stamp. Their frames lie one after the other in one buffer.
-   * Called by a leader, once for each entry there ever is.
+   * Creates entries `first`, `first + 1`, … with one term and stamp. Their frames are contiguous in one buffer. The leader seals each entry
+   * exactly once.
    */
   seal(drafts: readonly EntryDraft[], first: Index, term: Term, stamp: number): Entry[] {
     let total = 0;
@@ -75,15 +75,15 @@ export class Framer {
     return entries;
   }
 
-  /** True if the frame is an entry of this cluster and nothing of it has changed since it was sealed. */
+  /** Returns true if the checksum matches, so the entry belongs to this cluster and is unchanged since it was sealed. */
   verify(entry: Entry): boolean {
     return checksumOf(entry) === this.#crc(entry.frame);
   }
 
   /**
-   * Reads entries that lie one after the other, and verifies each.
+   * Decodes consecutive frames and verifies each checksum.
    *
-   * @throws DecodeError if anything is wrong; nothing is believed then.
+   * @throws DecodeError if any frame is invalid. None of the entries can be trusted then.
    */
   open(bytes: Uint8Array): Entry[] {
     const entries = readFrames(bytes);
@@ -102,8 +102,8 @@ export class Framer {
 }
 
 /**
- * Reads entries that lie one after the other without verifying their checksums: for bytes that another checksum has
- * just vouched for. Views, no copies.
+ * Decodes consecutive frames without verifying their checksums, and returns views into `bytes`. Use it only for bytes that another checksum
+ * has just verified.
  *
  * @throws DecodeError if the bytes are not whole frames.
  */
@@ -124,7 +124,7 @@ export function readFrames(bytes: Uint8Array): Entry[] {
     entries.push({
       index: readSafeInteger(view, at + 8) as Index,
       term: readSafeInteger(view, at + 16) as Term,
-      // In the order of `seal`: objects of one layout are read faster.
+      // Keep the property order of `seal`: V8 reads objects of one shape faster.
       kind: view.getUint8(at + 32) as EntryKind,
       stamp: readSafeInteger(view, at + 24),
       frame: bytes.subarray(at, end),
@@ -141,19 +141,17 @@ export function payloadOf(entry: Entry): Uint8Array {
 
 /** The checksum that an entry was sealed with. */
 export function checksumOf({ frame }: Entry): number {
-  // By hand: to make a view costs more than to read four bytes.
+  // Reading four bytes by hand is cheaper than creating a DataView.
   const byte = (i: number): number => frame[i] ?? 0;
   return (byte(4) | (byte(5) << 8) | (byte(6) << 16) | (byte(7) << 24)) >>> 0;
 }
 
-/** True if this version knows what entries of that kind mean. */
+/** Returns true if this release knows the entry kind. */
 export function isKnownKind(kind: number): kind is EntryKind {
   return Object.values(EntryKind).includes(kind as EntryKind);
 }
 
-/**
- * The frames one after the other: a view if they already lie so, as those of one batch do, else a copy.
- */
+/** Concatenates the frames. Returns a view if they are already contiguous, as those of one batch are, and a copy otherwise. */
 export function joinFrames(entries: readonly Entry[]): Uint8Array {
   const first = entries[0]?.frame;
   if (first === undefined) return new Uint8Array(0);

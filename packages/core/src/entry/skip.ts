@@ -6,27 +6,27 @@ import { type PeerId, toPeerId } from '../vocabulary/ids.ts';
 import type { Entry } from './entry.ts';
 import { checksumOf } from './frame.ts';
 
-/** Names one entry and never another: where it is, and the checksum in its frame. */
+/** Identifies one entry by its index, term and checksum. */
 export interface EntryName extends Cursor {
   readonly checksum: number;
 }
 
 /**
- * The payload of a `skip` entry: the command in the entry that it names is not applied, on any replica. It is above that
- * entry in the log, and without effect if the log holds another one there.
+ * The payload of a `skip` entry, which keeps every replica from applying the command in an earlier entry. It has no effect if the log holds
+ * a different entry at that index.
  */
 export interface Skip {
   readonly entry: EntryName;
-  /** The node that was told to. */
+  /** The node that received the operator's request. */
   readonly by: PeerId;
-  /** What an operator says about it, for people. */
+  /** The operator's explanation. */
   readonly reason: string;
 }
 
 /** The longest reason, in bytes of UTF-8. */
 export const MAX_SKIP_REASON_BYTES = 1024;
 
-/** The reason of the `RejectCommand` that a skipped command ends with. Machines leave that word alone. */
+/** The `reason` of the `RejectCommand` that a skipped command results in. State machines must not use this reason. */
 export const SKIPPED_REASON = 'COMMAND_SKIPPED';
 
 const LAYOUT = 1;
@@ -39,7 +39,7 @@ export function sameEntry(a: EntryName, b: EntryName): boolean {
   return a.index === b.index && a.term === b.term && a.checksum === b.checksum;
 }
 
-/** True if that can be the reason: there is one, and it is not too long. */
+/** Returns true if the reason is neither blank nor too long. */
 export function isSkipReason(reason: string): boolean {
   return reason.trim() !== '' && textCodec.encode(reason).length <= MAX_SKIP_REASON_BYTES;
 }
@@ -55,7 +55,7 @@ export function encodeSkip({ entry, by, reason }: Skip): Uint8Array {
     .finish();
 }
 
-/** @throws DecodeError if the bytes name no entry, or no reason. */
+/** @throws DecodeError if the bytes do not hold a valid entry, node id and reason. */
 export function decodeSkip(bytes: Uint8Array): Skip {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();

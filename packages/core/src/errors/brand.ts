@@ -1,8 +1,8 @@
 /**
- * Lets `instanceof` know the errors of a class by a brand: an application may come by several copies of a package, each with
- * classes of its own, and an error of any of them is what it says. Called in a static block of the class.
+ * Makes `instanceof` recognize an error class by a brand symbol. An application may load several copies of a package, each with its own
+ * classes, and `instanceof` must accept errors from all of them. Call this in a static block of the class.
  *
- * @param isOlder knows errors that were made before there were brands.
+ * @param isOlder recognizes errors from releases that had no brands.
  */
 export function brand(
   type: { readonly prototype: Error },
@@ -12,7 +12,7 @@ export function brand(
   const mark = Symbol.for(`@smalti/${name}`);
   Object.defineProperty(type.prototype, mark, { value: true });
   Object.defineProperty(type, Symbol.hasInstance, {
-    // Classes that extend it inherit this. One without a brand of its own is known as any other.
+    // Subclasses inherit this method. A subclass without its own brand gets the ordinary prototype check.
     value(this: unknown, value: unknown): boolean {
       if (this !== type) return Function.prototype[Symbol.hasInstance].call(this, value);
       if (typeof value !== 'object' || value === null) return false;

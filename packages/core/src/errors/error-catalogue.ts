@@ -1,8 +1,8 @@
 import type { ErrorCode } from './smalti-error.ts';
 
-/** What an error code says, for people: the reference of error codes is made of it. */
+/** The description of an error code, from which the error reference is generated. */
 export interface ErrorWords {
-  /** What the failed call, or the line of the log, was about. */
+  /** The topic under which the reference lists the code. */
   readonly about:
     | 'calls'
     | 'client sessions'

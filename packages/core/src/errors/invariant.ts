@@ -1,6 +1,6 @@
 import { brand } from './brand.ts';
 
-/** Thrown when something happened that cannot happen. It is a bug, never an input: the node that sees it stops. */
+/** Thrown when an invariant is violated. This always indicates a bug, never bad input, and it stops the node. */
 export class InvariantError extends Error {
   static {
     brand(InvariantError, 'InvariantError');
@@ -10,16 +10,16 @@ export class InvariantError extends Error {
 }
 
 /**
- * States what must hold at this place. The message is made even if it does: where that is done for each command, ask first, and call
+ * Asserts a condition. The message is built even if the condition holds, so on a hot path test the condition yourself and call
  * {@link violated}.
  *
- * @throws InvariantError if it does not.
+ * @throws InvariantError if the condition is falsy.
  */
 export function invariant(condition: unknown, message: string): asserts condition {
   if (!condition) violated(message);
 }
 
-/** @throws InvariantError always: what must hold at this place does not. */
+/** Reports a violated invariant. @throws InvariantError always. */
 export function violated(message: string): never {
   throw new InvariantError(`invariant violated: ${message}`);
 }

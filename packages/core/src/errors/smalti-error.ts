@@ -8,19 +8,19 @@ import { brand } from './brand.ts';
  */
 export type Outcome = 'not-applied' | 'unknown' | 'none';
 
-/** What every error of Smalti tells besides its text. */
+/** The structured fields of a `SmaltiError`. */
 export interface ErrorFacts {
   /** True if the same call may succeed later without any change by the caller. */
   readonly retryable?: boolean;
   readonly outcome?: Outcome;
   readonly cause?: unknown;
-  /** Machine-readable particulars: file, offset, flag, peer. */
+  /** Machine-readable details, such as a file, offset, flag or peer. */
   readonly details?: Readonly<Record<string, unknown>>;
 }
 
 /**
- * The base of every error that can happen (what cannot is an `InvariantError`). `code` is stable across versions;
- * the message says what was wrong, where, and what to do, and may change.
+ * The base class of all expected errors. Bugs throw `InvariantError` instead. `code` is stable across releases. The message says what
+ * failed, where, and what to do, and may change.
  */
 export class SmaltiError extends Error {
   static {
@@ -42,9 +42,7 @@ export class SmaltiError extends Error {
   }
 }
 
-/**
- * Every code there is. `ERROR_CATALOGUE` of `@smalti/core/errors` has what each means, and what to do.
- */
+/** All error codes. `ERROR_CATALOGUE` in `@smalti/core/errors` gives the meaning of each, and what to do. */
 export type ErrorCode =
   | 'NO_COMMANDS'
   | 'COMMAND_TOO_LARGE'
@@ -106,8 +104,8 @@ export type ErrorCode =
   | 'SYNC_REFUSED';
 
 /**
- * Thrown by a state machine, before it changes anything, to refuse a command by its own rules. It is a result like
- * another: every replica gives it, and going on is safe.
+ * Thrown by a state machine to reject a command, before it changes any state. A rejection is an ordinary result: every replica produces it,
+ * and applying continues.
  */
 export class RejectCommand extends Error {
   static {
@@ -124,7 +122,7 @@ export class RejectCommand extends Error {
   }
 }
 
-/** Of release 0.1.0. Not to know one would stop a machine for good. */
+/** Recognizes the unbranded `RejectCommand` of release 0.1.0. Mistaking it for another error would stop the state machine permanently. */
 function isReleased(value: object): boolean {
   return value instanceof Error && value.name === 'RejectCommand' && 'reason' in value;
 }

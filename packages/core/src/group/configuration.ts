@@ -4,32 +4,35 @@ import type { Incarnation } from '../vocabulary/ids.ts';
 import { type MemberKey, memberKey, type PeerId, toIncarnation, toPeerId } from '../vocabulary/ids.ts';
 
 /**
- * What a member is meant for. `normal` may vote and lead; `reluctant` may too, but waits three times as long before it
- * campaigns, and leadership is handed to it last; `observer` never votes: it stays a learner.
+ * A member's preferred role.
+ *
+ * - `normal` may vote and lead.
+ * - `reluctant` may too, but waits three times as long before it campaigns, and is the last choice for a leadership transfer.
+ * - `observer` always stays a learner.
  */
 export type Preference = 'normal' | 'reluctant' | 'observer';
 
-/** What stands for each in the log. */
+/** The log stores a preference as its index in this array. */
 const PREFERENCES: readonly Preference[] = ['normal', 'reluctant', 'observer'];
 
-/** A node that the log names: who it is, what it is meant for, and where it can be dialled. */
+/** A node listed in a configuration. */
 export interface Member {
   readonly id: PeerId;
   readonly incarnation: Incarnation;
-  /** Where it said it can be dialled, e.g. `127.0.0.1:9001`. A hint: the handshake decides who is there. */
+  /** The address that the member advertised, e.g. `127.0.0.1:9001`. It is only a hint: the handshake establishes who answers there. */
   readonly address: string;
   readonly preference: Preference;
 }
 
 /**
- * Who counts, by an entry of the log. In a joint configuration (Raft §6) `outgoing` is not empty, and every decision
- * needs a majority of `voters` and a majority of `outgoing`.
+ * The membership of a group, as set by a log entry. In a joint configuration (Raft §6) `outgoing` is not empty, and every decision needs a
+ * majority of `voters` and a majority of `outgoing`.
  */
 export interface Configuration {
   readonly voters: readonly Member[];
-  /** The voters of the configuration that a joint one leaves; else empty. */
+  /** The voters of the old configuration during joint consensus, and empty otherwise. */
   readonly outgoing: readonly Member[];
-  /** Members that get the log and count for nothing. */
+  /** Members that receive the log but count towards no quorum. */
   readonly learners: readonly Member[];
 }
 
@@ -38,12 +41,12 @@ export const MAX_MEMBERS = 256;
 /** The longest address of a member, in bytes of UTF-8. */
 export const MAX_ADDRESS_BYTES = 256;
 
-/** True if that can be a member's address; an empty one is for a node that cannot be dialled. */
+/** Returns true if the text is short enough for a member's address. An empty address means that the node cannot be dialled. */
 export function isAddress(text: string): boolean {
   return new TextEncoder().encode(text).length <= MAX_ADDRESS_BYTES;
 }
 
-/** The name under which a member is counted. */
+/** Returns the key under which a member is counted in quorums. */
 export function keyOf(member: Member): MemberKey {
   return memberKey(member.id, member.incarnation);
 }

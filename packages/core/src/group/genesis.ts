@@ -4,14 +4,14 @@ import { type ClusterId, type GroupId, toClusterId, toGroupId } from '../vocabul
 import { type Configuration, readConfiguration, writeConfiguration } from './configuration.ts';
 
 /**
- * The payload of entry 1 (term 1): the birth of a cluster. Written once, by the node that founds the cluster, and
- * copied by every other member before it takes part in anything. The first election is in term 2.
+ * The payload of entry 1 (term 1), which bootstraps a cluster. One node writes it once, and every other member copies it before taking part
+ * in the protocol. The first election is in term 2.
  */
 export interface Genesis {
   readonly cluster: ClusterId;
   readonly group: GroupId;
   readonly configuration: Configuration;
-  /** The version of the machine that is in force from the beginning: the oldest that the founder knows. */
+  /** The initial machine version: the oldest that the bootstrapping node supports. */
   readonly machineVersion: number;
 }
 

@@ -3,20 +3,20 @@ import { toHex } from '../codec/hex.ts';
 import type { Hasher } from '../ports/hasher.ts';
 import type { GroupId, NetworkId } from '../vocabulary/ids.ts';
 
-/** What a group is. Nothing else is part of it: not the storage, not a timeout, not a batch size. */
+/** The inputs of a group id. Storage, timeouts and batch sizes do not affect it. */
 export interface GroupIngredients {
   readonly network: NetworkId;
-  /** The group key at birth. It cannot be found from the id. */
+  /** The group key at bootstrap. It cannot be recovered from the id. */
   readonly key: Uint8Array;
   /** `StateMachine.signature`. */
   readonly machine: string;
-  /** `StateSync.signature` of each strategy; their order means nothing. */
+  /** The `StateSync.signature` of each strategy, in any order. */
   readonly strategies?: readonly string[];
-  /** Signatures of what decides who may join; their order means nothing. */
+  /** The signatures of the validators that decide who may join, in any order. */
   readonly validators?: readonly string[];
 }
 
-/** Derives the id of a group. Equal ingredients give equal ids, and any other ingredient gives another. */
+/** Derives the id of a group. Equal inputs give equal ids, and changing any input changes the id. */
 export function deriveGroupId(hasher: Hasher, ingredients: GroupIngredients): GroupId {
   const writer = new ByteWriter(256);
   writer.text('smalti group 1').text(ingredients.network).text(ingredients.machine);

@@ -2,13 +2,13 @@ import { ByteReader, DecodeError } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import type { StateMachine } from './state-machine.ts';
 
-/** Which versions of itself a machine knows: all from the oldest to the newest. */
+/** The range of versions that a state machine supports, inclusive. */
 export interface KnownVersions {
   readonly oldest: number;
   readonly newest: number;
 }
 
-/** @throws RangeError if the machine says what cannot be. */
+/** Returns the versions that a machine supports. @throws RangeError if it declares an invalid range. */
 export function versionsOf(
   machine: Pick<StateMachine<never, never, unknown>, 'version' | 'oldestVersion'>,
 ): KnownVersions {
@@ -24,12 +24,12 @@ export function versionsOf(
 
 const LAYOUT = 1;
 
-/** The payload of a `version` entry: which version of the machine is in force after it, if that is a greater one. */
+/** Encodes the payload of a `version` entry. The version takes effect after the entry, if it is higher than the current one. */
 export function encodeMachineVersion(version: number): Uint8Array {
   return new ByteWriter(8).u8(LAYOUT).varint(version).finish();
 }
 
-/** @throws DecodeError if the bytes name no version. */
+/** @throws DecodeError if the bytes are not a valid version. */
 export function decodeMachineVersion(bytes: Uint8Array): number {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();

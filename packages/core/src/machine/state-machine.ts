@@ -3,155 +3,152 @@ import type { PluginDescriptor } from '../plugin/descriptor.ts';
 import type { Cursor } from '../vocabulary/cursor.ts';
 import type { GroupId, NetworkId } from '../vocabulary/ids.ts';
 
-/** What `apply` may know besides its command: the same on every replica, but for nothing. */
+/** The context of an applied entry. Every field is the same on every replica. */
 export interface ApplyContext {
   /** The entry being applied. */
   readonly at: Cursor;
   /**
-   * Group time in milliseconds, from the entry's stamp: it never goes back, and it is the only time that a machine
-   * may decide by. Entries of equal time are ordered by index.
+   * The group time in milliseconds, from the entry's stamp. It never decreases, and it is the only clock that a state machine may use.
+   * Entries with equal times are ordered by index.
    */
   readonly time: number;
   readonly group: GroupId;
   readonly network: NetworkId;
   /**
-   * The version of the machine that is in force at this entry, from `oldestVersion` to `version`: the machine does what
-   * that version does, however new its code is.
+   * The machine version in effect at this entry, between `oldestVersion` and `version`. The machine must behave as that version does, even
+   * if its code supports a newer one.
    */
   readonly version: number;
 }
 
 /**
- * A replicated state machine. One instance serves one group on one node, and is owned by the group's runtime: all
- * calls come from it, one at a time, never overlapping.
+ * A replicated state machine. One instance serves one group on one node. The group's runtime owns it and makes all calls, one at a time.
  *
- * `apply` and `query` are deterministic and synchronous: they use nothing but the state, the command and the
- * context. No clock, no randomness, no environment, no iteration order that is not defined.
+ * `apply` and `query` must be synchronous and deterministic. They may use only the state, their argument and the context: no clock,
+ * randomness, environment or unspecified iteration order.
  *
- * To change what commands mean, or how items of snapshots are encoded, while the group goes on:
- * 1. let new code know one version more: `version` is `n + 1` where it was `n`. At `context.version` up to `n` it does
- *    what the old code does, to the last byte of results and items; at `n + 1` it does what is new;
- * 2. restart the nodes with it, one after the other, in any order. Until the last one is there, `n` stays in force;
- * 3. once every member has told its leader that it knows `n + 1`, the leader commits an entry that brings it into force:
- *    at the same place between the commands on every replica, and for good.
+ * To change the meaning of commands or the encoding of snapshot items in a rolling upgrade:
+ * 1. Raise `version` from `n` to `n + 1`. While `context.version` is at most `n`, the new code must produce exactly the same
+ *    results and items as the old code. The new behaviour applies only at `n + 1`.
+ * 2. Restart the nodes with the new code, one at a time, in any order. Version `n` stays in effect until all are upgraded.
+ * 3. Once every member has reported that it supports `n + 1`, the leader commits an entry that activates it. The switch
+ *    happens at the same log index on every replica, and is permanent.
  *
- * Commands in the log before that entry keep their old meaning, and its codecs have to read them. What an old version
- * did can be dropped (`oldestVersion`) when no log, checkpoint or backup needs it any more.
+ * Commands before that entry keep their old meaning, and the codecs must still decode them. Raise `oldestVersion` to drop an old version
+ * once no log, checkpoint or backup needs it.
  */
 export interface StateMachine<Command, Query, Result> {
   readonly descriptor: PluginDescriptor;
   /**
-   * Names the family of the machine and the meaning of its commands, e.g. `example.com/counter/1`. Part of the
-   * GroupId: members with different signatures never bond. Options and limits do not belong in it.
+   * Identifies the machine and the meaning of its commands, e.g. `example.com/counter/1`. It is part of the GroupId, so nodes with
+   * different signatures never bond. Do not include options or limits.
    */
   readonly signature: string;
-  /**
-   * The newest version that this code knows, of what commands mean and of how items are encoded. A whole number from 1
-   * on; 1 if it is left out.
-   */
+  /** The newest version of command semantics and item encoding that this code supports: an integer of at least 1. Default: 1. */
   readonly version?: number;
-  /** The oldest one: it knows all from that on. 1 if it is left out. */
+  /** The oldest supported version. The code must support every version from this one to `version`. Default: 1. */
   readonly oldestVersion?: number;
-  /** Of commands as they are in the log. Encoding runs on the caller's node, before anything is sent. */
+  /** Encodes commands for the log. Encoding runs on the caller's node, before anything is sent. */
   readonly commands: Codec<Command>;
   /**
-   * Of what `apply` and `query` give. If it throws at what `apply` gave, the command counts as applied all the same, and its
-   * caller is told `ENCODING`.
+   * Encodes the results of `apply` and `query`. If it throws on a result of `apply`, the command still counts as applied, and its caller
+   * gets the error `ENCODING`.
    */
   readonly results: Codec<Result>;
   /**
-   * True if callers can have what `apply` and `query` give as it is: nothing in it that can be changed is a part of the state,
-   * and the codec reads its bytes as something equal. Machines that answer many calls a second say so. Without it callers get
-   * what the codec reads, except for strings, numbers and the like, and frozen objects of these.
+   * Set this to true to hand the results of `apply` and `query` to callers without copying them, which raises throughput. A result must
+   * then share no mutable object with the state, and must survive a round trip through the codec unchanged. By default callers get a copy
+   * made by the codec, except for primitives and frozen objects of primitives.
    */
   readonly freshResults?: boolean;
   readonly queries: Codec<Query>;
 
   /**
-   * Applies one committed command. Called exactly once for each, in log order, on every replica; after a restart
-   * again from the state that the machine restarts with (empty, or an installed snapshot). The command is durable on
-   * a quorum by then; the machine's state need not be durable, and nothing cancels a call.
+   * Applies one committed command. The runtime calls it exactly once per command, in log order, on every replica. After a restart it
+   * replays the log on top of the initial state or an installed snapshot. The command is already durable on a quorum, so the machine's
+   * state need not be durable. Calls are never cancelled.
    *
-   * @throws RejectCommand before any change of state, to refuse the command: a result like another.
-   * Anything else that it throws stops applying on this node, because going on would diverge: reads and commands
-   * then answer `MACHINE_FAILED`, and the node hands leadership over.
+   * @throws RejectCommand to reject the command, which is an ordinary result. Throw it before changing any state. Any other error stops
+   *   applying on this node, because its state could diverge. Reads and commands then fail with `MACHINE_FAILED`, and the node transfers
+   *   leadership.
    */
   apply(command: Command, context: ApplyContext): Result;
 
   /**
-   * Applies several commands at once, all of one term, in order, and gives as many results; a result may be a
-   * `RejectCommand`. Optional; called instead of `apply` when it is there. `contexts[i]` belongs to `commands[i]`.
+   * Applies several commands of one term in order, and returns one result for each, which may be a `RejectCommand`. If this method exists,
+   * the runtime calls it instead of `apply`. `contexts[i]` belongs to `commands[i]`.
    */
   applyBatch?(commands: readonly Command[], contexts: readonly ApplyContext[]): (Result | Error)[];
 
   /**
-   * Answers from the state without changing it. Called for each query, on the node that was asked, between commands.
-   * What it throws goes to the caller of the query, and nowhere else.
+   * Answers a query without changing the state. The runtime calls it between commands, on the node that received the query. An error goes
+   * to the caller of the query and has no other effect.
    */
   query(query: Query): Result;
 
   /**
-   * Group time, in milliseconds, at which the machine wants to be told that time has passed, or null. Asked on the
-   * leader, between commands, often, so it should be cheap. A leader whose wall clock has passed it commits a tick:
-   * one, on a timer or before the next strong read, and another if the machine then names a time that has passed, too
-   * (at most 40 a second that no read asks for). What it throws stops applying on this node, as a throw of `apply`
-   * does.
+   * Returns the group time in milliseconds at which the machine next needs a tick, or null. The leader calls it often, between commands, so
+   * keep it cheap.
+   *
+   * Once the leader's wall clock passes the deadline, it commits one tick, on a timer or before the next linearizable read. It commits
+   * another if the next deadline has passed too, up to 40 per second apart from those that reads require. An error stops applying on this
+   * node, as in `apply`.
    */
   nextDeadline?(): number | null;
 
   /**
-   * Group time has moved to `context.time` without a command. Called once for each tick in the log, in its place
-   * between the commands, on every replica, and as deterministic as `apply`. Time moves by commands, too, of which
-   * `apply` is told. Optional: a machine that looks at the time in `apply` alone need not know.
+   * Called when group time advances to `context.time` without a command: once per tick entry, in log order, on every replica. It must be
+   * deterministic, like `apply`. Commands also advance time, without a call to `tick`. Omit this method if the machine checks the time only
+   * in `apply`.
    *
-   * @throws nothing but bugs: they stop applying on this node, as in `apply`.
+   * @throws only on a bug. An error stops applying on this node, as in `apply`.
    */
   tick?(context: ApplyContext): void;
 }
 
 /**
- * A moment of a machine's state, held still. Items come in the unsigned byte order of their order key, encoded
- * canonically: replicas at the same index give the same items, byte for byte.
+ * A point-in-time view of a machine's state. Items are sorted by key as unsigned bytes and encoded canonically: replicas at the same index
+ * must produce byte-identical items.
  */
 export interface Snapshot {
-  /** How many items there are: 0 for an empty one. */
+  /** The number of items. */
   readonly length: number;
   /** Items `from`, inclusive, to `to`, exclusive, in canonical order. */
   items(from: number, to: number): readonly SnapshotItem[];
-  /** Adds items after those that are there; their order keys must be greater. For building one while installing. */
+  /** Appends items, whose keys must be greater than all existing keys. The runtime uses this to build a snapshot for installation. */
   append(items: readonly SnapshotItem[]): void;
-  /** Lets go of what the snapshot holds. Called once, by the runtime. */
+  /** Frees the snapshot's resources. The runtime calls it once. */
   release(): void;
 }
 
 /** One item of a snapshot. */
 export interface SnapshotItem {
-  /** Orders the items, by unsigned bytes. Unique within a snapshot. */
+  /** The sort key, compared as unsigned bytes. It must be unique within a snapshot. */
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 }
 
-/** A machine whose state can be captured and replaced: what checkpoints need. */
+/** A state machine whose state can be captured and replaced. Checkpoints and log compaction require one. */
 export interface SnapshotStateMachine<Command, Query, Result> extends StateMachine<Command, Query, Result> {
   /**
-   * Captures the state as it is now, in O(1): later commands do not change what was captured. Its items are encoded as
-   * the version says that is in force. Called right after the command at the position of a checkpoint was applied.
-   * Several captures may be alive; each is released.
+   * Captures the current state in O(1). Later commands must not change the snapshot, and its items must be encoded for `version`, the
+   * version in effect. The runtime calls it right after applying the log up to a checkpoint's position. Several snapshots may be alive at
+   * once, and the runtime releases each.
    */
   createSnapshot(version: number): Snapshot;
   /**
-   * An empty snapshot, to append items to that are encoded as that version says, which this machine knows: it is the one
-   * that was in force where they were captured.
+   * Returns an empty snapshot, to which the runtime appends items encoded for `version`. That is the version in effect where the items were
+   * captured, and one that this machine supports.
    */
   emptySnapshot(version: number): Snapshot;
   /**
-   * Replaces the whole state by the snapshot's. Called between commands, with a snapshot that was verified and is on
-   * disk; all or nothing. What it throws stops applying on this node, as a throw of `apply` does.
+   * Replaces the whole state with the snapshot's, atomically. The runtime calls it between commands, with a snapshot that is verified and
+   * on disk. An error stops applying on this node, as in `apply`.
    */
   installSnapshot(snapshot: Snapshot): void;
 }
 
-/** True if the machine can be captured and replaced. */
+/** Returns true if the machine supports snapshots. */
 export function isSnapshotStateMachine<C, Q, R>(
   machine: StateMachine<C, Q, R>,
 ): machine is SnapshotStateMachine<C, Q, R> {

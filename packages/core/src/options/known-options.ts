@@ -1,17 +1,17 @@
 import { SmaltiError } from '../errors/smalti-error.ts';
 
-/** The names of all options of a type: the compiler refuses a list that lacks one, or has one that the type has not. */
+/** The option names of a type. The compiler rejects a record with a missing or extra name. */
 export type OptionNames<Options> = Readonly<Record<keyof Options, true>>;
 
-/** A name is taken for another one if no more than this part of its letters is wrong. */
+/** A known option is suggested if its edit distance is at most this fraction of the longer name. */
 const WRONG_PART = 0.4;
 
 /**
- * Refuses an option that nobody knows, and that would be passed over in silence: a misspelt one. For entry points that have refused it
- * since they were there: programs that were written for others may give them more than they take.
+ * Rejects unknown options, so that a misspelt one is not silently ignored. Use it only in entry points that have always done so: existing
+ * programs may pass extra properties to the others.
  *
- * @param where what is given the options, for the message: `map users`; empty if that is clear.
- * @throws SmaltiError `BAD_OPTION` that names it, and the known one that is nearest.
+ * @param where the receiver of the options, for the message, e.g. `map users`. Pass an empty string if it is obvious.
+ * @throws SmaltiError `BAD_OPTION` naming the unknown option and the closest known one.
  */
 export function checkOptions(where: string, given: object, known: Readonly<Record<string, true>>): void {
   const of = where === '' ? '' : `${where}: `;
@@ -38,7 +38,7 @@ function nearestOf(name: string, known: readonly string[]): string | null {
   return nearest?.each ?? null;
 }
 
-/** How many letters are missing, too many, others, or swapped, as a part of the longer word. */
+/** Returns the edit distance (insertions, deletions, substitutions and transpositions) as a fraction of the longer word. */
 function wrongPartOf(a: string, b: string): number {
   let [before, last]: [number[], number[]] = [[], Array.from({ length: b.length + 1 }, (_, j) => j)];
   for (let i = 1; i <= a.length; i++) {

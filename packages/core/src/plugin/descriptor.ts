@@ -1,7 +1,7 @@
 import { brand } from '../errors/brand.ts';
 import { SmaltiError } from '../errors/smalti-error.ts';
 
-/** The contracts that a plugin can implement, and the version of each that this core speaks. */
+/** The contracts that a plugin can implement, each with the version that this package supports. */
 export const CONTRACTS = Object.freeze({
   'state-machine': 1,
   'log-store': 1,
@@ -11,18 +11,18 @@ export const CONTRACTS = Object.freeze({
 });
 export type ContractName = keyof typeof CONTRACTS;
 
-/** What a plugin says of itself. */
+/** Identifies a plugin and the contract it implements. */
 export interface PluginDescriptor {
-  /** Its package name. */
+  /** The plugin's package name. */
   readonly name: string;
-  /** Its own version, for messages. */
+  /** The plugin's own version, used in messages. */
   readonly version: string;
   readonly contract: ContractName;
   /** The version of the contract that it was written for. */
   readonly contractVersion: number;
 }
 
-/** A plugin that does not fit the place it was given. Code `PLUGIN_MISMATCH`. */
+/** Thrown when a plugin implements the wrong contract or contract version. Its code is `PLUGIN_MISMATCH`. */
 export class PluginMismatch extends SmaltiError {
   static {
     brand(PluginMismatch, 'PluginMismatch');
@@ -32,10 +32,10 @@ export class PluginMismatch extends SmaltiError {
 }
 
 /**
- * Checks that a plugin fits its place. Called for each plugin when a node is created or a group is joined, before
- * anything of it is used.
+ * Checks that a plugin implements the wanted contract in the supported version. The runtime calls it before using any plugin, when a node
+ * is created or a group is joined.
  *
- * @throws PluginMismatch naming both sides.
+ * @throws PluginMismatch naming both the actual and the wanted contract.
  */
 export function checkDescriptor(descriptor: PluginDescriptor | undefined, wanted: ContractName): void {
   const here = `@smalti/core speaks ${wanted} ${CONTRACTS[wanted]}`;

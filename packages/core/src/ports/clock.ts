@@ -6,21 +6,21 @@ export interface Timer {
 
 /** The port to time. All times are in milliseconds; fractions are allowed. */
 export interface Clock {
-  /** Time that only goes forward, from an arbitrary beginning. Elections, deadlines and leases use it. */
+  /** Returns monotonic time from an arbitrary origin. Elections, deadlines and leases use it. */
   now(): number;
-  /** The wall clock, milliseconds since 1970. It may jump either way; only group time's stamps are taken from it. */
+  /** Returns the wall-clock time in milliseconds since 1970. It may jump in either direction, and is used only for group time. */
   wallNow(): number;
-  /** Calls `fire` once, not before `delayMs` has passed and never within this call. */
+  /** Calls `fire` once, after at least `delayMs`, and never synchronously. */
   setTimer(delayMs: number, fire: () => void): Timer;
 }
 
 /** The port to turns of the event loop. */
 export interface Scheduler {
   /**
-   * Runs `work` at the end of this turn, after everything that has already arrived in it was handled, and in the
-   * order of the calls. This is what makes one turn one batch.
+   * Runs `work` at the end of this turn, after all input that has already arrived is handled. Callbacks run in the order they were
+   * scheduled. The runtime uses this to batch the work of a turn.
    */
   endOfTurn(work: () => void): void;
-  /** Runs `work` in a later turn, after pending input and output had their chance. For work cut into slices. */
+  /** Runs `work` in a later turn, after pending I/O. Use it to split long work into time slices. */
   nextTurn(work: () => void): void;
 }

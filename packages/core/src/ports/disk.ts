@@ -2,22 +2,22 @@ import { brand } from '../errors/brand.ts';
 
 /** Why a disk operation failed. */
 export type DiskErrorCode =
-  /** No space left, over quota, or no room in the system for one more open file. Nothing else is wrong: recoverable. */
+  /** The disk is full, a quota is exceeded, or the system is out of file descriptors. This is recoverable. */
   | 'full'
-  /** The file or directory is not there. */
+  /** The file or directory does not exist. */
   | 'missing'
-  /** It is there already, and the call wanted to create it. */
+  /** The file or directory to be created already exists. */
   | 'exists'
   /** Not allowed: permissions, read-only file system, not a directory. */
   | 'denied'
-  /** Another process, or another open of this one, holds the lock. */
+  /** Another process, or another handle in this process, holds the lock. */
   | 'locked'
-  /** The device failed. Final: what is on the disk is not known any more. */
+  /** The device failed. This is fatal, because the contents of the disk are unknown. */
   | 'io'
   /** The handle was closed. */
   | 'closed';
 
-/** A failed disk operation: what, where, and why. */
+/** A failed disk operation, with its path and error code. */
 export class DiskError extends Error {
   static {
     brand(DiskError, 'DiskError');
@@ -34,35 +34,35 @@ export class DiskError extends Error {
   }
 }
 
-/** Called exactly once, never within the call that it was given to. `error` is null on success. */
+/** Called exactly once, and never synchronously. `error` is null on success. */
 export type DiskCallback<T = void> = (error: DiskError | null, value: T) => void;
 
 /**
- * A file that is open. Operations are submitted and complete in any order, except that `sync` covers every write,
- * truncate and allocate that had *completed* before it was submitted. After a failed `sync` the content of what was
- * written since the last good one is not known: callers must not retry it. If it failed with `full`, they may write all of
- * that again, and then sync.
+ * An open file. Operations may complete in any order. `sync` covers every write, truncate and allocate that had *completed* before it was
+ * submitted.
+ *
+ * After a failed `sync`, everything written since the last successful one has unknown contents, so callers must not just retry it. If it
+ * failed with `full`, they may rewrite all of that data and then sync.
  */
 export interface DiskFile {
   readonly path: string;
-  /** Writes all the bytes at the offset, or fails; a short write is a failure. The caller leaves the bytes alone until then. */
+  /** Writes all bytes at the offset. A short write is a failure. The caller must not modify the bytes until `done` is called. */
   writeAt(offset: number, bytes: Uint8Array, done: DiskCallback): void;
   /** Reads `length` bytes; fewer only at the end of the file. */
   readAt(offset: number, length: number, done: DiskCallback<Uint8Array>): void;
   /** Makes what was written durable (fdatasync: the data, and the length if it changed). */
   sync(done: DiskCallback): void;
   /**
-   * `writeAt`, then `sync`, as one submission: what a log does for each batch. A disk may do both without a
-   * detour through a thread pool.
+   * Does `writeAt` and then `sync` in one submission, as a log does for each batch. An implementation may do both without going through a
+   * thread pool.
    */
   writeAndSync(offset: number, bytes: Uint8Array, done: DiskCallback): void;
   /**
-   * Makes the file `length` bytes long with real, zero-filled blocks, so that later writes within do not lack space. On a file
-   * system that writes nothing in place, such as btrfs, they may lack it all the same.
-   * What is there stays; a file that is longer stays as long as it is.
+   * Extends the file to `length` bytes with real, zero-filled blocks, so that later writes in that range cannot run out of space. On a
+   * copy-on-write file system such as btrfs they still can. Existing contents are kept, and a longer file is not shortened.
    */
   allocate(length: number, done: DiskCallback): void;
-  /** Cuts the file, or grows it sparsely. */
+  /** Shortens the file, or extends it sparsely. */
   truncate(length: number, done: DiskCallback): void;
   size(done: DiskCallback<number>): void;
   close(done: DiskCallback): void;
@@ -75,9 +75,9 @@ export interface DiskLock {
 
 /** How a file is opened. */
 export type OpenMode =
-  /** It must exist. */
+  /** The file must exist. */
   | 'existing'
-  /** It must not exist. The new name is durable only after `syncDirectory` of its folder. */
+  /** The file must not exist. Its name is durable only after `syncDirectory` on its directory. */
   | 'create';
 
 /**
@@ -85,7 +85,7 @@ export type OpenMode =
  * Names that were created, renamed or unlinked are durable after `syncDirectory` of their folder, and not before.
  */
 export interface Disk {
-  /** For messages: where this disk is, e.g. an absolute path. */
+  /** The location of the disk for messages, e.g. an absolute path. */
   readonly location: string;
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void;
   makeDirectory(path: string, done: DiskCallback): void;
@@ -94,6 +94,6 @@ export interface Disk {
   rename(from: string, to: string, done: DiskCallback): void;
   unlink(path: string, done: DiskCallback): void;
   syncDirectory(path: string, done: DiskCallback): void;
-  /** Takes the exclusive lock of that name. Fails with `locked`, naming who holds it where that can be known. */
+  /** Takes the exclusive lock at `path`. If it is held, fails with `locked` and names the holder where possible. */
   lock(path: string, done: DiskCallback<DiskLock>): void;
 }

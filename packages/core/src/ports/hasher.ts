@@ -5,12 +5,12 @@ export interface Hasher {
   /** SHA-256 of the parts, one after the other: 32 bytes. */
   sha256(...parts: readonly Uint8Array[]): Uint8Array;
   /**
-   * SHA-256 of the bytes, in lower-case hex. Optional: given where that takes less than the bytes of it written as text,
-   * since every part of a checkpoint is named like that, whenever it comes, is stored and is read.
+   * Returns the SHA-256 of the bytes in lower-case hex. Implement it if it is faster than converting the result of `sha256`: every
+   * checkpoint part is hashed this way when it is received, stored and read.
    */
   sha256Hex?(bytes: Uint8Array): string;
   /** HMAC-SHA-256 of the parts, one after the other: 32 bytes. */
   hmacSha256(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array;
-  /** Compares in a time that depends on the lengths alone. */
+  /** Compares in constant time: the duration depends only on the lengths. */
   equal(a: Uint8Array, b: Uint8Array): boolean;
 }

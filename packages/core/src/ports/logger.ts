@@ -1,4 +1,4 @@
-/** Structured particulars of a log line. */
+/** The structured fields of a log line. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
 /** The port to the operator's log. Calls never throw and never block. */
@@ -7,7 +7,7 @@ export interface Logger {
   info(message: string, fields?: LogFields): void;
   warn(message: string, fields?: LogFields): void;
   error(message: string, fields?: LogFields): void;
-  /** A logger whose lines carry these fields too. */
+  /** Returns a logger that adds these fields to every line. */
   with(fields: LogFields): Logger;
 }
 
@@ -20,15 +20,15 @@ export interface Meter {
   /** Records one observation of a distribution. */
   observe(name: string, value: number, labels?: Readonly<Record<string, string>>): void;
   /**
-   * Optional. Records so many observations of the same value at once. What there is too much of to be told one by one, such as
-   * how long commands take, is told by this alone, once a turn of the event loop.
+   * Records `times` observations of one value. High-volume metrics, such as command latency, are reported only through this method, once
+   * per turn of the event loop.
    */
   observeMany?(name: string, value: number, times: number, labels?: Readonly<Record<string, string>>): void;
 }
 
 const nothing = (): void => {};
 
-/** Says nothing. */
+/** A logger that discards everything. */
 export const silentLogger: Logger = Object.freeze({
   debug: nothing,
   info: nothing,
@@ -37,5 +37,5 @@ export const silentLogger: Logger = Object.freeze({
   with: (): Logger => silentLogger,
 });
 
-/** Counts nothing. */
+/** A meter that discards everything. */
 export const silentMeter: Meter = Object.freeze({ count: nothing, gauge: nothing, observe: nothing });

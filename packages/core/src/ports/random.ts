@@ -1,7 +1,7 @@
-/** The port to chance. */
+/** The port to randomness. */
 export interface Random {
   /** A number in [0, 1), for jitter and choices. Not for secrets. */
   next(): number;
-  /** `length` bytes that cannot be guessed: ids, nonces. (The simulator's can; that is its point.) */
+  /** Returns `length` unpredictable bytes, for ids and nonces. The simulator's are predictable by design. */
   bytes(length: number): Uint8Array;
 }

@@ -1,7 +1,7 @@
 import type { Disk, DiskFile, DiskLock, OpenMode } from '../ports/disk.ts';
 import { call, type Steps } from './steps.ts';
 
-/** The calls of the Disk port as steps. All throw DiskError. */
+/** The functions in this file wrap the Disk port as steps. They throw DiskError. */
 export function open(disk: Disk, path: string, mode: OpenMode): Steps<DiskFile> {
   return call((done) => disk.open(path, mode, done));
 }
@@ -58,23 +58,23 @@ export function close(file: DiskFile): Steps<void> {
   return call((done) => file.close(done));
 }
 
-/** Closes a file of which nothing is needed any more. What is on the disk does not depend on it, so it does not fail. */
+/** Closes a file and ignores errors. Use it when nothing on disk depends on the close. */
 export function abandon(file: DiskFile): Steps<void> {
   return call((done) => file.close(() => done(null, undefined)));
 }
 
-/** Gives a lock back. Does not fail: the end of the process does the same. */
+/** Releases a lock and ignores errors, because process exit releases it anyway. */
 export function release(held: DiskLock): Steps<void> {
   return call((done) => held.release(() => done(null, undefined)));
 }
 
-/** All bytes of a file. */
+/** Reads a whole file. */
 export function* readAll(file: DiskFile): Steps<Uint8Array> {
   const length = yield* size(file);
   return length === 0 ? new Uint8Array(0) : yield* read(file, 0, length);
 }
 
-/** All bytes of a small file, by its name. */
+/** Opens, reads and closes a small file. */
 export function* readFile(disk: Disk, path: string): Steps<Uint8Array> {
   const file = yield* open(disk, path, 'existing');
   try {

@@ -6,35 +6,35 @@ import type { PeerId } from '../vocabulary/ids.ts';
 import { list, lock, readFile, release } from './disk-steps.ts';
 import { run, type Steps } from './steps.ts';
 
-/** The name of the lock, and of the file that a disk may keep for it. */
+/** The name of the lock, and of the lock file if the disk uses one. */
 const LOCK_FILE = 'lock';
-/** The name of the file that says whose directory it is. Its being there says that the directory is complete. */
+/** The file that records the directory's owner. Its presence shows that the directory is fully initialized. */
 export const IDENTITY_FILE = 'identity';
-/** Its name while the directory is being made. */
+/** The name of the identity file while the directory is being initialized. */
 export const UNFINISHED_IDENTITY_FILE = 'identity.new';
 
-/** What tells the directory of one store from those of others. */
+/** How a store recognizes its own directory. */
 export interface DirectoryOwner<Identity> {
-  /** Who cannot share it, for the message. */
+  /** The noun for the error message "Two … cannot share a directory". */
   readonly users: 'nodes' | 'stores';
-  /** Reads the file that says whose it is. @throws SmaltiError if it is damaged, or says that it is another's. */
+  /** Parses the identity file. @throws SmaltiError if it is corrupt or names another owner. */
   identify(bytes: Uint8Array): Identity;
-  /** Called if there is no such file, with what else is there. @throws SmaltiError if the store cannot be made there. */
+  /** Called with the directory's other files if it has no identity file. @throws SmaltiError if no store can be created there. */
   checkUnmade(names: readonly string[]): void;
 }
 
-/** A directory that is a store's alone, until the lock is released. */
+/** A directory that one store holds exclusively until it releases the lock. */
 export interface LockedDirectory<Identity> {
   readonly lock: DiskLock;
-  /** Null if the directory is empty, or was half made when the power went: it has to be made. */
+  /** Null if the directory needs initializing, because it is empty or a crash interrupted its initialization. */
   readonly identity: Identity | null;
   readonly names: readonly string[];
 }
 
 /**
- * Finds out whose directory it is, and locks it. Nothing of it is changed before both are known.
+ * Checks the directory's owner and locks it. Nothing in the directory changes until both have succeeded.
  *
- * @throws SmaltiError `STORAGE_LOCKED`, and what the owner throws; DiskError.
+ * @throws SmaltiError `STORAGE_LOCKED`, an error of `owner`, or DiskError.
  */
 export function* enterDirectory<Identity>(
   disk: Disk,
@@ -43,7 +43,7 @@ export function* enterDirectory<Identity>(
   yield* examine(disk, owner);
   const held = yield* takeLock(disk, owner.users);
   try {
-    // Again: whoever held the lock until now may have made the directory in the meantime.
+    // Check again: the previous lock holder may have initialized the directory in the meantime.
     return { lock: held, ...(yield* examine(disk, owner)) };
   } catch (error) {
     yield* release(held);
@@ -51,7 +51,7 @@ export function* enterDirectory<Identity>(
   }
 }
 
-/** There is something else in the directory. Code `STORAGE_FOREIGN`. */
+/** Returns the `STORAGE_FOREIGN` error for a directory that holds unrelated files. */
 export function notEmpty(
   location: string,
   what: string,
@@ -63,18 +63,19 @@ export function notEmpty(
   return new SmaltiError('STORAGE_FOREIGN', message, { details: { location, names: some, node } });
 }
 
-/** How a store tells what became of its disk. */
+/** Converts disk errors to a store's own errors. */
 export interface DiskFaults {
-  /** No room: code `STORAGE_FULL`. */
+  /** Returns the `STORAGE_FULL` error for a full disk. */
   full(location: string, cause: DiskError): SmaltiError;
-  /** The device failed: code `STORAGE_FAILED`. */
+  /** Returns the `STORAGE_FAILED` error for a failed device. */
   failed(location: string, cause: DiskError): SmaltiError;
 }
 
 /**
- * Runs the steps that open a store, and gives a promise; or calls back, for simulations, where promises are not settled.
+ * Runs the steps that open a store, and returns a promise. If `done` is given, calls it instead: promises do not settle inside a
+ * simulation's loop.
  *
- * Errors: what the steps throw, a DiskError as `STORAGE_FULL`, `STORAGE_ACCESS` or `STORAGE_FAILED`.
+ * Errors of the steps are passed on, except that a DiskError becomes `STORAGE_FULL`, `STORAGE_ACCESS` or `STORAGE_FAILED`.
  */
 export function openStore<Store>(
   steps: Steps<Store>,

@@ -2,34 +2,34 @@ import { SmaltiError } from '../errors/smalti-error.ts';
 import type { Clock, Scheduler } from '../ports/clock.ts';
 import { DiskError } from '../ports/disk.ts';
 
-/** Work that waits for callbacks: it yields what it waits for, and is resumed with what came. */
+/** A coroutine over callbacks. It yields an operation to wait for, and is resumed with the result. */
 export type Steps<T> = Generator<Wait, T, unknown>;
 
-/** Submits something; `resume` is called once, never within. */
+/** Starts an operation, which must call `resume` exactly once and never synchronously. */
 export type Wait = (resume: (error: Error | null, value: unknown) => void) => void;
 
 /**
- * Waits for one callback. Generators and not promises, because the simulator's disk completes within its own loop,
- * where promises would never be settled.
+ * Waits for one callback. Steps use generators because the simulator's disk completes operations inside its own synchronous loop, where
+ * promises would never settle.
  */
 export function* call<T>(submit: (done: (error: Error | null, value: T) => void) => void): Steps<T> {
   return (yield (resume) => submit(resume)) as T;
 }
 
-/** Gives the event loop a turn. Used between slices of long work. */
+/** Yields to the event loop between time slices of long work. */
 export function* nextTurn(scheduler: Scheduler): Steps<void> {
   yield (resume) => scheduler.nextTurn(() => resume(null, undefined));
 }
 
-/** How much of long work is done in one turn of the event loop. */
+/** The limits of one time slice. */
 export interface StintBounds {
-  /** Milliseconds, by the clock: whatever the work is, and however slow the machine. */
+  /** The maximum duration in milliseconds, which holds for any kind of work and on a slow machine. */
   readonly ms: number;
-  /** The same in units of the work, whatever they are: for clocks that stand still meanwhile. */
+  /** The maximum units of work, as the caller counts them. This ends the slice when a virtual clock stands still. */
   readonly most: number;
 }
 
-/** The work of one turn of the event loop: says when it is time to let others have theirs. */
+/** A time slice, which tracks when long work should yield to the event loop. */
 export class Stint {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #scheduler: Scheduler;
@@ -37,7 +37,7 @@ export class Stint {
   #end: number;
   #left: number;
 
-  /** It begins now. */
+  /** Starts the first slice. */
   constructor(clock: Pick<Clock, 'now'>, scheduler: Scheduler, bounds: StintBounds) {
     this.#clock = clock;
     this.#scheduler = scheduler;
@@ -46,19 +46,19 @@ export class Stint {
     this.#left = bounds.most;
   }
 
-  /** A new one begins now. Called after the work has waited for something else. */
+  /** Starts a new slice. Call it after the work has waited for something else. */
   begin(): void {
     this.#end = this.#clock.now() + this.#bounds.ms;
     this.#left = this.#bounds.most;
   }
 
-  /** So many units of work were done: true if it is time for {@link rest}. */
+  /** Records `units` of work. Returns true if it is time to call {@link rest}. */
   did(units: number): boolean {
     this.#left -= units;
     return this.#left <= 0 || this.#clock.now() >= this.#end;
   }
 
-  /** Gives the event loop a turn; a new stint begins after it. */
+  /** Yields to the event loop, then starts a new slice. */
   *rest(): Steps<void> {
     yield* nextTurn(this.#scheduler);
     this.begin();
@@ -66,8 +66,8 @@ export class Stint {
 }
 
 /**
- * Runs steps until they end. `done` is called once: within this call if they never wait. An error that is neither
- * of the disk nor of Smalti is a bug, and is thrown to whoever resumed the steps.
+ * Runs steps to completion and calls `done` once, synchronously if they never wait. An error other than a DiskError or SmaltiError is a
+ * bug, and is thrown to the code that resumed the steps.
  */
 export function run<T>(
   steps: Steps<T>,

@@ -1,15 +1,15 @@
 import { textCodec } from '../codec/codec.ts';
 import type { Hasher } from '../ports/hasher.ts';
 
-// Small files are text, so that an operator can read them, and end with a CRC-32 of what is before it.
+// Small files are stored as text, so that an operator can read them. They end with a CRC-32 of the preceding text.
 
-/** The lines, and their sum. */
+/** Encodes the lines, followed by their checksum. */
 export function encodeText(lines: readonly string[], hasher: Hasher): Uint8Array {
   const text = `${lines.join('\n')}\n`;
   return textCodec.encode(`${text}crc ${sumOf(text, hasher)}\n`);
 }
 
-/** The lines, or null if the bytes are damaged. */
+/** Returns the lines, or null if the file is corrupt. */
 export function decodeText(bytes: Uint8Array, hasher: Hasher): readonly string[] | null {
   let text: string;
   try {

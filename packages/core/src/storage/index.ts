@@ -1,4 +1,4 @@
-/** What stores of logs have in common. For authors of storages. */
+/** Building blocks for authors of log stores. */
 export { bringsConfiguration, LogIndex } from './log-index.ts';
 export { logOver, type SaveLog } from './log-over.ts';
 export { LogState } from './log-state.ts';

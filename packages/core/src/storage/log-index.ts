@@ -3,24 +3,24 @@ import { invariant, violated } from '../errors/invariant.ts';
 import { type Cursor, type Index, ORIGIN, offset, type Term } from '../vocabulary/cursor.ts';
 import type { LogExtent, LogWrite, TermStart } from './log-store.ts';
 
-/** Whether an entry says who the members are. */
+/** Returns true if the entry sets the group's configuration. */
 export function bringsConfiguration({ kind }: Entry): boolean {
   return kind === EntryKind.genesis || kind === EntryKind.configuration;
 }
 
-/** The cursors of a log are all of one shape: at the first of another, V8 drops the compiled code of all that read them. */
+/** Gives all cursors of a log one object shape. A second shape would make V8 deoptimize all code that reads them. */
 function copyOf({ index, term }: Cursor): Cursor {
   return { index, term };
 }
 
-/** Follows what becomes of a log without having its entries. Lists that it gave out never change. */
+/** Tracks a log's bounds, terms and configurations without holding its entries. The arrays it exposes are never mutated. */
 export class LogIndex<Brought extends { readonly index: Index }> implements LogExtent<Brought> {
   base: Cursor = copyOf(ORIGIN);
   terms: readonly TermStart[] = [];
   configurations: readonly Brought[] = [];
-  /** What to keep of an entry that brings a configuration; null for others. */
+  /** Returns the value to keep for a configuration or genesis entry, and null for other entries. */
   readonly #broughtBy: (entry: Entry) => Brought | null;
-  /** Of the last entry, if there is one. */
+  /** The cursor of the last entry, if there is one. */
   #end: Cursor = copyOf(ORIGIN);
 
   constructor(broughtBy: (entry: Entry) => Brought | null) {
@@ -32,7 +32,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     return this.terms.length === 0 ? this.base : this.#end;
   }
 
-  /** Becomes what is known of another log. */
+  /** Copies the extent of another log into this one. */
   take({ base, last, terms, configurations }: LogExtent<Brought>): this {
     this.base = copyOf(base);
     this.#end = copyOf(last);
@@ -48,7 +48,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     return this.runAt(index)?.term;
   }
 
-  /** The run of one term that has the entry at the index; undefined if there is no such entry. */
+  /** Returns the run of one term that contains the index, or undefined if the log has no such entry. */
   runAt(index: Index): TermStart | undefined {
     if (index <= this.base.index || index > this.last.index) return undefined;
     let low = 0;
@@ -61,7 +61,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     return this.terms[low];
   }
 
-  /** @throws InvariantError if the entries do not follow what is there; nothing has changed then. */
+  /** Validates a write without changing anything. @throws InvariantError if its entries do not continue the log. */
   check({ truncateFrom, entries = [] }: LogWrite): void {
     const { base, last } = this;
     if (truncateFrom !== undefined && truncateFrom <= base.index)
@@ -78,7 +78,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     }
   }
 
-  /** Adds entries that were checked. */
+  /** Appends entries that `check` has accepted. */
   append(entries: readonly Entry[]): void {
     const newest = entries.at(-1);
     if (newest === undefined) return;
@@ -94,7 +94,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     this.#end = { index: newest.index, term: newest.term };
   }
 
-  /** Removes the entries from that index on, which is above the base. */
+  /** Removes the entries from index `from` on, which must be above the base. */
   truncate(from: Index): void {
     if (from > this.last.index) return;
     const index = offset(from, -1);
@@ -104,7 +104,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     this.#end = { index, term };
   }
 
-  /** Removes the entries up to that index, which the log reaches. */
+  /** Removes the entries up to and including `through`, which must not be beyond the end of the log. */
   prune(through: Index): void {
     if (through <= this.base.index) return;
     const term = this.termAt(through);
@@ -118,7 +118,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     this.base = { index: through, term };
   }
 
-  /** Makes `cursor` the base, and keeps what follows it if exactly that entry is here: true then. */
+  /** Makes `cursor` the base. If the log has that exact entry, keeps the entries after it and returns true. */
   rebase(cursor: Cursor, inForce: Brought | null): boolean {
     const isHere = cursor.index >= this.base.index && this.termAt(cursor.index) === cursor.term;
     if (isHere) this.prune(cursor.index);

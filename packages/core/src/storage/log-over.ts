@@ -4,14 +4,14 @@ import type { LogState } from './log-state.ts';
 import type { GroupLog, StoreCallback } from './log-store.ts';
 
 /**
- * Calls back with the value when everything that was changed until now is durable, in the order of the calls and never
- * within one; or with the error, if there is one: its own, if it could not make it durable, goes before this one.
+ * Calls `done` with `value` once all changes so far are durable, in call order and never synchronously. It passes on `error` if that is
+ * set, but its own failure to persist takes precedence.
  */
 export type SaveLog = <T>(value: T, error: SmaltiError | null, done: StoreCallback<T>) => void;
 
 /**
- * The log of a group over its state in memory: shows what was submitted, and lets `save` make it durable. For stores
- * that keep all of a log in memory. What is refused for want of space cannot be undone by it.
+ * Creates a group's log on top of in-memory state, for stores that keep the whole log in memory. Writes are visible at once, and `save`
+ * makes them durable. This log cannot roll back a write that is rejected for lack of space.
  */
 export function logOver(group: GroupId, state: LogState, save: SaveLog): GroupLog {
   let closed: SmaltiError | null = null;

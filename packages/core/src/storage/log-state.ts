@@ -4,12 +4,12 @@ import { bringsConfiguration, LogIndex } from './log-index.ts';
 import { type HardState, type LogWrite, NO_HARD_STATE } from './log-store.ts';
 
 /**
- * The log and the hard state of one group in memory, changed synchronously: for storages that hold all of it, and for
- * the part that every storage has to show at once. Lists that it gave out never change.
+ * One group's log and hard state in memory, updated synchronously. It suits stores that hold the whole log in memory, and the part of any
+ * log that must be visible immediately. The arrays it exposes are never mutated.
  */
 export class LogState extends LogIndex<Entry> {
   hardState: HardState = NO_HARD_STATE;
-  /** Bytes of the frames. */
+  /** The total size of the frames, in bytes. */
   bytes = 0;
   #entries: Entry[] = [];
 
@@ -22,7 +22,7 @@ export class LogState extends LogIndex<Entry> {
     return index === 0 ? (0 as Term) : super.termAt(index);
   }
 
-  /** Entries of a range, inclusive, clamped; at least one if there is one, then as many as fit in `maxBytes`. */
+  /** Returns the entries of an inclusive range, clamped to the log: as many as fit in `maxBytes`, but at least one if any exists. */
   read(first: Index, last: Index, maxBytes: number): readonly Entry[] {
     const found: Entry[] = [];
     let bytes = 0;
@@ -35,7 +35,7 @@ export class LogState extends LogIndex<Entry> {
     return found;
   }
 
-  /** Makes a write that was checked. */
+  /** Applies a write that `check` has accepted. */
   write({ truncateFrom, entries = [], hardState }: LogWrite): void {
     if (truncateFrom !== undefined) this.truncate(truncateFrom);
     this.append(entries);
@@ -56,14 +56,14 @@ export class LogState extends LogIndex<Entry> {
     this.#drop(position, Number.POSITIVE_INFINITY);
   }
 
-  /** Removes entries up to there, inclusive; the caller knows that the log reaches that far. */
+  /** Removes the entries up to and including `through`, which must not be beyond the end of the log. */
   override prune(through: Index): void {
     const count = through - this.base.index;
     super.prune(through);
     this.#drop(0, count);
   }
 
-  /** Makes `cursor` the base, and keeps what follows it if exactly that entry is here. */
+  /** Makes `cursor` the base. If the log has that exact entry, keeps the entries after it. */
   reset(cursor: Cursor, hardState: HardState, configuration: Entry | null): void {
     if (!this.rebase(cursor, configuration)) this.#drop(0, Number.POSITIVE_INFINITY);
     this.hardState = hardState;

@@ -4,19 +4,19 @@ import type { PluginDescriptor } from '../plugin/descriptor.ts';
 import type { Cursor, Index, Term } from '../vocabulary/cursor.ts';
 import type { GroupId, Incarnation, MemberKey, PeerId } from '../vocabulary/ids.ts';
 
-/** Called exactly once, never within the call that it was given to. `error` is null on success. */
+/** Called exactly once, and never synchronously. `error` is null on success. */
 export type StoreCallback<T = void> = (error: SmaltiError | null, value: T) => void;
 
-/** What Raft keeps of itself besides the log (Raft figure 2), and a little more. */
+/** Raft's persistent state apart from the log (Raft figure 2), plus the commit index and a recovery flag. */
 export interface HardState {
   readonly term: Term;
-  /** Who got this node's vote in `term`, or null. */
+  /** The member that this node voted for in `term`, or null. */
   readonly vote: MemberKey | null;
-  /** An index known to be committed. A lower bound: it is written along with other writes, never for itself. */
+  /** A lower bound on the commit index. It is saved along with other writes, and never causes a write itself. */
   readonly commit: Index;
   /**
-   * True from a recovery that had to cut a last batch which may have been acknowledged, until the engine knows that
-   * nothing is missing. While it is true, votes of this node are marked doubtful.
+   * True if the log may have lost entries, because recovery had to discard a final batch that may have been acknowledged. It stays true
+   * until the engine knows that nothing is missing. Meanwhile this node's votes are marked as doubtful.
    */
   readonly doubt: boolean;
 }
@@ -29,16 +29,16 @@ export const NO_HARD_STATE: HardState = Object.freeze({
   doubt: false,
 });
 
-/** One write: all of it is on disk when it completes, or none of it is in the log. */
+/** One atomic write. All of it is on disk when it succeeds, and none of it is in the log if it fails. */
 export interface LogWrite {
   /**
-   * Entries from this index on are removed first. The caller proved that it may be done. It is set whenever
-   * `entries` begin at or below the end of the log; a store refuses entries that overlap otherwise.
+   * Entries from this index on are removed first. The caller has established that this is safe. It must be set whenever `entries` start at
+   * or below the end of the log: a store rejects overlapping entries otherwise.
    */
   readonly truncateFrom?: Index;
-  /** Entries that follow each other, and what is there. */
+  /** Consecutive entries that continue the log. */
   readonly entries?: readonly Entry[];
-  /** Replaces the hard state. A change of term or vote is kept twice by durable stores. */
+  /** Replaces the hard state. Durable stores keep two copies of a change of term or vote. */
   readonly hardState?: HardState;
 }
 
@@ -48,7 +48,7 @@ export interface TermStart {
   readonly term: Term;
 }
 
-/** All that a log is, but its entries. `Brought` stands for an entry of kind `genesis` or `configuration`. */
+/** The metadata of a log, without its entries. `Brought` represents an entry of kind `genesis` or `configuration`. */
 export interface LogExtent<Brought> {
   /** The entry before the first one: {@link ORIGIN} for a log that was never pruned or reset. Its term is known. */
   readonly base: Cursor;
@@ -57,96 +57,97 @@ export interface LogExtent<Brought> {
   /** Where each run of one term begins, ascending, for all entries after `base`. */
   readonly terms: readonly TermStart[];
   /**
-   * Ascending: the last one at or before `base` (in force there; `prunePrefix` keeps it, `resetTo` is given it), if there
-   * is one, and all those after `base`.
+   * The configurations in ascending order: the one in effect at `base`, if any, then all those after `base`. `prunePrefix` keeps the one in
+   * effect, and `resetTo` receives it as an argument.
    */
   readonly configurations: readonly Brought[];
 }
 
 /**
- * The log of one group in a {@link LogStore}. Used by the group's runtime alone.
+ * The log of one group in a {@link LogStore}. Only the group's runtime calls it.
  *
- * Writes take effect in the order they are submitted, and are visible to reads and to the getters as soon as they
- * are submitted; they are durable when their callback says so. Callbacks of writes come in the order of submission.
+ * Writes take effect in submission order, and are visible to reads and getters as soon as they are submitted. A write is durable once its
+ * callback reports success. Write callbacks are called in submission order.
  *
- * Errors. `STORAGE_FULL` (retryable): this write and every write submitted after it that has not completed are
- * refused, as if they had never been submitted; the getters are back at the last write that succeeded or is still
- * under way; later writes are tried anew. `STORAGE_FAILED` and `STORAGE_CORRUPT`: final; every later call fails too,
- * and the node has to stop, because what is on the disk is not known. `STORAGE_CLOSED` after `close`.
+ * Errors:
+ * - `STORAGE_FULL` is retryable. This write and all later pending writes fail, as if they had never been submitted. The getters roll back
+ *   to the last write that succeeded or is still in flight. New writes are attempted normally.
+ * - `STORAGE_FAILED` and `STORAGE_CORRUPT` are fatal. Every later call fails too, and the node must stop, because the contents of the disk
+ *   are unknown.
+ * - `STORAGE_CLOSED` is reported after `close`.
  */
 export interface GroupLog extends LogExtent<Entry> {
   readonly group: GroupId;
-  /** As recovered, or as last submitted. */
+  /** The last submitted hard state, or the recovered one if none was submitted. */
   readonly hardState: HardState;
   /** Bytes on disk (or in memory) that this log accounts for. */
   readonly bytes: number;
 
-  /** The term of the entry at that index; that of `base` at its index; 0 at index 0; undefined where nothing is known. */
+  /** Returns the term of the entry at `index`, including `base`. Returns 0 for index 0, and undefined outside the log. */
   termAt(index: Index): Term | undefined;
 
   /**
-   * Submits a write. Exactly one `done` for each, in order. An empty write is allowed and completes after those
-   * before it.
+   * Submits a write. `done` is called exactly once, in submission order. An empty write is allowed, and completes after all earlier writes.
    *
-   * @throws InvariantError if the entries do not follow what is there: a bug of the caller.
+   * @throws InvariantError if the entries do not continue the log, which is a bug in the caller.
    */
   write(write: LogWrite, done: StoreCallback): void;
 
   /**
-   * Reads entries `first` to `last`, inclusive, clamped to what is there, as many as fit in `maxBytes` of frames and
-   * at least one if there is one. Frames are those that were written. `STORAGE_CORRUPT` if they are damaged.
+   * Reads entries `first` to `last`, inclusive and clamped to the log. Returns as many as fit in `maxBytes` of frames, but at least one if
+   * any exists. The frames are exactly those that were written. Fails with `STORAGE_CORRUPT` if they are damaged.
    */
   read(first: Index, last: Index, maxBytes: number, done: StoreCallback<readonly Entry[]>): void;
 
   /**
-   * Removes entries up to `through`, inclusive. Does nothing if they are gone. Indices do not change.
-   * `STORAGE_RANGE` if the log does not reach that far; nothing has changed then.
+   * Compacts the log by removing the entries up to and including `through`. Does nothing if they are already gone, and never changes
+   * indices. Fails with `STORAGE_RANGE`, changing nothing, if `through` is beyond the end of the log.
    */
   prunePrefix(through: Index, done: StoreCallback): void;
 
   /**
-   * Makes `cursor` the base. If the log holds an entry at exactly that index and term, what follows it stays;
-   * otherwise the log is empty afterwards. One durable step, together with the hard state and the configuration
-   * entry that is in force at the cursor.
+   * Makes `cursor` the base. If the log has an entry with exactly that index and term, the entries after it are kept. Otherwise the log
+   * becomes empty. The same atomic, durable step stores the hard state and the configuration entry in effect at the cursor.
    */
   resetTo(cursor: Cursor, hardState: HardState, configuration: Entry | null, done: StoreCallback): void;
 
   /**
-   * Asks whether a write of `bytes` would find room, and makes room if it can. Called while the disk was full, to
-   * find out when it is not any more. `STORAGE_FULL` if not.
+   * Checks whether a write of `bytes` would fit, freeing space if possible, and fails with `STORAGE_FULL` if not. The runtime calls it
+   * while the disk is full, to find out when writing can resume.
    */
   probe(bytes: number, done: StoreCallback): void;
 
-  /** Ends the use of this log: the last call to it. Writes under way complete first. Nothing submitted can be cancelled. */
+  /** Closes the log. This is the last call. Writes in flight complete first, because a submitted write cannot be cancelled. */
   close(done: StoreCallback): void;
 }
 
-/** Whose directory it is. Minted when it was made, and never changed. */
+/** The owner of a store. The identity is created with the store and never changes. */
 export interface StoreIdentity {
   readonly node: PeerId;
   readonly incarnation: Incarnation;
 }
 
 /**
- * A few kilobytes that a node keeps of itself beside its logs: how its data has gone on, and what others told of theirs.
- * Used by the node alone, one call at a time.
+ * A few kilobytes that a node stores beside its logs for rollback detection: the generations of its own data, and those that peers reported
+ * for theirs. Only the node uses it, one call at a time.
  */
 export interface NodeRecord {
-  /** As recovered, or as the last `replace` that completed gave it. Empty if there never was one, or if it is damaged. */
+  /** The bytes of the last completed `replace`, or the recovered ones. Empty if the record was never written or is corrupt. */
   readonly bytes: Uint8Array;
   /**
-   * Replaces all of it: durable when it completes. After a crash before that the old bytes are there or the new ones,
-   * whole. Called again only after `done`; the caller leaves the bytes alone from then on.
+   * Replaces the record atomically. It is durable when `done` reports success. After an earlier crash, either the old or the new bytes are
+   * intact. The node calls it again only after `done`, and never modifies the bytes it has passed.
    *
-   * `STORAGE_FULL`: the old bytes stay, and it can be tried again. `STORAGE_FAILED`: final, as of a log.
+   * After `STORAGE_FULL` the old bytes remain and the call can be retried. `STORAGE_FAILED` is fatal, as for a log.
    */
   replace(bytes: Uint8Array, done: StoreCallback): void;
 }
 
 /**
- * Log storage: one for a node, with a log for each group. Many groups share one write-ahead log and one fsync.
- * Opening one verifies it, and refuses with `STORAGE_FOREIGN`, `STORAGE_LOCKED`, `STORAGE_VERSION` or
- * `STORAGE_CORRUPT` before anything is changed; how it is opened is each plugin's own.
+ * A node's log storage, with one log per group. Many groups share one write-ahead log and one fsync.
+ *
+ * Each plugin defines how its store is opened. Opening must verify the store before changing anything, and fail with `STORAGE_FOREIGN`,
+ * `STORAGE_LOCKED`, `STORAGE_VERSION` or `STORAGE_CORRUPT` if it is unusable.
  */
 export interface LogStore {
   readonly descriptor: PluginDescriptor;
@@ -156,20 +157,19 @@ export interface LogStore {
   /** True if what is written survives a crash of the process and of the machine. */
   readonly durable: boolean;
   /**
-   * Optional. By it a node finds out that its data was replaced by an older copy, and is not counted for what it has
-   * forgotten. Without it nobody notices.
+   * Lets a node detect that its data was replaced by an older copy, so that it is not counted for entries it has lost. Without a record,
+   * such a rollback goes unnoticed.
    */
   readonly record?: NodeRecord;
   /**
-   * Opens the log of a group, and makes it if it is not there: durable when it completes. Called once when a group is
-   * joined; logs of several groups may be opened at once, but each log is open at most once at a time.
-   * `STORAGE_RANGE` if the store holds as many logs as it can, `STORAGE_FULL`, `STORAGE_FAILED`, `STORAGE_CLOSED`.
+   * Opens a group's log, creating it durably if it does not exist. The runtime calls it once when a group is joined. Several groups may be
+   * opened concurrently, but each log is open at most once at a time.
+   *
+   * Fails with `STORAGE_RANGE` if the store cannot hold more logs, or with `STORAGE_FULL`, `STORAGE_FAILED` or `STORAGE_CLOSED`.
    */
   openGroup(group: GroupId, done: StoreCallback<GroupLog>): void;
-  /**
-   * A final fault that no call was there to be told. At most one listener; it is called at most once.
-   */
+  /** Registers a listener for a fatal error that no pending call could report. There is at most one listener, called at most once. */
   onFault(listener: (error: SmaltiError) => void): void;
-  /** Completes what is under way, and lets go of the directory. Called once, after the logs of its groups were closed. */
+  /** Completes pending work and releases the directory. Called once, after all group logs are closed. */
   close(done: StoreCallback): void;
 }

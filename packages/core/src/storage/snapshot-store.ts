@@ -3,89 +3,89 @@ import type { PluginDescriptor } from '../plugin/descriptor.ts';
 import type { Cursor } from '../vocabulary/cursor.ts';
 import type { StoreCallback } from './log-store.ts';
 
-/** The name of a part: the hash of its bytes, in hex. */
+/** The name of a part, which is one chunk of a checkpoint: the SHA-256 of its bytes, in hex. */
 export type PartName = string & { readonly __brand: 'PartName' };
 
-/** A checkpoint that is whole: its place in the log and the name of its root. */
+/** Describes a complete checkpoint by its log position and the name of its root. */
 export interface Manifest {
   readonly anchor: Cursor;
   readonly root: PartName;
-  /** Format of the parts, as the marker entry says. */
+  /** The format version of the parts, from the marker entry. */
   readonly format: number;
-  /** Bytes of all parts that the root reaches. */
+  /** The total size of all parts reachable from the root. */
   readonly bytes: number;
   /** True once a majority reported this root. */
   readonly agreed: boolean;
 }
 
-/** Keeps parts from being collected while somebody needs them. Bounded in time; renewed by progress. */
+/** Protects parts from garbage collection while they are in use. A lease expires unless it is renewed. */
 export interface SnapshotLease {
-  /** What it was taken for: see `SnapshotStore.lease`. */
+  /** The root that the lease protects: see `SnapshotStore.lease`. */
   readonly root: PartName | null;
-  /** Puts the end off. Called when the session has made progress. Does nothing once it has been released or has ended. */
+  /** Extends the lease to `untilMs`. Called when the session has made progress. Does nothing after release or expiry. */
   renew(untilMs: number): void;
-  /** Ends it. Called once, however the session ends. */
+  /** Ends the lease. Called once, however the session ends. */
   release(): void;
 }
 
 /**
- * Where checkpoints are kept: parts by the hash of their content, and manifests. Crash-safe: a manifest is written
- * after everything that it reaches is on disk, so what a restart finds is whole. A damaged part is found when it is
- * read, by its name, and is then as if it were missing: it can be put again.
+ * Content-addressed storage for the parts and manifests of checkpoints. It must be crash-safe: a manifest is written only after all its
+ * parts are on disk, so every checkpoint found after a restart is complete. A corrupt part is detected by its hash when it is read. It then
+ * counts as missing, and can be put again.
  *
- * Used by the group's runtime alone, which may have any number of calls under way at once; they complete in any
- * order, and none can be cancelled. Errors are as those of a `GroupLog`: `STORAGE_FULL` can be tried again,
- * `STORAGE_FAILED` is final, and `STORAGE_CLOSED` comes after `close`. The calls that answer at once never throw.
+ * Only the group's runtime calls the store. Any number of calls may be in flight. They complete in any order and cannot be cancelled.
+ * Errors are those of a `GroupLog`: `STORAGE_FULL` is retryable, `STORAGE_FAILED` is fatal, and `STORAGE_CLOSED` is reported after `close`.
+ * The synchronous methods never throw.
  */
 export interface SnapshotStore {
   readonly descriptor: PluginDescriptor;
   /**
-   * Optional. True if the checkpoints that were committed are there after a crash of the process and of the machine. A log that
-   * outlives its process is cut for no others. Of a store that does not say it, that is believed if it has manifests when
-   * its group begins.
+   * True if committed checkpoints survive a crash of the process or the machine. A durable log is compacted only if its checkpoints are
+   * durable too. If this is omitted, the store is assumed to be durable if it has manifests when its group starts.
    */
   readonly durable?: boolean;
-  /** Manifests of all checkpoints that were committed and not dropped, oldest first. Asked at any time. */
+  /** Returns the manifests of all committed checkpoints that were not dropped, oldest first. May be called at any time. */
   manifests(): readonly Manifest[];
-  /** True if the part was put. It says nothing of damage: only reading finds it. Asked once for each part of a plan. */
+  /** Returns true if the part is stored. It may still be corrupt, which only reading detects. Called once for each part of a plan. */
   has(name: PartName): boolean;
   /**
-   * The part's bytes, or null if it is missing or damaged. They may be a view of a buffer that others are views of, too.
-   * Called for each part that is served or installed: whoever needs many asks for them in one turn.
+   * Reads a part, or gives null if it is missing or corrupt. The bytes may be a view into a shared buffer. Called for each part that is
+   * served or installed. A caller that needs many parts requests them in one turn.
    */
   get(name: PartName, done: StoreCallback<Uint8Array | null>): void;
   /**
-   * Stores parts, by the batch; all are on disk when it completes. After an error any of them may be. A part that is
-   * there already costs nothing. `STORAGE_CORRUPT`, and nothing stored, if a name is not the hash of its bytes; of bytes
-   * whose name `isNameOf` knows that holds. The caller leaves the bytes alone until then, and may write over them
-   * afterwards: what keeps them in memory copies them.
+   * Stores a batch of parts. All are on disk when `done` reports success, and any subset may be after an error. Putting an existing part
+   * costs nothing. Fails with `STORAGE_CORRUPT`, storing nothing, if a name is not the hash of its bytes. Bytes that `isNameOf` has
+   * verified need not be hashed again.
+   *
+   * The caller does not modify the bytes until `done` is called, but may overwrite them afterwards. A store that keeps parts in memory must
+   * copy them.
    */
   put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void;
   /**
-   * Makes a checkpoint known, durably when it completes. Every part it reaches must have been put before and be kept by
-   * a manifest or a lease: otherwise `STORAGE_RANGE`, with one that is missing in `details.part`, and nothing has
-   * changed. Called once when a checkpoint is whole, and once more when its root is agreed: the manifest of the same
-   * index is replaced.
+   * Records a checkpoint, durably when `done` reports success. Every reachable part must already be stored, and protected by a manifest or
+   * a lease. Otherwise the call changes nothing and fails with `STORAGE_RANGE`, naming a missing part in `details.part`.
+   *
+   * Called once when a checkpoint is complete, and again when its root is agreed. The second call replaces the manifest at the same index.
    */
   commit(manifest: Manifest, done: StoreCallback): void;
   /**
-   * Forgets a checkpoint, durably when it completes; parts that neither a manifest nor a lease reaches any more are
-   * collected later. Does nothing if there is none with that anchor.
+   * Removes a checkpoint, durably when `done` reports success. Parts that no manifest or lease reaches are garbage-collected later. Does
+   * nothing if there is no checkpoint with that anchor.
    */
   drop(anchor: Cursor, done: StoreCallback): void;
   /**
-   * Keeps what that root reaches, as far as it is there from the root down, until that time of the monotonic clock, in
-   * milliseconds. With null, keeps what is put while the lease lasts, whatever reaches it: for whoever builds a
-   * checkpoint, of which nothing but the root, which comes last, reaches everything. Called once for a session or a
+   * Protects the stored parts reachable from `root` until `untilMs` on the monotonic clock. If `root` is null, protects every part put
+   * during the lease. Building a checkpoint needs that, because its root is written last. Called once for each session, and once for each
    * checkpoint that is built.
    */
   lease(root: PartName | null, untilMs: number): SnapshotLease;
   /**
-   * Optional. The final fault of the store, whether or not a call was told of it; in a later turn, if it came before this.
-   * At most one listener; it is called at most once, and never after `close`. Without it a group at rest goes on until it
-   * needs the store.
+   * Registers a listener for the store's fatal error, whether or not a call has also reported it. If the store has already failed, the
+   * listener is called in a later turn. There is at most one listener. It is called at most once, and never after `close`. Without this
+   * method, an idle group notices the failure only when it next uses the store.
    */
   onFault?(listener: (error: SmaltiError) => void): void;
-  /** Completes what is under way, and lets go of the directory. Called once, last. */
+  /** Completes pending work and releases the directory. Called once, as the last call. */
   close(done: StoreCallback): void;
 }

@@ -10,33 +10,34 @@ import type { GroupId, NetworkId, PeerId } from '../vocabulary/ids.ts';
 import type { Anchor, SnapshotView, SnapshotWriter } from './snapshots.ts';
 import type { AnyStateMachine } from './state-sync.ts';
 
-/** The log, to look at. */
+/** A read-only view of the log. */
 export interface LogView {
   readonly base: Cursor;
   readonly last: Cursor;
-  /** What can be read now, inclusive, or null if there is nothing. */
+  /** The inclusive range of entries that can be read now, or null if there are none. */
   readonly available: { readonly first: Index; readonly last: Index } | null;
   termAt(index: Index): Term | undefined;
   /** As `GroupLog.read`. Frames can be sent as they are. */
   read(first: Index, last: Index, maxBytes: number, done: StoreCallback<readonly Entry[]>): void;
 }
 
-/** Times of the group, in milliseconds, that patience is measured by. */
+/** The group's timing in milliseconds, from which a strategy derives its timeouts. */
 export interface SyncTiming {
-  /** How often a leader is heard. A request that is not answered within two of these is worth asking elsewhere too. */
+  /** The leader's heartbeat interval. A request unanswered after two intervals is worth sending to another peer as well. */
   readonly heartbeatMs: number;
-  /** The shortest election timeout. A peer that is silent for so long is asked no more. */
+  /** The minimum election timeout. Stop sending requests to a peer that has been silent for this long. */
   readonly electionMs: number;
 }
 
 /**
- * What every part of a strategy can reach. A context is revoked when its owner ends; every use after that throws
- * `CONTEXT_REVOKED`. A departure from the contract's origin, on purpose: the log can be looked at and not changed, and what a
- * session wants written is checked, so that a strategy's bug never becomes a lost write. What a context gives is the
- * group's own: to be read, and left as it is.
+ * The runtime services available to providers and sessions. A context is revoked when its owner ends, and any later use throws
+ * `CONTEXT_REVOKED`. The values it returns belong to the group and must not be modified.
+ *
+ * Unlike in mosaik, where this contract comes from, the log is read-only and the runtime validates a session's writes. This is deliberate:
+ * a bug in a strategy must never lose a write.
  */
 export interface SyncContext<Machine extends AnyStateMachine, Message> {
-  /** To query, and to take snapshots of. Its `apply` is not a strategy's to call. */
+  /** The state machine, for queries and snapshots. A strategy must not call `apply`. */
   readonly machine: Readonly<Machine>;
   readonly log: LogView;
   /** The newest committed cursor that this node knows and holds. */
@@ -46,138 +47,135 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
   readonly localId: PeerId;
   readonly groupId: GroupId;
   readonly networkId: NetworkId;
-  /** Peers with whom there is a bond now, ordered by id. */
+  /** The peers that currently have a bond (an authenticated channel) with this node, ordered by id. */
   readonly bonds: readonly PeerIdentity[];
   readonly clock: Pick<Clock, 'now'>;
   readonly random: Pick<Random, 'next'>;
-  /** To verify parts of checkpoints with. */
+  /** The hasher for verifying checkpoint parts. */
   readonly hasher: Hasher;
   readonly logger: Logger;
   readonly timing: SyncTiming;
-  /** The longest message, encoded, that `sendTo` takes, in bytes. */
+  /** The maximum encoded size of a message for `sendTo`, in bytes. */
   readonly maxMessageBytes: number;
   /** The last known leader, or null. */
   leader(): PeerId | null;
   /**
-   * Sends on the bulk lane. False, and nothing sent, if there is no bond, if the peer has not told yet which versions
-   * of this strategy it speaks, if none of them is known here, or if there is no room: `poll` is called when any of
-   * this changes.
+   * Sends a message on the bulk lane. Returns false, and sends nothing, if there is no bond, the peer has not yet announced its wire
+   * versions of this strategy, there is no common version, or the send queue is full. The runtime calls `poll` when any of these changes.
    *
    * @throws RangeError if the message is longer than `maxMessageBytes`.
    */
   sendTo(peer: PeerId, message: Message): boolean;
-  /** Sends to every bonded peer, and tells to whom it went. */
+  /** Sends a message to every bonded peer, and returns the peers to which it was sent. */
   broadcast(message: Message): readonly PeerId[];
-  /** Runs a promise whose settlement comes back as `completed(tag, …)` and causes a poll; not after the owner's end. */
+  /** Starts asynchronous work. When it settles, the runtime calls `completed(tag, …)` and then `poll`, unless the owner has ended. */
   start(work: (signal: AbortSignal) => Promise<unknown>, tag: string): void;
-  /** Asks for a poll after that many milliseconds. Only the earliest request counts. */
+  /** Requests a poll after `ms` milliseconds. Only the earliest pending request counts. */
   wakeAfter(ms: number): void;
 }
 
-/** For providers. */
+/** The context of a provider. */
 export interface SyncProviderContext<Machine extends AnyStateMachine, Message>
   extends SyncContext<Machine, Message> {
   /** True if this node leads now. */
   isLeader(): boolean;
   /**
-   * Puts an entry of the strategy's own kind, or a command, into the log. Best effort: nothing is promised about its
-   * being committed. False, and nothing done, if this node does not lead.
+   * Proposes a command, or an entry with the strategy's own bytes. This is best effort: the entry may never commit. Returns false, and does
+   * nothing, if this node is not the leader.
    */
   feedCommand(entry: { readonly command: unknown } | { readonly bytes: Uint8Array }): boolean;
 }
 
-/** How far a session is. */
+/** The progress of a session. */
 export interface SyncProgress {
-  /** A word for people: `asking`, `fetching`, `installing`. */
+  /** A human-readable phase, such as `asking`, `fetching` or `installing`. */
   readonly phase: string;
   readonly bytesDone: number;
   /** Null while it is not known. */
   readonly bytesTotal: number | null;
   readonly partsReused: number;
-  /** Whom it fetches from now. */
+  /** The peers that the session is currently fetching from. */
   readonly peers: readonly PeerId[];
-  /** How many entries (or parts) of each peer were verified and kept, in this session. */
+  /** The number of entries or parts from each peer that this session has verified and kept. */
   readonly sources: ReadonlyMap<PeerId, number>;
   /** Estimated milliseconds left, or null. */
   readonly remainingMs: number | null;
-  /**
-   * Bytes in memory at once, at most, in this session so far: of what was fetched and was not durable yet. Default: it
-   * does not say.
-   */
+  /** The session's peak memory use for data that was fetched but not yet durable, in bytes. Omit it if it is unknown. */
   readonly mostHeldBytes?: number | null;
 }
 
 /**
- * For sessions: its writes are requests, checked by the runtime and refused with `SYNC_REFUSED`, which names the
- * strategy and the reason. A refused request has changed nothing, and the session may go on.
+ * The context of a session. The runtime validates every write, and rejects an invalid one with `SYNC_REFUSED`, naming the strategy and the
+ * reason. A rejected write changes nothing, and the session may continue.
  */
 export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
   extends SyncContext<Machine, Message> {
   readonly snapshots: SnapshotWriter | null;
   /**
-   * The newest checkpoint that a leader has announced in this episode, or null if none has: what may be installed. It
-   * moves to younger ones; the last three are good for `install` all the same.
+   * The newest checkpoint that a leader has announced during this catch-up, or null if there is none. It advances as newer checkpoints are
+   * announced, and `install` accepts the last three.
    */
   readonly anchor: Anchor | null;
   /**
-   * True if the log alone cannot fill the gap: what is missing is not in the leader's log any more, or the state of
-   * this node is damaged. Then nothing but an install ends the episode.
+   * True if log entries alone cannot fill the gap, because the leader has compacted them or this node's state is corrupt. The catch-up can
+   * then finish only by installing a checkpoint.
    */
   readonly mustInstall: boolean;
-  /** The leader that was heard last: always known while a session lives, though it may be gone. */
+  /** Returns the last known leader. A session always has one, though that node may have failed since. */
   leader(): PeerId;
-  /** A committed cursor that has to be reached, at least. It never goes back. */
+  /** The committed cursor that the session must at least reach. It never moves back. */
   readonly position: Cursor;
-  /** The highest index that may be taken from peers. It rises as leaders announce it and never falls. */
+  /** The highest index that may be fetched from peers. It rises as leaders announce commits, and never falls. */
   readonly ceiling: Index;
   /**
-   * Where the committed run that this node holds ends: what is missing begins right after it. `log.last` may be
-   * beyond it while the log still has entries of a deposed leader; the first append removes those, from the first
-   * index at which another term was shown.
+   * The end of the committed prefix that this node holds. The missing entries start right after it. `log.last` may be higher while the log
+   * still holds entries of a deposed leader. The first append removes those, starting at the first index with a conflicting term.
    */
   readonly verified: Cursor;
   /**
-   * Reads entry frames that lie one after the other, as a peer has sent them, and checks all that can be checked
-   * before it is known where they join: whole, of this cluster, checksums hold, indices follow each other, each of the
-   * term that the leader's table gives for its index, none above the ceiling. `append` takes what it gives
-   * also after a change of leader, and copies it: it is refused if its bytes, which stay the caller's, have changed.
+   * Decodes consecutive entry frames received from a peer, and checks everything except where they join the log. The frames must be
+   * complete, from this cluster, with valid checksums and consecutive indices. Each must have the term that the leader's term table gives
+   * for its index, and none may be above the ceiling.
    *
-   * @throws SmaltiError `SYNC_REFUSED` with the reason; nothing of the bytes is to be believed then. With
-   * `details.untold` it is nobody's fault: no leader has told the terms of entries from `details.index` on so far, and if
-   * `mustInstall` is true none will.
+   * `append` accepts the returned entries even after a leader change. The bytes still belong to the caller: `append` copies them, and
+   * rejects them if they have changed.
+   *
+   * @throws SmaltiError `SYNC_REFUSED` with the reason. None of the frames can be trusted then. If `details.untold` is set, the peer is not
+   *   at fault: no leader has yet announced the terms from `details.index` on, and none will if `mustInstall` is true.
    */
   verify(frames: Uint8Array): readonly Entry[];
   /**
-   * Asks that committed entries be appended. They begin right after `verified`, or before it: what is there already
-   * is passed over. Checked as `verify` does, and that they join. `done` comes once, when they are durable or refused;
-   * not after the session's end. Several may be under way: they become durable in order, and `verified` moves at once.
+   * Appends committed entries. They must start right after `verified` or earlier, and entries already present are skipped. The runtime
+   * checks them as `verify` does, and checks that they continue the log.
    *
-   * At most 1,024 may be unanswered, and 64 MiB of frames under way unless it is one append alone: a session waits for
-   * answers before it asks for more.
+   * `done` is called once, when the entries are durable or rejected, but never after the session has ended. It reports `SYNC_REFUSED` for
+   * invalid entries, or `STORAGE_FULL`, which ends the session.
    *
-   * Errors: `SYNC_REFUSED`; `STORAGE_FULL` if the disk has no room, which ends the session.
+   * Appends may be pipelined: they become durable in order, and `verified` advances immediately. At most 1,024 appends and 64 MiB of frames
+   * may be in flight, though a single append may be larger. Wait for callbacks before appending more.
    *
-   * @throws SmaltiError `SYNC_REFUSED` if too many are unanswered.
+   * @throws SmaltiError `SYNC_REFUSED` if too many appends are in flight.
    */
   append(entries: readonly Entry[], done: StoreCallback): void;
   /**
-   * Asks that a checkpoint whose parts are all in `snapshots` replaces the state, in one durable step: afterwards
-   * `verified` is at its anchor, or beyond it if the log held what follows. Checked against what leaders have
-   * announced. `done` comes once, and not after the session's end; one install is under way at a time.
+   * Replaces the state with a checkpoint in one durable step. A leader must have announced the checkpoint, and all its parts must be in
+   * `snapshots`. Afterwards `verified` is at the anchor, or beyond it if the log already held the following entries. Only one install may
+   * be in flight. `done` is called once, but never after the session has ended.
    *
-   * Errors: `SYNC_REFUSED`, with `details.part` if a part is missing or damaged: it can be fetched and the install be
-   * asked for again; `STORAGE_FULL`, which ends the session.
+   * Errors:
+   * - `SYNC_REFUSED`. If `details.part` is set, that part is missing or corrupt: fetch it and install again.
+   * - `STORAGE_FULL`, which ends the session.
    */
   install(anchor: Anchor, done: StoreCallback): void;
   /**
-   * Asks that everything up to the cursor be applied. It has to be verified, durable, and not above the ceiling.
+   * Lets the runtime apply all entries up to `at`, which must be verified, durable and not above the ceiling.
    *
    * @throws SmaltiError `SYNC_REFUSED` with the reason.
    */
   setCommitted(at: Cursor): void;
   /**
-   * Tells how far it is. `bytesDone` that grows, and missing entries and parts that become durable, put off the
-   * deadline; reports alone for no longer than twenty deadlines. An install may take as long.
+   * Reports progress. The no-progress deadline is extended when `bytesDone` grows, or when missing entries or parts become durable. Reports
+   * alone extend it by at most twenty deadline periods, which is also the time limit of an install.
    */
   report(progress: SyncProgress): void;
 }

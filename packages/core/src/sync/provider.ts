@@ -4,35 +4,35 @@ import type { PeerId } from '../vocabulary/ids.ts';
 import type { SyncProviderContext } from './contexts.ts';
 import type { AnyStateMachine } from './state-sync.ts';
 
-/** `pending`: nothing to do until something comes. `again`: poll once more in this turn, within the turn's bounds. */
+/** The result of a provider's `poll`. `pending` waits for the next event. `again` requests another poll, within this turn's budget. */
 export type ProviderPoll = 'pending' | 'again';
 
 /**
- * Serves state to sessions on other nodes. One on each node of the group, for as long as the group lives there.
+ * Serves state to sessions on other nodes. Every node runs one provider per strategy for as long as the group is open.
  *
- * All methods are synchronous and are called by the runtime, one at a time, never within a call that the provider
- * makes on its context. None may block: work that takes longer goes through `context.start`.
+ * All methods are synchronous. The runtime calls them one at a time, and never from inside a call that the provider makes on its context.
+ * They must not block: run longer work through `context.start`.
  *
- * A provider keeps nothing durable of its own: after a restart it is made anew. What one of its methods throws is
- * logged with the strategy's name, and the call counts as not made; consensus goes on.
+ * A provider has no durable state, and is created again after a restart. If a method throws, the runtime logs the error with the strategy's
+ * name and treats the call as not made. Consensus is unaffected.
  */
 export interface SyncProvider<Machine extends AnyStateMachine, Message> {
   /**
-   * Called first of all; after anything below or a callback of the context was called; after `context.wakeAfter`; and
-   * when bonds or room to send have changed. It is bounded: at most a fixed number of `again` and a fixed time a turn.
+   * Does pending work. The runtime calls it first of all, after any other method or context callback, when `context.wakeAfter` expires, and
+   * when bonds or send capacity change. Each turn allows a fixed number of `again` results and a fixed amount of time.
    */
   poll?(context: SyncProviderContext<Machine, Message>): ProviderPoll;
 
   /**
-   * Takes a message of a peer, or hands it back by returning false; then this node's session gets it, if there is
-   * one. Called for each message of a bonded peer, once, after it was decoded.
+   * Handles a decoded message from a bonded peer. Called once per message. Return false to pass the message to this node's session, if
+   * there is one.
    */
   receive(message: Message, sender: PeerId, context: SyncProviderContext<Machine, Message>): boolean;
 
   /**
-   * The highest index up to which this strategy can do without the log, or null to abstain. If all strategies
-   * abstain nothing is pruned; what is pruned is never more than any of them allows. Never above the committed index.
-   * Asked each time before the log is pruned; a throw counts as 0.
+   * Returns the highest index up to which this strategy no longer needs the log, or null to abstain. It must not exceed the commit index.
+   * The runtime calls it before each compaction, and never compacts further than any strategy allows. If all abstain, nothing is compacted.
+   * A throw counts as 0.
    */
   safeToPrunePrefix?(context: SyncProviderContext<Machine, Message>): Index | null;
 
@@ -40,9 +40,9 @@ export interface SyncProvider<Machine extends AnyStateMachine, Message> {
   committed?(at: Cursor, context: SyncProviderContext<Machine, Message>): void;
 
   /**
-   * Called when an entry that this strategy fed as `bytes` is applied, at exactly that position on every node. The
-   * snapshot is of that position, or null if the machine cannot be captured; the runtime releases it when the
-   * strategy's next entry is applied, or the group ends.
+   * Called when an entry that this strategy fed as `bytes` is applied, at the same position on every node. `snapshot` is the state at that
+   * position, or null if the machine has no snapshots. The runtime releases it when the strategy's next entry is applied or the group
+   * closes.
    */
   marker?(
     bytes: Uint8Array,
@@ -51,14 +51,14 @@ export interface SyncProvider<Machine extends AnyStateMachine, Message> {
     context: SyncProviderContext<Machine, Message>,
   ): void;
 
-  /** What `context.start` was given has settled. Once for each, in the order in which they settle. */
+  /** Called once for each task passed to `context.start`, in the order in which they settle. */
   completed?(tag: string, outcome: Settled, context: SyncProviderContext<Machine, Message>): void;
 
-  /** Called once, when the group is left. The context is dead afterwards. */
+  /** Called once, when the node leaves the group. The context is revoked afterwards. */
   close?(): void;
 }
 
-/** How work that was started has ended. */
+/** The result of a task passed to `context.start`. */
 export type Settled =
   | { readonly ok: true; readonly value: unknown }
   | { readonly ok: false; readonly error: unknown };

@@ -5,54 +5,55 @@ import type { Settled } from './provider.ts';
 import type { AnyStateMachine, CannotSync } from './state-sync.ts';
 
 /**
- * What a session answers when it is polled. `done` names the durable end of the local log, at or beyond the
- * session's position: then the session ends and ordinary replication goes on. `failed` ends it with a reason.
+ * The result of a session's `poll`. `done` ends the session and resumes normal replication: it names the durable end of the local log, at
+ * or beyond the session's position. `failed` ends the session with an error.
  */
 export type SessionPoll = 'pending' | 'again' | { readonly done: Cursor } | { readonly failed: CannotSync };
 
-/** What catching up would cost one way. */
+/** The estimated cost of catching up with one strategy. */
 export interface SyncCost {
-  /** Bytes that would have to come, about. */
+  /** The approximate number of bytes to transfer. */
   readonly bytes: number;
-  /** Why it cannot be done this way now, for people; else null. */
+  /** A human-readable reason why the strategy cannot be used now, or null if it can. */
   readonly impossible: string | null;
 }
 
-/** What a session can still do at its end: say to peers that it needs nothing more of them. */
+/** The context of a session's `close`, which lets it notify peers that they can release its resources. */
 export interface SyncFarewell<Message> {
-  /** As that of the context. Only within the call that it came with: later it throws `CONTEXT_REVOKED`. */
+  /** Like the context's `sendTo`. It is valid only during `close`, and throws `CONTEXT_REVOKED` afterwards. */
   sendTo(peer: PeerId, message: Message): boolean;
 }
 
 /**
- * One episode of catching up, on the follower that lags. Called as a provider is. It ends when it says so, when its
- * deadline without progress passes, when the leader turns out to have at hand what is missing, when the disk is full,
- * or when this node is elected. It does not end with its leader: what is committed stays so. After its end its context
- * is dead, and the signals of the work it started are aborted.
+ * One catch-up attempt on a lagging follower. The runtime calls it under the same rules as a provider. A node runs at most one session per
+ * group.
  *
- * There is at most one session on a node for a group. What one of its methods throws ends it as `failed` does, with
- * an error that names the strategy.
+ * The session ends when `poll` returns `done` or `failed`, its no-progress deadline passes, the leader turns out to have the missing
+ * entries at hand, the disk is full, or this node is elected. It survives a leader change, because committed entries stay committed. When
+ * it ends, its context is revoked and the signals of its tasks are aborted.
+ *
+ * If a method throws, the session fails with an error that names the strategy.
  */
 export interface SyncSession<Machine extends AnyStateMachine, Message> {
   /**
-   * Drives the episode on. Called first of all; after anything below or a callback of the context was called; after
-   * `context.wakeAfter`; and when bonds, room to send, `position` or `ceiling` have changed. Bounded as a provider's.
-   * What `done` names has to be on disk: the runtime compares it with the log.
+   * Advances the session. The runtime calls it first of all, after any other method or context callback, when `context.wakeAfter` expires,
+   * and when bonds, send capacity, `position` or `ceiling` change. It has the same budget per turn as a provider's `poll`. The cursor in
+   * `done` must be on disk: the runtime checks it against the log.
    */
   poll(context: SyncSessionContext<Machine, Message>): SessionPoll;
 
   /**
-   * What it would cost this way, or null while that is not known. Called in place of `poll` by a strategy that is made
-   * of others and chooses between them, until it has chosen: it may ask peers, and begins nothing else.
+   * Returns the cost of catching up with this strategy, or null while that is unknown. A composite strategy calls it instead of `poll`
+   * until it has chosen one of its children. It may query peers, but must not start any other work.
    */
   estimate?(context: SyncSessionContext<Machine, Message>): SyncCost | null;
 
-  /** A message that the local provider handed back. Once for each, in the order of a peer's messages. */
+  /** Handles a message that the local provider passed on. Called once per message, in the order each peer sent them. */
   receive(message: Message, sender: PeerId, context: SyncSessionContext<Machine, Message>): void;
 
   /**
-   * Told what the leader sends meanwhile: `count` entries of `bytes` in all, right after `position`. The runtime
-   * keeps them, within a bound, and appends them by the ordinary check when the session is done.
+   * Reports what the leader has sent during the session: `count` entries totalling `bytes`, right after `position`. The runtime buffers
+   * them up to a limit, and appends them with the normal consistency check when the session is done.
    */
   buffer?(
     position: Cursor,
@@ -61,15 +62,15 @@ export interface SyncSession<Machine extends AnyStateMachine, Message> {
     context: SyncSessionContext<Machine, Message>,
   ): void;
 
-  /** A peer's message was none that the codec reads. It was dropped. */
+  /** Called when a peer's message could not be decoded and was dropped. */
   unreadable?(sender: PeerId, context: SyncSessionContext<Machine, Message>): void;
 
-  /** What `context.start` was given has settled. Once for each, in the order in which they settle; never after `close`. */
+  /** Called once for each task passed to `context.start`, in the order in which they settle, and never after `close`. */
   completed?(tag: string, outcome: Settled, context: SyncSessionContext<Machine, Message>): void;
 
   /**
-   * Called once, however the session ends, as its last call. Its context is dead by then; what peers keep for it can be
-   * given back all the same.
+   * Called once, as the last call, however the session ends. The context is already revoked: use `farewell` to release resources that peers
+   * hold for the session.
    */
   close?(farewell: SyncFarewell<Message>): void;
 }

@@ -2,18 +2,18 @@ import type { StoreCallback } from '../storage/log-store.ts';
 import type { Manifest, PartName, SnapshotLease, SnapshotStore } from '../storage/snapshot-store.ts';
 import type { Cursor } from '../vocabulary/cursor.ts';
 
-/** A checkpoint whose root is agreed: what may replace a state. */
+/** A checkpoint whose root a majority has agreed on. Only such a checkpoint may be installed. */
 export interface Anchor {
   readonly at: Cursor;
   readonly root: PartName;
 }
 
 /**
- * The checkpoints of this node's group, to look at and to keep from being collected. Methods as those of a
- * {@link SnapshotStore}; callbacks come in the owner's turns, and not after its end. At most 256 reads of an owner are
- * under way, and at most 16 leases of it alive: more are refused with `SYNC_REFUSED`. Leases have to
- * be renewed: no end is farther away than two minutes. They lapse when their owner has ended, so that the next session
- * finds what the last one has put.
+ * Lets a provider or session read and lease the group's local checkpoints. The methods are those of a {@link SnapshotStore}. Callbacks are
+ * serialized with the owner's other calls, and never come after it has ended.
+ *
+ * An owner may have at most 256 reads in flight and 16 live leases. More fail with `SYNC_REFUSED`. A lease lasts at most two minutes unless
+ * it is renewed. When the owner ends, its leases are left to expire, so that the next session finds the parts already fetched.
  */
 export interface SnapshotView {
   manifests(): readonly Manifest[];
@@ -22,8 +22,8 @@ export interface SnapshotView {
   lease(root: PartName | null, untilMs: number): SnapshotLease;
 }
 
-/** For sessions, which put what they have fetched. */
+/** A session's access to checkpoints, which also lets it store fetched parts. */
 export interface SnapshotWriter extends SnapshotView {
-  /** As {@link SnapshotStore.put}. At most 64 puts and 16 MiB are under way unless it is one put alone: more are refused. */
+  /** Like {@link SnapshotStore.put}. At most 64 puts and 16 MiB may be in flight, though a single put may be larger. More are rejected. */
   put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void;
 }

@@ -8,57 +8,57 @@ import type { SyncContext, SyncSessionContext } from './contexts.ts';
 import type { SyncProvider } from './provider.ts';
 import type { SyncSession } from './session.ts';
 
-/** Any state machine: strategies that do not look inside use it. */
+/** Any state machine. This is the bound for strategies that do not depend on a particular one. */
 // biome-ignore lint/suspicious/noExplicitAny: a bound for type parameters; nothing is called through it
 export type AnyStateMachine = StateMachine<any, any, any>;
 
 /**
- * How a follower that lacks committed state catches up: a factory for two companions.
+ * A sync strategy, which defines how a follower catches up on committed state. The contract is modelled on the state sync of mosaik, a Rust
+ * runtime. A strategy is a factory for two objects:
  *
- * | | lives | runs on | does |
+ * | | lifetime | runs on | job |
  * |---|---|---|---|
- * | {@link StateSyncProvider} | as long as the group | every node, in every role | serves state to sessions elsewhere |
- * | {@link StateSyncSession} | one episode of catching up | the follower that lags | asks, checks, hands over |
+ * | {@link StateSyncProvider} | that of the group | every node, in every role | serves state to sessions on other nodes |
+ * | {@link StateSyncSession} | one catch-up attempt | the lagging follower | fetches, verifies and submits state |
  *
- * They talk in messages of the strategy's own, which the group carries and never looks into. Every node of a group
- * runs the providers of all its strategies; options only order what a node's own sessions try.
+ * They exchange the strategy's own messages, which the group carries without reading them. Every node runs the providers of all the group's
+ * strategies. Options set only the order in which a node tries them for its own sessions.
  *
- * Nothing that a strategy does can break consensus: what it wants written are requests that the runtime checks (see
- * {@link SyncSessionContext}), and what it throws ends its session with an error that names it.
+ * A strategy cannot break consensus. The runtime validates its writes (see {@link SyncSessionContext}), and an error that a session throws
+ * only ends that session.
  */
 export interface StateSync<Machine extends AnyStateMachine, Message> {
   readonly descriptor: PluginDescriptor;
   /** Names the strategy within a group, e.g. `log-replay`. */
   readonly name: string;
-  /** The versions of its messages that it reads and writes, inclusive. Peers use the highest that both know. */
+  /** The inclusive range of message versions that the strategy supports. Two peers use the highest version they share. */
   readonly wireVersions: { readonly min: number; readonly max: number };
   /**
-   * Names what its messages and what it serves mean. Part of the GroupId: members with different signatures never
-   * bond. Batch sizes, timeouts and preferences are nobody's identity and do not belong in it.
+   * Identifies the meaning of the strategy's messages and of the state it serves. It is part of the GroupId, so nodes with different
+   * signatures never bond. Do not include batch sizes, timeouts or preferences.
    */
   readonly signature: string;
   /**
-   * The codec of its messages in that version, one of `wireVersions`. Called once for each version. Decoding runs on
-   * bytes from peers, and throws on anything it did not encode.
+   * Returns the message codec for one of the `wireVersions`. Called once per version. The codec decodes bytes from peers, so it must throw
+   * on anything it could not have encoded.
    */
   messages(version: number): Codec<Message>;
 
   /**
-   * Called exactly once in the life of each node's process, when it is a member of the group, in whatever role. What it
-   * throws stops the node: it would not serve as its group expects.
+   * Creates the provider. Called exactly once per process on each node, when the node is a member of the group in any role. An error stops
+   * the node, because it could not serve its peers as the group expects.
    */
   createProvider(context: SyncContext<Machine, Message>): StateSyncProvider<Machine, Message>;
 
   /**
-   * Called each time this node is found to lack committed entries beyond what its leader keeps at hand; and again,
-   * after a pause, for as long as that is so and every strategy has failed.
+   * Creates a session. Called whenever this node lacks committed entries older than those its leader keeps at hand. If every strategy
+   * fails, it is called again after a pause for as long as the gap remains. It is never called while this node has another session for the
+   * group. An error counts as a failed session.
    *
-   * @param position a committed cursor that the session has to reach at least; never beyond `leaderCommit`.
-   * @param leaderCommit the highest index that may be taken from peers now; it rises, see `context.ceiling`.
-   * @param entries what the leader sent, beginning right after `position`. The runtime keeps them and appends them
-   * itself when the session is done: they are shown for information.
-   *
-   * Never while another session of the group lives on this node. What it throws is taken as `failed`.
+   * @param position the committed cursor that the session must at least reach. It is never beyond `leaderCommit`.
+   * @param leaderCommit the highest index that may be fetched from peers now. `context.ceiling` follows it as it rises.
+   * @param entries the entries that the leader sent, starting right after `position`. They are for information only: the runtime buffers
+   *   them and appends them when the session is done.
    */
   createSession(
     context: SyncSessionContext<Machine, Message>,
@@ -68,9 +68,9 @@ export interface StateSync<Machine extends AnyStateMachine, Message> {
   ): StateSyncSession<Machine, Message>;
 }
 
-/** The seed's name for {@link SyncProvider}. */
+/** An alias of {@link SyncProvider}, under the name that mosaik's state sync contract uses. */
 export type StateSyncProvider<Machine extends AnyStateMachine, Message> = SyncProvider<Machine, Message>;
-/** The seed's name for {@link SyncSession}. */
+/** An alias of {@link SyncSession}, under the name that mosaik's state sync contract uses. */
 export type StateSyncSession<Machine extends AnyStateMachine, Message> = SyncSession<Machine, Message>;
 
 /** Why a session gave up. Code `CANNOT_SYNC`; the runtime then tries the group's next strategy. */

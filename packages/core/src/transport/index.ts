@@ -1,4 +1,4 @@
-/** The handshake, and bonds on links. For authors of transports. */
+/** The handshake, and bond management on top of links. For authors of transports. */
 export { type BondLimits, DEFAULT_BOND_LIMITS } from './bonding/limits.ts';
 export type { Connect, Link, LinkEvents } from './bonding/link.ts';
 export { Switchboard, type SwitchboardParts } from './bonding/switchboard.ts';

@@ -2,11 +2,11 @@ import { brand } from '../errors/brand.ts';
 import { SmaltiError } from '../errors/smalti-error.ts';
 import type { Refusal } from './transport.ts';
 
-/** How a refusal is told. */
+/** How a refusal is reported. */
 export interface RefusalManner {
-  /** True if nothing is wrong: oneself was dialled, or the bond exists on another link. No event, no warning. */
+  /** True if the refusal is harmless: the node dialled itself, or the bond exists on another link. It causes no event or warning. */
   readonly quiet?: boolean;
-  /** What the other side is told instead of the detail, where the detail names what strangers need not know. */
+  /** The text to send to the peer instead of the detail, if the detail reveals what an unauthenticated peer should not see. */
   readonly told?: string;
 }
 
@@ -18,9 +18,9 @@ export class BondRefused extends SmaltiError {
 
   override readonly name = 'BondRefused';
   declare readonly code: Refusal['code'];
-  /** True if nothing is wrong: see {@link RefusalManner}. */
+  /** True if the refusal is harmless: see {@link RefusalManner}. */
   readonly quiet: boolean;
-  /** What the other side is told. */
+  /** The text that is sent to the peer. */
   readonly told: string;
 
   constructor(code: Refusal['code'], detail: string, manner: RefusalManner = {}) {

@@ -2,30 +2,30 @@ import type { ErrorCode } from '../errors/smalti-error.ts';
 import type { PluginDescriptor } from '../plugin/descriptor.ts';
 import type { BootNonce, ClusterId, GroupId, Incarnation, NetworkId, PeerId } from '../vocabulary/ids.ts';
 
-/** Which lane of a link: `control` for consensus, `bulk` for sync alone, so that a transfer never delays a heartbeat. */
+/** A lane of a link: `control` for consensus, or `bulk` for state sync only, so that a transfer never delays a heartbeat. */
 export type Lane = 'control' | 'bulk';
 
-/** Who a node is, as it says in the handshake and proves with the group key. */
+/** A node's identity, which it sends in the handshake and authenticates with the group key. */
 export interface PeerIdentity {
   readonly id: PeerId;
   readonly incarnation: Incarnation;
   readonly boot: BootNonce;
-  /** The cluster it belongs to, or null while it is blank. */
+  /** The node's cluster, or null while it is uninitialized. */
   readonly cluster: ClusterId | null;
-  /** True if it was started to bootstrap and is not born yet. */
+  /** True if the node was started to bootstrap a cluster and has no genesis entry yet. */
   readonly bootstrapping: boolean;
-  /** Where it says it can be dialled; empty if nowhere. */
+  /** The advertised address, or empty if the node cannot be dialled. */
   readonly address: string;
   /** The group protocol versions it speaks, inclusive. */
   readonly protocol: { readonly min: number; readonly max: number };
 }
 
-/** What a group needs to be bonded, asked anew at each handshake, because birth and key rotation change it. */
+/** A group's credentials. The transport reads them at each handshake, because bootstrap and key rotation change them. */
 export interface BondCredentials {
   readonly network: NetworkId;
   /**
-   * The ids under which this node knows the group: first the one it has, then the ones it would derive from its
-   * other accepted keys. An acceptor that is born answers with its first; a blank node takes the acceptor's.
+   * Returns the ids under which this node knows the group: its current id first, then those derived from its other accepted keys. An
+   * initialized acceptor answers with its first id, and an uninitialized node adopts the acceptor's.
    */
   groups(): readonly GroupId[];
   /** Accepted keys, 16 bytes or longer each, at most 8, the preferred one first. */
@@ -33,7 +33,7 @@ export interface BondCredentials {
   local(): PeerIdentity;
 }
 
-/** Why a bond was refused. Each has a meaning for an operator; `detail` says what to do. */
+/** The reason why a bond was refused or has ended. `detail` is for the operator, and says what to do. */
 export interface Refusal {
   readonly code: Extract<
     ErrorCode,
@@ -52,79 +52,77 @@ export interface Refusal {
     | 'DEPARTED'
   >;
   readonly detail: string;
-  /** The address that was dialled, or the socket's. */
+  /** The dialled address, or the remote address of the socket. */
   readonly address: string;
-  /** Who it claimed to be, if it came that far. Not proven. */
+  /** The id that the peer claimed, if the handshake got that far. It is not authenticated. */
   readonly claimed: PeerId | null;
 }
 
 /**
- * Tells the other side of a bond again and again that nothing has changed, in one frame with all other bonds between the
- * two nodes. It takes two: the one side beats, the other confirms. What a pulse means is theirs to agree on, by
- * messages on the bond's control lane, with which pulses and their answers are in order.
+ * Coalesced heartbeats for an idle bond. One periodic frame, the pulse, signals "nothing has changed" for all such bonds between two nodes.
+ * One side beats and the other confirms. They agree on what a pulse means through messages on the bond's control lane, which are ordered
+ * with pulses and their answers.
  *
- * Both sides do so until a time, and have to renew it: so that no group passes for alive because its process is.
+ * Beating and confirming both expire unless they are renewed, so a group never looks alive just because its process is.
  */
 export interface BondPulse {
-  /** From now on pulses name this bond, about every so many milliseconds, until that time of the clock. */
+  /** Lists this bond in outgoing pulses, about every `everyMs`, until `untilMs` on the monotonic clock. */
   beat(everyMs: number, untilMs: number): void;
-  /** Pulses name this bond no more. */
+  /** Stops listing this bond in outgoing pulses. */
   still(): void;
-  /** Pulses of the other side that name this bond are heard, and confirmed to it, until that time of the clock. */
+  /** Accepts and confirms the peer's pulses for this bond until `untilMs` on the monotonic clock. */
   confirm(untilMs: number): void;
-  /** They are objected to. */
+  /** Stops confirming the peer's pulses for this bond, so that the peer gets an objection. */
   object(): void;
-  /** When the last pulse of the other side came that named this bond and was confirmed; else minus infinity. */
+  /** When this side last confirmed a pulse of the peer for this bond, or minus infinity. */
   readonly heardAt: number;
-  /** When the other side last confirmed a pulse of ours that named this bond; else minus infinity. */
+  /** When the peer last confirmed one of this side's pulses for this bond, or minus infinity. */
   readonly answeredAt: number;
 }
 
 /**
- * One group's authenticated channel to one other node. Messages of one lane arrive whole, unchanged, at most once and
- * in order, until the bond ends, but for those with a topic; nothing is promised between lanes.
+ * One group's authenticated channel to another node. Within a lane, messages arrive whole, unchanged, at most once and in order until the
+ * bond ends. Messages with a topic are exempt from the ordering, and there is none between lanes.
  */
 export interface Bond {
-  /** Who is there, proven. */
+  /** The authenticated peer. */
   readonly peer: PeerIdentity;
   /** The group that both sides agreed on. */
   readonly group: GroupId;
   /** The group protocol version to speak: the highest that both know. */
   readonly protocol: number;
   /**
-   * Sends, if there is room. False means that the lane's bound was reached or the bond has ended, and that the
-   * message was dropped: consensus copes, bulk senders wait for `writable`. Never throws, never calls back within.
-   * The bytes must not change afterwards.
+   * Queues a message. Returns false, and drops the message, if the lane's queue is full or the bond has ended. Consensus tolerates that,
+   * and bulk senders wait for `writable`. It never throws or emits an event synchronously. The caller must not modify the bytes afterwards.
    *
-   * @param topic a message that says all that an older one of the same topic did, which need not be sent any more if it still
-   *   waits in that lane. A message with a topic may be overtaken by later ones. A transport may pass over it: then every
-   *   message is sent, in order.
+   * @param topic marks a message that supersedes earlier ones with the same topic, which may be dropped if they are still queued in the
+   *   lane. Later messages may overtake it. A transport may ignore the topic and send every message in order.
    */
   send(lane: Lane, bytes: Uint8Array, topic?: string): boolean;
-  /** Bytes that wait in that lane. */
+  /** Returns the bytes queued in the lane. */
   queued(lane: Lane): number;
-  /** Where the transport can tell of many bonds at once. */
+  /** Present if the transport supports coalesced heartbeats. */
   readonly pulse?: BondPulse | undefined;
-  /** Ends the bond. The other side is told why, if it still listens. */
+  /** Ends the bond, and sends the reason to the peer if it is still reachable. */
   close(reason: Refusal['code'], detail: string): void;
 }
 
-/** What a group hears of its bonds. Calls never overlap and never come within a call to the transport. */
+/** The events of a group's bonds. The transport emits them one at a time, and never from inside a call to the transport. */
 export interface BondEvents {
-  /** A bond exists. There is at most one with the same (id, incarnation) at a time. */
+  /** A bond was established. There is at most one per (id, incarnation) at a time. */
   bonded(bond: Bond): void;
-  /** A whole message came. The bytes belong to the receiver. */
+  /** A whole message has arrived. The receiver owns the bytes. */
   message(bond: Bond, lane: Lane, bytes: Uint8Array): void;
-  /** A lane that had refused a message has room again. */
+  /** A lane that rejected a message has capacity again. */
   writable(bond: Bond, lane: Lane): void;
-  /** The other side objected to a pulse that named this bond, which beats no more. */
+  /** The peer objected to a pulse for this bond. Pulses no longer list the bond. */
   objected?(bond: Bond): void;
   /**
-   * A bond ended, after its last message. `ALREADY_BONDED` says that another process with this node's identity is bonded
-   * there and lives: this one runs with a copy of its data directory, and may take part in nothing.
+   * A bond has ended, after its last message. `ALREADY_BONDED` means that the peer is bonded with another live process that has this node's
+   * identity. This node then runs on a copied data directory, and must not take part in the group.
    */
   unbonded(bond: Bond, reason: Refusal): void;
-  /** A bond did not come to be. For logs and status; the transport goes on trying where it dials. */
+  /** A connection or handshake failed. This is for logs and status only: the transport keeps redialling. */
   refused(refusal: Refusal): void;
 }
 
@@ -132,42 +130,45 @@ export interface BondEvents {
 export interface TransportGroup {
   readonly bonds: readonly Bond[];
   /**
-   * Keeps a bond to whoever is at that address, dialling again with back-off and jitter whenever there is none.
-   * Dialling oneself, or a node that is bonded already, is noticed and ends quietly. Idempotent.
+   * Maintains a bond with the node at that address, redialling with backoff and jitter whenever there is none. An address that leads to
+   * this node, or to a peer that is already bonded, is detected and causes no error. Idempotent.
    *
-   * @param options `mayBeAbsent`: the node there comes and goes, so failing to reach it deserves no warning.
+   * @param options set `mayBeAbsent` if the node comes and goes, so that failing to reach it logs no warning.
    */
   dial(address: string, options?: { readonly mayBeAbsent?: boolean }): void;
   /** Stops dialling that address. A bond that exists stays. */
   undial(address: string): void;
-  /** Departs politely from every peer and stops. No event comes after it. */
+  /** Notifies every peer of the departure and stops. No events follow. */
   close(): void;
 }
 
 /**
- * Carries messages between nodes. A link is what two nodes share; a bond is one group's channel on it, with its own
- * proof of the group's key. Nothing of a peer is believed before its proof, and what it can cost before that is
- * bounded in bytes, time and sockets.
+ * Carries messages between nodes. A link is the connection that two nodes share. A bond is one group's channel on a link, authenticated
+ * separately with that group's key. A transport must trust nothing from an unauthenticated peer, and must bound the bytes, time and sockets
+ * that such a peer can consume.
  */
 export interface Transport {
   readonly descriptor: PluginDescriptor;
-  /** Where others can dial this node; empty if it does not listen, and as long as it does not know. It may change. */
+  /** The address at which peers can dial this node. It is empty if the node does not listen or does not know it yet, and may change. */
   readonly address: string;
-  /** False if that is no place of its own, whoever dials it, as `0.0.0.0:9001`: no member is listed there. Default: true for all. */
+  /**
+   * Returns false if the address does not identify one host, like the wildcard `0.0.0.0:9001`. No member is listed at such an address. By
+   * default every address is accepted.
+   */
   isPlace?(address: string): boolean;
   /**
-   * True if others do not find this node at `listed`, where they have it, but at `address`: then it has the list of the members
-   * put right. Default: false, so that it stays where the list has it until somebody says otherwise.
+   * Returns true if this node is reachable at `address` and not at `listed`, its address in the configuration. The node then has the
+   * configuration corrected. Default: false, so the listed address stays until it is changed explicitly.
    */
   hasMovedFrom?(listed: string): boolean;
   /**
-   * The longest time until somebody who keeps dialling `address` has reached this node, in milliseconds from when it
-   * listens: a node that finds its directory empty listens for so long before it founds a cluster. Default 8,000.
+   * The longest time, in milliseconds from when this node starts listening, until a peer that keeps dialling `address` reaches it. A node
+   * with an empty directory waits this long before it bootstraps a cluster. Default: 8,000.
    */
   readonly reachedWithinMs?: number;
   /** The largest message that a bond carries, in bytes. */
   readonly maxMessageBytes: number;
-  /** Attaches a group. Called once for each. @throws RangeError if its keys or ids are not as they must be. */
+  /** Attaches a group. Called once per group. @throws RangeError if its keys or ids are invalid. */
   attach(credentials: BondCredentials, events: BondEvents): TransportGroup;
   /** Ends all bonds and links, and stops listening. */
   close(): Promise<void>;

@@ -4,7 +4,7 @@ export type Index = number & { readonly __brand: 'Index' };
 /** A Raft term (Raft §5.1). Term 0 is the term of "no entry" and of a node that has never voted. */
 export type Term = number & { readonly __brand: 'Term' };
 
-/** The name of one entry: within a cluster, index and term together name exactly one entry (Raft §5.3). */
+/** Identifies one entry: within a cluster, index and term together are unique (Raft §5.3). */
 export interface Cursor {
   readonly term: Term;
   readonly index: Index;
@@ -14,9 +14,9 @@ export interface Cursor {
 export const ORIGIN: Cursor = Object.freeze({ term: 0 as Term, index: 0 as Index });
 
 /**
- * Makes an index of a number.
+ * Converts a number to an index.
  *
- * @throws RangeError if the value is not a safe integer of at least 0.
+ * @throws RangeError if the value is not a non-negative safe integer.
  */
 export function toIndex(value: number): Index {
   if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`not a log index: ${value}`);
@@ -24,16 +24,16 @@ export function toIndex(value: number): Index {
 }
 
 /**
- * Makes a term of a number.
+ * Converts a number to a term.
  *
- * @throws RangeError if the value is not a safe integer of at least 0.
+ * @throws RangeError if the value is not a non-negative safe integer.
  */
 export function toTerm(value: number): Term {
   if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`not a term: ${value}`);
   return value as Term;
 }
 
-/** Makes a cursor of two numbers; both are checked. */
+/** Creates a cursor. @throws RangeError unless both numbers are non-negative safe integers. */
 export function cursor(term: number, index: number): Cursor {
   return { term: toTerm(term), index: toIndex(index) };
 }
@@ -43,7 +43,7 @@ export function sameCursor(a: Cursor, b: Cursor): boolean {
   return a.index === b.index && a.term === b.term;
 }
 
-/** The index `by` entries later (or earlier). The caller knows that the result is not below 0. */
+/** Returns `index + by`. The caller must ensure that the result is not negative. */
 export function offset(index: Index, by: number): Index {
   return (index + by) as Index;
 }

@@ -4,23 +4,22 @@ export type PeerId = string & { readonly __brand: 'PeerId' };
 /** The name of a network: nodes of different networks never bond. 1 to 64 characters, as a {@link PeerId}. */
 export type NetworkId = string & { readonly __brand: 'NetworkId' };
 
-/** What a group is: 64 hex digits, derived at birth (see `deriveGroupId`) and kept in entry 1. */
+/** The id of a group: 64 hex digits, derived at bootstrap (see `deriveGroupId`) and stored in entry 1. */
 export type GroupId = string & { readonly __brand: 'GroupId' };
 
-/** A random name, minted when a group is born: 32 hex digits. Two births never share it. */
+/** A random id generated when a group is bootstrapped: 32 hex digits. Every bootstrap gets a different one. */
 export type ClusterId = string & { readonly __brand: 'ClusterId' };
 
 /**
- * A random name that each data directory mints once and never changes: 32 hex digits. Who counts is
- * (id, incarnation): a node that lost its disk comes back under its old id as a new incarnation, and is not
- * counted for what the old one promised.
+ * The random, permanent id of a data directory: 32 hex digits. Consensus identifies a member by (id, incarnation). A node that lost its
+ * disk returns under its old id as a new incarnation, and does not inherit the old one's votes and acknowledgements.
  */
 export type Incarnation = string & { readonly __brand: 'Incarnation' };
 
-/** A random name of one start of a process: 16 hex digits. It tells a restart from a reconnection. */
+/** A random id for one start of a process: 16 hex digits. It distinguishes a restart from a reconnection. */
 export type BootNonce = string & { readonly __brand: 'BootNonce' };
 
-/** (id, incarnation) in one word, `n1@0f…`: the name under which consensus counts a node. */
+/** A node id and incarnation as one string, e.g. `n1@0f…`. Consensus identifies members by this key. */
 export type MemberKey = string & { readonly __brand: 'MemberKey' };
 
 const NAME = /^[A-Za-z0-9._-]{1,64}$/;
@@ -69,7 +68,7 @@ export function toBootNonce(text: string): BootNonce {
   return checked(text, HEX16, 'a boot nonce', '16 hex digits') as BootNonce;
 }
 
-/** The name under which consensus counts this node. */
+/** Returns the key by which consensus identifies a node. */
 export function memberKey(id: PeerId, incarnation: Incarnation): MemberKey {
   return `${id}@${incarnation}` as MemberKey;
 }

@@ -2,23 +2,23 @@ import { type Cursor, type Entry, type PeerId, SmaltiError } from '@smalti/core'
 import type { Run } from '../run-assembler.ts';
 import { blame, type Episode, type SessionContext } from './episode.ts';
 
-/** Less than what the runtime takes at once: a disk that is slow must not make it refuse, or end the session. */
+/** These limits are below the runtime's, so that a slow disk causes backpressure rather than rejected appends or a failed session. */
 const MAX_PENDING = 256;
 const MAX_PENDING_BYTES = 32 * 1024 * 1024;
 
-/** Hands entries to the runtime, in order, as soon as they join what is there, and counts what became durable. */
+/** Appends entries in order as soon as they continue the log, and counts those that become durable. */
 export class Appender {
   readonly #episode: Episode;
-  /** Appends that were asked for and are not durable. */
+  /** The number of appends in flight. */
   pending = 0;
   #pendingBytes = 0;
-  /** Bytes of frames that became durable. They only grow. */
+  /** The total bytes of frames that became durable. It never decreases. */
   bytes = 0;
   /** Entries that became durable. */
   entries = 0;
-  /** How many of them came from whom. */
+  /** The number of durable entries from each peer. */
   readonly sources = new Map<PeerId, number>();
-  /** What ends the session, or null. */
+  /** The error that ends the session, or null. */
   failure: SmaltiError | null = null;
 
   constructor(episode: Episode) {
@@ -27,13 +27,13 @@ export class Appender {
 
   appendJoined(cx: SessionContext): void {
     const { runs, claims } = this.#episode;
-    // The runtime knows best where the log ends: a refusal takes it back, and others may have written.
+    // Resynchronize with `verified`: a rejected append moves it back, and other writers may have advanced it.
     if (runs.next !== cx.verified.index + 1) runs.moveTo(cx.verified.index + 1);
     let before: Cursor = cx.verified;
     for (let run = runs.peek(); run !== undefined && this.failure === null; run = runs.peek()) {
       const claim = claims.get(run.first);
       if (claim !== undefined && claim.prevTerm !== before.term) {
-        // Entries on both sides were checked against the leader's table: it is the claim that is wrong.
+        // The entries on both sides were checked against the leader's term table, so the peer's claim must be wrong.
         runs.discard();
         claims.delete(run.first);
         const reason = `it claims term ${claim.prevTerm} before entry ${run.first}, where ${before.term} is`;
@@ -88,7 +88,7 @@ export class Appender {
       this.failure = new SmaltiError('CANNOT_SYNC', message, { cause: error });
       return;
     }
-    // Fetched anew from where the log ends. The rest keeps this from going round in circles.
+    // The entries are refetched from the end of the log. Backing off from the peer prevents a tight retry loop.
     cx.logger.warn('the runtime refused entries', { peer: source, reason: error.message });
     this.#episode.peers.slow(source, cx.clock.now());
   }

@@ -4,75 +4,76 @@ import type { Request } from '../request-table.ts';
 import { Delays } from './delays.ts';
 import type { EntrySettings } from './entry-settings.ts';
 
-/** Entries are fetched so many times as fast as the group commits them, if that is more than the rate. */
+/** The fetch rate for entries is at least this multiple of the group's commit rate. */
 const AHEAD = 4;
-/** From a request to the next there is at least so many times the delay of its answer. */
+/** The interval between requests is at least this multiple of the last response's delay. */
 const PAUSE_FOR_DELAY = 4;
-/** Such pauses leave so much of the rate, and of entries so many times what is committed, or the end would never come. */
+/** Delays cannot lower the rate below this share of the limit, nor below this multiple of the commit rate, or catch-up might never end. */
 const LEAST_SHARE = 1 / 8;
 const LEAST_AHEAD = 2;
-/** So often the rate is doubled for what gets outdated, at most. */
+/** The maximum number of times that `hurry` doubles the rate. */
 const MOST_HURRIED = 10;
 const LEADER_EVERY = 8;
-/** So many commits make a group one at work. */
+/** After this many commits, the group counts as under sustained load. */
 const AT_WORK_ENTRIES = 8;
-/** So many are no work at all: that a member comes takes one or two, and is no reason to let it wait. */
+/** Up to this many commits do not count as load. Adding a member takes one or two, which is no reason to throttle that member. */
 const COMING_ENTRIES = 2;
-/** Bytes of one answer at a time while the group is at work: short enough to be no stall for whoever serves it. */
+/** The maximum response size while the group is busy, small enough not to stall the serving peer. */
 const BUSY_BATCH_BYTES = 64 * 1024;
 const LEAST_BATCH_BYTES = 8 * 1024;
-/** So much of a second's bytes is one answer, so that they come evenly. */
+/** One response carries this many milliseconds' worth of bytes, so that data arrives evenly. */
 const BATCH_MS = 16;
-/** It begins with a small part of the rate, and doubles it until the rate is reached. */
+/** Slow start: the rate begins at a small share of the limit, and doubles until it reaches the limit. */
 const FIRST_SHARE = 1 / 16;
 const MOST_FIRST_BYTES_PER_SECOND = 64 * 1024;
 const DOUBLED_EVERY_MS = 100;
-/** The time of a doubling for parts: a node that needs them has just been started as a rule, and still compiles its code. */
+/** The doubling interval for parts is longer: a node that needs parts has usually just started, and its JIT is still warming up. */
 const PARTS_DOUBLED_EVERY_MS = 250;
-/** The longest pause that the slow beginning makes, however many answers come at once. */
+/** The longest pause that slow start imposes, however many responses arrive at once. */
 const FIRST_PAUSE_MS = 400;
-/** Of an entry, before any was seen. */
+/** The assumed size of an entry until one has been received. */
 const TYPICAL_BYTES = 256;
 
 /**
- * Whoever serves entries also serves writes. While the group commits, entries are asked for at a bounded rate, a little
- * at a time; in a quiet group as fast as they come. It begins slowly: who comes back after a while has much else to do in
- * its first moments, with code that has not run for long, and a line that is slow must not be flooded before it is known.
- * The rate is lower while answers are delayed: then cores, disks or lines are full, and writes wait for them as well.
+ * Throttles catch-up to protect the latency of writes, which the same peers serve. While the group is committing, data is requested in
+ * small batches at a bounded rate. An idle group is not throttled.
+ *
+ * The rate starts low, because a returning node is busy and runs cold code at first, and a slow link must not be flooded before its speed
+ * is known. The rate also drops while responses are delayed: a delay shows that CPUs, disks or links are saturated, which slows writes too.
  */
 export class Courtesy {
   readonly #settings: EntrySettings;
   readonly #timing: SyncTiming;
   readonly #fetches: 'entries' | 'parts';
   readonly #countMs: number;
-  /** For so long nothing is committed before the group counts as quiet. */
+  /** The time without commits after which the group counts as idle. */
   #quietMs: number;
   readonly #pace = new Pace();
   readonly #delays = new Delays();
-  /** Until then nothing is asked for, since answers were delayed. */
+  /** Requests are paused until this time, because responses were delayed. */
   #pauseEnd = Number.NEGATIVE_INFINITY;
-  /** How often it was told to hurry. */
+  /** The number of calls to `hurry`. */
   #hurried = 0;
   #ceiling: number;
-  /** Entries that were committed since it began. */
+  /** The number of entries committed since the session began. */
   #seen = 0;
-  /** When the group was last seen at work. */
+  /** When the group was last seen committing. */
   #busyAt = Number.NEGATIVE_INFINITY;
-  /** Until then it counts as one at work: one that is has said so by its next heartbeat. */
+  /** The group is assumed to be busy until this time. A busy group shows itself by the next heartbeat. */
   readonly #knownAt: number;
-  /** When the first entries came, or null. */
+  /** When the first data arrived, or null. */
   #beganAt: number | null = null;
-  /** Entries a second that the group commits, about. */
+  /** The group's estimated commit rate, in entries per second. */
   #perSecond = 0;
   #countedAt: number;
   #counted = 0;
-  /** Bytes, of all and of the leader. */
+  /** The bytes requested from all peers, and from the leader. */
   #asked = 0;
   #askedOfLeader = 0;
   #bytes = 0;
   #entries = 0;
 
-  /** @param fetches what is asked for. The rate of parts does not go by what the group commits: see `hurry`. */
+  /** @param fetches the kind of data requested. The rate for parts does not follow the commit rate: see `hurry`. */
   constructor(
     settings: EntrySettings,
     ceiling: number,
@@ -90,13 +91,13 @@ export class Courtesy {
     this.#countedAt = now;
   }
 
-  /** Looks at what the leader has announced. Called at each poll. */
+  /** Updates the load estimate from the ceiling that the leader announced. Call it on each poll. */
   notice(ceiling: number, now: number): void {
     if (ceiling > this.#ceiling) {
       this.#seen += ceiling - this.#ceiling;
       if (this.#seen > COMING_ENTRIES) this.#busyAt = now;
-      // A group at work that stands still for a moment has a slow disk more often than a rest: fetching at full speed
-      // is the last thing that it needs then. What stands for an election timeout has nothing to do, or no leader.
+      // A short pause in a busy group usually means a slow disk, and fetching at full speed would make that worse. Only after an election
+      // timeout without commits is the group idle or leaderless.
       if (this.#seen >= AT_WORK_ENTRIES) this.#quietMs = Math.max(this.#countMs, this.#timing.electionMs);
       this.#counted += ceiling - this.#ceiling;
       this.#ceiling = ceiling;
@@ -109,8 +110,8 @@ export class Courtesy {
   }
 
   /**
-   * Whether the leader may be asked, where others could be. It serves the writes: while there are any, it gets every
-   * eighth batch, by its length, so that it is known to serve if the others fail.
+   * Returns true if the leader may be asked although other peers could serve. While the group is busy, the leader gets an eighth of the
+   * requested bytes: enough to know that it can serve if the others fail.
    */
   mayAskLeader(now: number): boolean {
     const { batchBytes, batchEntries } = this.#settings;
@@ -118,38 +119,38 @@ export class Courtesy {
     return !this.isBusy(now) || LEADER_EVERY * (this.#askedOfLeader + batch) <= this.#asked;
   }
 
-  /** So many entries were asked for, and so many bytes at most, of the leader or of another. */
+  /** Records a request for `entries` entries and at most `most` bytes. `leader` is true if it went to the leader. */
   asked(entries: number, most: number, leader: boolean): void {
     const bytes = Math.min(most, entries * this.#each);
     this.#asked += bytes;
     if (leader) this.#askedOfLeader += bytes;
   }
 
-  /** Entries have come. */
+  /** Charges received data against the rate limit. */
   received(entries: number, bytes: number, now: number): void {
     this.#entries += entries;
     this.#bytes += bytes;
     this.#beganAt ??= now;
     if (!this.isBusy(now) || bytes === 0) return;
     const slow = bytes / this.#bytesPerSecond(now);
-    // A single entry can be longer than a second's bytes at the beginning: it is no reason to wait for long.
+    // During slow start one entry can exceed a second's budget, which must not cause a long pause.
     const pauseMs = Math.max(0, FIRST_PAUSE_MS - this.#pace.waitMs(now));
     const most = bytes / this.#fullBytesPerSecond + pauseMs / 1000;
     this.#pace.spend(bytes, bytes / Math.min(slow, most), now);
   }
 
-  /** A request was answered with so many bytes. If the answer was delayed, the next request waits. */
+  /** Records a response of `bytes`. If it was delayed, the next request is postponed. */
   answered({ peer, sentAt }: Pick<Request, 'peer' | 'sentAt'>, bytes: number, now: number): void {
     if (bytes === 0) return;
     const delayMs = this.#delays.note(peer, bytes, now - sentAt);
     if (!this.isBusy(now) || this.#hurried > 0) return;
     const pauseMs = Math.min(PAUSE_FOR_DELAY * delayMs, (bytes * 1000) / this.#leastBytesPerSecond);
-    // The pause counts from the request, or a long line would leave less than the least rate.
+    // Measure the pause from the request, or a high-latency link would push the rate below its minimum.
     const end = Math.max(this.#pauseEnd, sentAt) + pauseMs;
     this.#pauseEnd = Math.min(end, now + this.#timing.heartbeatMs);
   }
 
-  /** Doubles the rate, and ends the pauses after delayed answers: for a checkpoint that is about to be outdated. */
+  /** Doubles the rate and disables the pauses after delayed responses. Call it when the checkpoint being fetched is about to expire. */
   hurry(): void {
     this.#hurried = Math.min(this.#hurried + 1, MOST_HURRIED);
   }
@@ -158,12 +159,12 @@ export class Courtesy {
     return this.#settings.busyBytesPerSecond > 0 && now < this.#quietAt;
   }
 
-  /** Milliseconds until more may be asked for. */
+  /** Returns the milliseconds until the next request is allowed. */
   waitMs(now: number): number {
     return this.isBusy(now) ? Math.max(this.#pace.waitMs(now), this.#pauseEnd - now) : 0;
   }
 
-  /** Milliseconds until more may be asked for if nothing more is committed: a quiet group ends a pause. */
+  /** Like `waitMs`, but assumes that nothing more is committed, so the pause ends when the group becomes idle. */
   leastWaitMs(now: number): number {
     return Math.min(this.waitMs(now), Math.max(0, this.#quietAt - now));
   }
@@ -177,7 +178,7 @@ export class Courtesy {
     return this.isBusy(now) ? Math.min(batchBytes, this.#busyBatchBytes(now)) : batchBytes;
   }
 
-  /** As many entries as an answer of those bytes is likely to have. */
+  /** Returns the number of entries to request, estimated to fill `batchBytes`. */
   batchEntries(now: number): number {
     const { batchEntries } = this.#settings;
     return this.isBusy(now)
@@ -185,12 +186,12 @@ export class Courtesy {
       : batchEntries;
   }
 
-  /** From then on the group counts as quiet, unless it commits. */
+  /** The time at which the group counts as idle, unless it commits again. */
   get #quietAt(): number {
     return Math.max(this.#knownAt, this.#busyAt + this.#quietMs);
   }
 
-  /** Bytes of an entry, about. */
+  /** The average size of an entry, in bytes. */
   get #each(): number {
     return this.#entries === 0 ? TYPICAL_BYTES : Math.max(1, this.#bytes / this.#entries);
   }
@@ -216,7 +217,7 @@ export class Courtesy {
     return Math.max(LEAST_SHARE * this.#settings.busyBytesPerSecond, LEAST_AHEAD * this.#growth);
   }
 
-  /** Bytes a second by which the entries that are to be fetched become more, about. */
+  /** The estimated bytes per second by which the backlog of entries grows. */
   get #growth(): number {
     return this.#fetches === 'entries' ? this.#perSecond * this.#each : 0;
   }

@@ -1,11 +1,11 @@
 import type { PeerId } from '@smalti/core';
 
-/** Tells by how much answers are delayed: how much longer one took than the quickest of that peer and about that length. */
+/** Measures the delay of responses: how much longer each took than the fastest one of similar size from the same peer. */
 export class Delays {
-  /** Milliseconds, by peer and by the power of two of the bytes. */
+  /** The fastest response times in milliseconds, by peer and by the base-2 logarithm of the size. */
   readonly #quickest = new Map<PeerId, Map<number, number>>();
 
-  /** Notes an answer, and gives its delay in milliseconds. */
+  /** Records a response, and returns its delay in milliseconds. */
   note(peer: PeerId, bytes: number, tookMs: number): number {
     const byLength = this.#quickest.get(peer) ?? new Map<number, number>();
     const length = Math.ceil(Math.log2(bytes));

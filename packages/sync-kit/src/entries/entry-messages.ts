@@ -5,16 +5,16 @@ import { smalti } from '../generated/messages.js';
 const { EntryMessage: Schema } = smalti.entries.v1;
 const encoded = reusedWriter(() => protobuf.Writer.create());
 
-/** Bytes of an encoded message around its frames, at most. */
+/** The maximum encoding overhead of a message around its frames, in bytes. */
 export const RUN_OVERHEAD_BYTES = 64;
 
-/** Asks for what a peer has. The nonce names the session: 1 to 2^53 - 1, drawn at random. */
+/** Asks which entries a peer has. The nonce identifies the session, and is a random number from 1 to 2^53 - 1. */
 export interface EntryAsk {
   readonly type: 'ask';
   readonly nonce: number;
 }
 
-/** What can be read there now, committed, inclusive; nothing if `last` is `first - 1`. */
+/** The inclusive range of committed entries that a peer can serve now. It is empty if `last` is `first - 1`. */
 export interface EntryRange {
   readonly type: 'available';
   readonly nonce: number;
@@ -22,7 +22,7 @@ export interface EntryRange {
   readonly last: number;
 }
 
-/** Asks for entries, inclusive: as many from `first` on as fit in `maxBytes` of frames, and at least one. */
+/** Requests an inclusive range. The response holds as many entries from `first` on as fit in `maxBytes`, and at least one. */
 export interface EntryFetch {
   readonly type: 'fetch';
   readonly nonce: number;
@@ -32,18 +32,18 @@ export interface EntryFetch {
   readonly maxBytes: number;
 }
 
-/** Entries from `first` on, after one of term `prevTerm`. */
+/** A response with consecutive entries from `first` on. `prevTerm` is the term of the entry before them. */
 export interface EntryRun {
   readonly type: 'run';
   readonly nonce: number;
   readonly id: number;
   readonly first: number;
   readonly prevTerm: number;
-  /** One after the other, as they are on disk. */
+  /** The concatenated frames, in their stored encoding. */
   readonly frames: Uint8Array;
 }
 
-/** In place of a run: what can be read there now, as in {@link EntryRange}. */
+/** The response if the peer cannot serve a request. It gives the available range, as {@link EntryRange} does. */
 export interface EntryRefusal {
   readonly type: 'unavailable';
   readonly nonce: number;
@@ -52,10 +52,10 @@ export interface EntryRefusal {
   readonly last: number;
 }
 
-/** What an {@link EntrySession} and an {@link EntryServer} say to each other. */
+/** The messages between an {@link EntrySession} and an {@link EntryServer}. */
 export type EntryMessage = EntryAsk | EntryRange | EntryFetch | EntryRun | EntryRefusal;
 
-/** Version 1 of the bytes of messages about entries. Frames that were decoded are views. */
+/** The codec for wire version 1 of entry messages. Decoded frames are views into the input. */
 export const entryCodec: Codec<EntryMessage> = {
   encode: (message) => encoded((writer) => Schema.encode({ [message.type]: message }, writer)),
   decode(bytes) {
@@ -69,7 +69,7 @@ export const entryCodec: Codec<EntryMessage> = {
   },
 };
 
-/** A message that was decoded has every field: those that were not sent have their zero values. */
+/** A decoded message has every field. Fields that were not sent have their zero values. */
 type Decoded<T> = { readonly [K in keyof T]-?: NonNullable<T[K]> };
 
 function present<T extends object>(value: T | null | undefined): Decoded<T> {

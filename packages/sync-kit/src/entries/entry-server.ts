@@ -17,11 +17,11 @@ import type { EntrySettings } from './entry-settings.ts';
 
 type Context = SyncProviderContext<AnyStateMachine, EntryMessage>;
 
-/** The most requests of one peer that wait. More are refused at once. */
+/** The maximum number of queued requests per peer. Further requests are rejected immediately. */
 const MAX_QUEUED = 16;
-/** The most runs of one peer that are read, or wait to be sent. */
+/** The maximum number of responses per peer that are being read or waiting to be sent. */
 const MAX_OPEN = 2;
-/** The most reads of the log under way, those for peers that have gone since included: an owner may have more. */
+/** The maximum number of log reads in flight, including those for disconnected peers. It is below the runtime's limit. */
 const MAX_READS = 24;
 
 interface Reply {
@@ -33,23 +33,23 @@ interface Reply {
 /** A peer that catches up. */
 interface Guest {
   nonce: number;
-  /** It asked what there is, and there was no room for the answer. */
+  /** True if the response to the peer's `ask` could not be sent yet. */
   owed: boolean;
   queue: EntryFetch[];
   reading: number;
-  /** Runs that there was no room to send. */
+  /** The responses that are waiting for send capacity. */
   kept: Reply[];
 }
 
 /**
- * Serves committed entries from the log, as they lie on disk. What it holds is bounded: requests by number, entries by
- * bytes. Peers are served in turn. It keeps nothing of its own, and lets nothing be pruned and nothing be kept.
+ * Serves committed entries from the log, in their stored encoding, to peers in round-robin order. Queued requests are bounded by number and
+ * buffered entries by bytes. It has no durable state, and no influence on log compaction.
  */
 export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> {
   readonly #settings: EntrySettings;
-  /** In the order in which they are served next. */
+  /** The peers, in round-robin order. */
   readonly #guests = new Map<PeerId, Guest>();
-  /** What is read and kept, in bytes; what is being read counts with its bound. */
+  /** The bytes of buffered responses. A read in flight counts with its maximum size. */
   #bytes = 0;
   #reads = 0;
   #closed = false;
@@ -66,7 +66,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
     }
     if (message.type !== 'fetch') return false;
     const guest = this.#guests.get(sender);
-    // Every session asks before it fetches: another nonce is an older session's, and nobody waits for the answer.
+    // Every session sends `ask` before `fetch`, so a different nonce belongs to a session that has ended.
     if (guest?.nonce !== message.nonce) return true;
     if (guest.queue.length < MAX_QUEUED) guest.queue.push(message);
     else cx.sendTo(sender, refusal(message, cx));
@@ -114,7 +114,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
     const { nonce } = guest;
     if (guest.owed) guest.owed = !cx.sendTo(peer, { type: 'available', nonce, ...rangeOf(cx) });
     for (let reply = guest.kept[0]; reply !== undefined; reply = guest.kept[0]) {
-      // Whoever waited so long has asked elsewhere, and others wait for the room.
+      // Drop a response that has been blocked for too long: the peer has asked elsewhere, and other peers need the memory.
       if (!cx.sendTo(peer, reply.message)) {
         if (cx.clock.now() - reply.since < 4 * cx.timing.electionMs) return;
         cx.logger.debug('a peer took no run for too long', { peer });
@@ -124,7 +124,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
     }
   }
 
-  /** One read for each peer in turn, as long as there is room. */
+  /** Starts one read per peer, round-robin, while the limits allow. */
   #startReads(cx: Context): void {
     for (let started = true; started; ) {
       started = false;
@@ -166,7 +166,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
       if (this.#guests.get(peer) !== guest || guest.nonce !== fetch.nonce) return;
       this.#keep(guest, answer(fetch, prevTerm, error, entries, cx), cx);
     });
-    // A read that is refused holds nothing.
+    // Count the read only now, so that a read that throws reserves nothing.
     this.#reads++;
     guest.reading++;
     this.#bytes += bytes;
@@ -203,7 +203,7 @@ function answer(
     cx.logger.warn('could not read entries for a peer', { first, last: fetch.last, error });
     return refusal(fetch, cx);
   }
-  // Only what is committed may leave, whatever became of the log while it was read.
+  // Send only committed entries, even if the log changed during the read.
   const sent = entries.filter(({ index }, i) => index === first + i && index <= cx.committed.index);
   const frames = joinFrames(sent);
   if (sent.length === 0) return refusal(fetch, cx);

@@ -18,27 +18,27 @@ import { blame, type Episode, missingIn, missingOf, newEpisode, type SessionCont
 import { Fetcher } from './fetcher.ts';
 import { takeAnswer } from './intake.ts';
 
-/** Entries whose size is looked at, and what is assumed of one where there are none. */
+/** The number of entries sampled to estimate their size, and the size assumed without a sample. */
 const SAMPLE = 64;
 const TYPICAL_BYTES = 256;
 
 /**
- * Fetches what is missing, from after `verified` up to the ceiling, from all peers that have it, and appends it in
- * order. What was verified stays verified whoever leads.
+ * Fetches the entries after `verified`, up to the ceiling, from all peers that have them, and appends them in order. Verified entries stay
+ * valid across leader changes.
  */
 export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> {
   readonly #episode: Episode;
   readonly #appender: Appender;
   readonly #rate = new RateMeter();
-  /** Since when there is something to fetch and nobody who could be asked, or null. */
+  /** Since when no request or append has been in flight, or null. */
   #idleSince: number | null = null;
-  /** Since when none of all who answer has what is wanted next, and some have pruned it; or null. */
+  /** Since when no responding peer has had the next entry while some have compacted it, or null. */
   #prunedSince: number | null = null;
-  /** Whether there are others who do not answer. */
+  /** True if some bonded peers are not responding. */
   #someSilent = false;
   #reported = '';
   #weighed = false;
-  /** The entries whose size is known: the last ones that are here, and those that the leader sends meanwhile. */
+  /** A sample of entry sizes, from the end of the local log and from the entries that the leader sends meanwhile. */
   readonly #sample = { count: 0, bytes: 0 };
 
   constructor(settings: EntrySettings, cx: SessionContext) {
@@ -51,12 +51,12 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   }
 
   unreadable(sender: PeerId, cx: SessionContext): void {
-    // Which request it answers is not known: all go elsewhere.
+    // The message could have answered any request, so reassign all of them.
     blame(this.#episode, sender, 'a message that cannot be read', cx);
     this.#episode.requests.giveUp(sender);
   }
 
-  /** A new member has no other entries to go by than these. */
+  /** Samples the size of the leader's entries. A new member has no others to estimate from. */
   buffer(_: Cursor, count: number, bytes: number): void {
     this.#sample.count += count;
     this.#sample.bytes += bytes;
@@ -80,7 +80,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     return end;
   }
 
-  /** By what is missing, and by the size of entries that are here or have come. */
+  /** Estimates the cost from the number of missing entries and the sampled entry size. */
   estimate(cx: SessionContext): SyncCost | null {
     if (cx.mustInstall) return { bytes: 0, impossible: 'the log alone cannot fill the gap' };
     const { peers, runs } = this.#episode;
@@ -104,7 +104,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     return cost;
   }
 
-  /** True if that peer says that it has what is wanted next. */
+  /** Returns true if the peer reports having the next entry. */
   #has(peer: PeerId): boolean {
     const { peers, runs } = this.#episode;
     const available = peers.available(peer);
@@ -112,8 +112,8 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   }
 
   /**
-   * True if nobody of them has what is wanted next, and it is too late to get it for those who lack it as well: two that
-   * are behind would wait for each other else.
+   * Returns true if none of these peers has the next entry and at least one has compacted it. Peers that are merely behind cannot get it
+   * either, and two lagging nodes would otherwise wait for each other.
    */
   #isPruned(answering: readonly PeerId[]): boolean {
     const { peers, runs } = this.#episode;
@@ -123,7 +123,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     );
   }
 
-  /** Finds out how long entries are, by the last ones that are here. */
+  /** Samples entry sizes from the end of the local log. */
   #weigh({ log }: SessionContext): void {
     const { available } = log;
     if (this.#weighed || available === null) return;
@@ -136,7 +136,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     });
   }
 
-  /** Asks who should be asked what they have. True if somebody will have to be asked again soon. */
+  /** Asks the peers that are due for their available range. Returns true if some missing entries are not on offer anywhere. */
   #ask(cx: SessionContext, now: number): boolean {
     const { nonce, peers } = this.#episode;
     const { heartbeatMs, electionMs } = cx.timing;
@@ -148,7 +148,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     return urgent;
   }
 
-  /** Notices since when nothing can be done. */
+  /** Tracks since when the session has been idle or stuck. */
   #notice(cx: SessionContext, now: number): void {
     const { peers, requests, runs } = this.#episode;
     const busy = this.#appender.pending > 0 || requests.live.length > 0;
@@ -169,7 +169,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     if (this.#appender.failure !== null) return { failed: this.#appender.failure };
     const { fetchTimeoutMs } = settings;
     const patience = Math.min(fetchTimeoutMs, 4 * electionMs);
-    // Where a checkpoint has to be installed anyway, nothing is gained by waiting for a leader that tells the terms.
+    // If a checkpoint must be installed anyway, there is no point in waiting for a leader to announce the terms.
     const isUntold = untold !== null && (cx.mustInstall || now - untold.since >= patience);
     const isThere = this.#appender.pending === 0 && cx.verified.index >= cx.position.index;
     if (isThere && !cx.mustInstall) {
@@ -177,7 +177,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
       const missing = cx.ceiling - cx.verified.index;
       const idle = untold !== null || (this.#idleSince !== null && now - this.#idleSince >= electionMs);
       if (missing <= 0 || idle || (missing < settings.batchEntries && !landing && this.#holdsNothing())) {
-        // While a state was repaired the log has gone on, and its end may not be on disk yet.
+        // Return `verified`, not the end of the log: the log may have grown during a state repair, and its end may not be durable.
         return { done: cx.verified };
       }
       return 'pending';
@@ -247,7 +247,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   #wake(cx: SessionContext, now: number, urgent: boolean): void {
     const { courtesy, peers, requests } = this.#episode;
     const { heartbeatMs, electionMs } = cx.timing;
-    // While something is awaited the look is a frequent one: who could not be asked a moment ago can be now.
+    // Poll more often while waiting, because a peer that was unavailable a moment ago may be available now.
     const soon = urgent || this.#someSilent || requests.live.length > 0;
     const usual = now + (soon ? heartbeatMs : electionMs);
     const pause = courtesy.waitMs(now);
@@ -257,7 +257,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   }
 }
 
-/** No entry is missing, and still the state is not what it is to be. */
+/** Returns the error for a node whose log is complete but whose state must be replaced. */
 function needsCheckpoint(): SmaltiError {
   const message = 'the log is whole, and the state is not: a strategy that fetches checkpoints is needed';
   return new SmaltiError('CANNOT_SYNC', message);

@@ -1,17 +1,17 @@
-/** How much and how patiently entries are fetched and served. Whoever lets users choose checks the ranges. */
+/** Limits and timeouts for fetching and serving entries. A strategy that exposes them as options must validate the ranges. */
 export interface EntrySettings {
-  /** The most entries of one request. At least 1. */
+  /** The maximum number of entries per request. At least 1. */
   readonly batchEntries: number;
-  /** The most bytes of entries in one answer, asked for or served, if there is more than one entry in it. */
+  /** The maximum bytes of entries per response, requested or served. A single entry may exceed it. */
   readonly batchBytes: number;
-  /** The most memory, in bytes, for entries that were verified and are not durable yet. At least 64 KiB. */
+  /** The memory limit in bytes for entries that are verified but not yet durable. At least 64 KiB. */
   readonly windowBytes: number;
-  /** How many requests one peer has in flight at once. At least 1. */
+  /** The maximum number of requests in flight per peer. At least 1. */
   readonly requestsPerPeer: number;
-  /** The longest that an answer is waited for, in milliseconds. */
+  /** The maximum wait for a response, in milliseconds. */
   readonly fetchTimeoutMs: number;
-  /** While the group commits, at most so many bytes of entries a second are fetched; 0 for no limit. */
+  /** The fetch rate limit while the group is committing, in bytes per second, or 0 for no limit. */
   readonly busyBytesPerSecond: number;
-  /** The most memory, in bytes, for entries that were read and not sent yet. */
+  /** The memory limit in bytes for entries read for peers but not yet sent. */
   readonly servedBytes: number;
 }

@@ -12,16 +12,16 @@ export type SessionContext = SyncSessionContext<AnyStateMachine, EntryMessage>;
 /** What an entry in memory costs besides its frame, in bytes. */
 export const ENTRY_OVERHEAD_BYTES = 256;
 
-/** What a peer said of the entry before a run, while that entry was not known. */
+/** The `prevTerm` that a peer sent with a run, kept until the preceding entry is available to check it. */
 export interface Claim {
   readonly peer: PeerId;
   readonly prevTerm: Term;
 }
 
-/** What the parts of one session share. Nothing in it is about who leads. */
+/** The state shared by the components of one session. None of it depends on which node is the leader. */
 export interface Episode {
   readonly settings: EntrySettings;
-  /** Names the session: answers to another are not taken. */
+  /** Identifies the session. Responses with another nonce are ignored. */
   readonly nonce: number;
   readonly peers: KnownPeers;
   readonly requests: RequestTable;
@@ -30,7 +30,7 @@ export interface Episode {
   readonly runs: RunAssembler<Entry>;
   /** By the index of the first entry of the run. */
   readonly claims: Map<number, Claim>;
-  /** Entries come whose terms no leader has told, and no others: since when, and when the last ones did; null if not. */
+  /** Set while responses contain only entries whose terms no leader has announced: when that began, and when it last happened. */
   untold: { readonly since: number; readonly at: number } | null;
 }
 
@@ -58,18 +58,18 @@ export function newEpisode(settings: EntrySettings, cx: SessionContext): Episode
   };
 }
 
-/** What is missing, up to the ceiling, of all that is held. */
+/** Returns the ranges up to the ceiling that are neither appended nor buffered. */
 export function missingOf({ runs }: Episode, cx: SessionContext): Span[] {
   return holesOf({ first: runs.next, last: cx.ceiling }, runs.spans);
 }
 
-/** What of a request's entries is still missing. */
+/** Returns the ranges of a request that are still missing. */
 export function missingIn({ runs }: Episode, { span }: Request): Span[] {
   const ahead = intersect(span, { first: runs.next, last: Number.MAX_SAFE_INTEGER });
   return ahead === null ? [] : holesOf(ahead, runs.spans);
 }
 
-/** A peer's answer was wrong: what it was asked goes to others, and after a few of them everything. */
+/** Logs an invalid response and backs off from the peer. After several, all its requests are reassigned. */
 export function blame({ peers, requests }: Episode, peer: PeerId, reason: string, cx: SessionContext): void {
   cx.logger.warn('a peer gave a wrong answer', { peer, reason });
   if (peers.wrong(peer, cx.clock.now())) requests.giveUp(peer);

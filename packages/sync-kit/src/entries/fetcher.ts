@@ -5,8 +5,8 @@ import { RUN_OVERHEAD_BYTES } from './entry-messages.ts';
 import { ENTRY_OVERHEAD_BYTES, type Episode, missingIn, type SessionContext } from './episode.ts';
 
 /**
- * Sends requests as long as there are entries to ask for, peers to ask and room for the answers: first again what is
- * answered too slowly, then what was not asked for, the lowest index first. Called at each poll.
+ * Sends requests while entries are missing, a peer can serve them, and the window has space for the responses. Each poll first hedges slow
+ * requests, then requests new ranges, lowest index first.
  */
 export class Fetcher {
   readonly #episode: Episode;
@@ -22,13 +22,13 @@ export class Fetcher {
     this.#cx = cx;
     this.#now = cx.clock.now();
     const { courtesy, peers } = episode;
-    // Whoever is the first to say what it has must not get all the work, and the leader none before the others.
+    // While ranges are still being reported, do not give all the work to the first peer that responded, or any to the leader.
     const early = peers.awaits(this.#now, cx.timing.heartbeatMs);
     this.#limit = early ? 1 : courtesy.requestsPerPeer(this.#now);
     if (early) this.#full.add(cx.leader());
   }
 
-  /** Asks a second peer for what the first has not answered in good time. Whoever is first wins. */
+  /** Hedges slow requests by sending them to a second peer. The first response wins. */
   hedge(): void {
     for (const request of this.#episode.requests.worthHedging(this.#now)) {
       const hole = missingIn(this.#episode, request)[0];
@@ -36,12 +36,12 @@ export class Fetcher {
     }
   }
 
-  /** Divides what is missing among the peers. */
+  /** Divides the missing entries among the peers. */
   plan(): void {
     const { courtesy, requests, runs, settings, untold } = this.#episode;
     if (courtesy.waitMs(this.#now) > 0) return;
     const { ceiling, position, timing } = this.#cx;
-    // The terms come with heartbeats, if at all.
+    // New terms can only arrive with a heartbeat, so wait for one.
     if (untold !== null && this.#now < untold.at + timing.heartbeatMs) return;
     const whole = { first: runs.next, last: ceiling };
     const asked = requests.live.map(({ span }) => span);
@@ -49,7 +49,7 @@ export class Fetcher {
     const missing = holes.reduce((sum, hole) => sum + lengthOf(hole), 0);
     const lastHeld = runs.spans.at(-1)?.first ?? 0;
     for (const hole of holes) {
-      // Less than a batch beyond the position is the leader's to send: a steady load would keep the session for ever.
+      // Leave less than a batch beyond the position to the leader, or a steady write load would keep the session alive forever.
       if (hole.first > position.index && missing < settings.batchEntries && hole.first > lastHeld) return;
       for (let first = hole.first; first <= hole.last; ) {
         const span = this.#ask({ first, last: hole.last });
@@ -59,10 +59,10 @@ export class Fetcher {
     }
   }
 
-  /** Asks somebody for a beginning of the hole, and says what was asked for. */
+  /** Requests a prefix of the missing range from some peer, and returns the span requested. */
   #ask(hole: Span, except?: ReadonlySet<PeerId>, hedgeOf: number | null = null): Span | 'no-room' | 'nobody' {
     const { courtesy, peers, requests } = this.#episode;
-    // What a peer owes is on its way, as nothing gets lost within a bond. It may have given up, so not for ever.
+    // Bonds lose no messages, so a late response is probably still coming. The peer may have dropped it, so the wait is limited.
     const owedSince = this.#now - 4 * this.#cx.timing.electionMs;
     const leader = this.#cx.leader();
     const able = peers
@@ -109,13 +109,13 @@ export class Fetcher {
     );
   }
 
-  /** What a peer owes counts as well, and one request at a time is always left to find out whether it is back. */
+  /** Counts late requests as load, but always leaves room for one request that tests whether the peer has recovered. */
   #loadOf(peer: PeerId): number {
     const { courtesy, requests } = this.#episode;
     return requests.inFlight(peer) + Math.min(requests.late(peer), courtesy.requestsPerPeer(this.#now) - 1);
   }
 
-  /** Answers find room together with all that is held; what comes next is let in when nothing else can make room. */
+  /** Returns true if the response would fit in the window. The next entries are also allowed when no append in flight can free space. */
   #hasRoom({ first, last }: Span, maxBytes: number): boolean {
     const { requests, runs, settings } = this.#episode;
     let bytes = runs.bytes + maxBytes + (last - first + 1) * ENTRY_OVERHEAD_BYTES;
@@ -124,7 +124,7 @@ export class Fetcher {
     return bytes <= settings.windowBytes || (first === runs.next && runs.takenBytes === 0);
   }
 
-  /** The next index at which another peer may have something. */
+  /** Returns the next index at which the set of peers that have the entry changes. */
   #nextBorder(index: number): number {
     const { peers } = this.#episode;
     let border = Number.POSITIVE_INFINITY;

@@ -13,7 +13,7 @@ import { holds } from '../span.ts';
 import type { EntryRange, EntryRefusal, EntryRun } from './entry-messages.ts';
 import { blame, type Episode, missingIn, type SessionContext } from './episode.ts';
 
-/** An answer of any kind to this session. Answers to others, and those that nobody waits for, change nothing. */
+/** Handles any response. Responses to other sessions or to unknown requests are ignored. */
 export function takeAnswer(
   episode: Episode,
   message: EntryRange | EntryRun | EntryRefusal,
@@ -38,7 +38,7 @@ export function takeAnswer(
     return;
   }
   episode.peers.corrects(sender, { first, last });
-  // It has the entries and does not give them: it is busy.
+  // The peer has the entries but did not send them, so it is overloaded.
   if (holds({ first, last }, request.span.first)) episode.peers.slow(sender, cx.clock.now());
 }
 
@@ -52,13 +52,13 @@ function takeRun(
   const { peers, runs, claims } = episode;
   const { peer } = request;
   if (missingIn(episode, request).length === 0) {
-    // Another peer was faster. What nobody needs is not looked at.
+    // Another peer was faster, so skip verification.
     peers.good(peer, inTime);
     return;
   }
   const entries = entriesOf(request, message, cx);
   if (entries === null) {
-    // Others would give the same: the leader's log begins after them. Whoever sent them has done nothing wrong.
+    // The peer is not at fault: the leader's log starts after these entries, and any peer would send the same ones.
     const now = cx.clock.now();
     episode.untold = { since: episode.untold?.since ?? now, at: now };
     peers.slow(peer, now);
@@ -87,7 +87,7 @@ function takeRun(
   peers.good(peer, inTime);
 }
 
-/** The entries of an answer, or what is wrong with it; null if nobody can tell so far. */
+/** Returns the verified entries of a response, a description of what is invalid, or null if they cannot be verified yet. */
 function entriesOf(
   request: Request,
   message: EntryRun,
@@ -110,8 +110,8 @@ function entriesOf(
 }
 
 /**
- * Entries as far as leaders have told their terms, or what is wrong with them; null if none is told. The table of a leader
- * may end in the midst of an answer, and the next one comes when this node has got there.
+ * Returns the entries whose terms a leader has announced, a description of what is invalid, or null if no term is known. The leader's term
+ * table may end in the middle of a response. The next table arrives when this node reaches that point.
  */
 function verified(frames: Uint8Array, cx: SessionContext): readonly Entry[] | string | null {
   try {
@@ -125,7 +125,7 @@ function verified(frames: Uint8Array, cx: SessionContext): readonly Entry[] | st
   }
 }
 
-/** The term of the entry before that index, as far as it was verified. */
+/** Returns the term of the entry before `first`, if that entry has been verified. */
 function termBefore({ runs }: Episode, first: Index, cx: SessionContext): Term | undefined {
   const before = offset(first, -1);
   if (before === cx.verified.index) return cx.verified.term;

@@ -4,15 +4,15 @@ import type { GroupId } from '../../vocabulary/ids.ts';
 import { bringsConfiguration, LogIndex } from '../log-index.ts';
 import type { HardState, LogExtent, StoreIdentity } from '../log-store.ts';
 
-/** One thing that happens to what a {@link LogMedium} keeps. */
+/** One change to the data in a {@link LogMedium}. */
 export type LogChange =
-  /** Whose medium it is: the first change there is, and the only one of its kind. */
+  /** Records the medium's owner. This is the very first change, and it occurs only once. */
   | { readonly kind: 'identity'; readonly identity: StoreIdentity }
-  /** Replaces the few kilobytes that the node keeps of itself. */
+  /** Replaces the node record, a few kilobytes. */
   | { readonly kind: 'record'; readonly bytes: Uint8Array }
   /**
-   * The group's log begins after `base` from now on: entries up to there, inclusive, are removed, if there are any.
-   * `configuration` was in force at the base, and is kept beside the entries. This is the first change of each group.
+   * Moves the start of the group's log to just after `base`, removing any entries up to and including it. `configuration` is the one in
+   * effect at the base, and must be stored beside the entries. This is the first change of each group.
    */
   | {
       readonly kind: 'base';
@@ -20,67 +20,68 @@ export type LogChange =
       readonly base: Cursor;
       readonly configuration: Entry | null;
     }
-  /** Adds entries, which follow those that are there. */
+  /** Appends entries that continue the log. */
   | { readonly kind: 'append'; readonly group: GroupId; readonly entries: readonly Entry[] }
   /** Removes the entries from that index on. */
   | { readonly kind: 'truncate'; readonly group: GroupId; readonly from: Index }
   /** Replaces the hard state. */
   | { readonly kind: 'hard-state'; readonly group: GroupId; readonly hardState: HardState };
 
-/** What is kept of a group's log besides its entries. */
+/** The stored state of a group's log, apart from its entries. */
 export interface LogHead {
   readonly group: GroupId;
   readonly base: Cursor;
-  /** As the last `base` gave it. */
+  /** The configuration of the last `base` change. */
   readonly configuration: Entry | null;
-  /** As the last `hard-state` gave it; `NO_HARD_STATE` if there was none. */
+  /** The value of the last `hard-state` change, or `NO_HARD_STATE` if there was none. */
   readonly hardState: HardState;
 }
 
-/** All that has to be in memory of a log whose entries are elsewhere. Plain data: it can come from another thread. */
+/** The in-memory metadata of a log whose entries are in a medium. It is plain data, so it can be sent between threads. */
 export interface LogOutline extends LogExtent<Entry> {
   readonly group: GroupId;
   readonly hardState: HardState;
-  /** Bytes of the frame of each entry. */
+  /** The frame size of each entry, in bytes. */
   readonly lengths: readonly number[];
 }
 
-/** What a medium keeps. */
+/** The contents of a medium, as returned by `load`. */
 export interface KeptLogs {
   readonly identity: StoreIdentity;
-  /** Empty if there never was one. */
+  /** The node record, or empty if none was ever written. */
   readonly record: Uint8Array;
   readonly logs: readonly LogOutline[];
 }
 
 /**
- * A database, or whatever else keeps logs durably: all that is left to do for a store that is made by `storeOver`. It
- * carries out changes, and gives entries back.
+ * A durable backend for logs, such as a database. It only commits changes and reads entries back: `storeOver` builds the rest of a
+ * `LogStore` on top of it. The store makes one call at a time, and waits for each promise to settle.
  *
- * Calls come one at a time: the next one after the promise of the one before has settled.
- *
- * Errors. A `DiskError` with code `full` refuses the changes: nothing of them may be there afterwards, and the store goes on.
- * Everything else is final. A `SmaltiError` is passed on as it is; an `InvariantError` or a `DecodeError` means damage.
+ * Errors:
+ * - A `DiskError` with code `full` rejects the changes. None of them may be stored, and the store keeps running.
+ * - Any other error is fatal. A `SmaltiError` is passed on unchanged. An `InvariantError` or `DecodeError` is reported as corruption.
  */
 export interface LogMedium {
-  /** Where it is, for messages: the path of its file, say. */
+  /** The location for messages, e.g. a file path. */
   readonly location: string;
-  /** Reads and verifies what is there; null if nothing was ever kept. The first call. */
+  /** Reads and verifies the stored data. Resolves to null if nothing was ever committed. This is the first call. */
   load(): Promise<KeptLogs | null>;
-  /** Carries out the changes in their order: they are durable when it resolves, and after a crash all are there or none. */
+  /** Applies the changes in order, atomically: after a crash, all or none are stored. They must be durable when the promise resolves. */
   commit(changes: readonly LogChange[]): Promise<void>;
-  /** Gives entries `first` to `last`, inclusive. All of them are there. */
+  /** Reads entries `first` to `last`, inclusive. The store requests only entries that exist. */
   read(group: GroupId, first: Index, last: Index): Promise<readonly Entry[]>;
-  /** Finds out whether so many bytes find room, and makes some if it can. Called while there was none, to find out when there is. */
+  /**
+   * Checks that `bytes` more would fit, freeing space if possible. Called while the medium is full, to find out when writing can resume.
+   */
   makeRoom(bytes: number): Promise<void>;
-  /** Lets go of everything, locks included. The last call, also after an error. */
+  /** Releases all resources, including locks. This is the last call, and it is also made after an error. */
   close(): Promise<void>;
 }
 
 /**
- * Makes the outline of a log, for `load`. The entries are all those after the base, in their order, and are not kept.
+ * Builds the outline of a log, for use in `load`. Pass all entries after the base, in order. They are not retained.
  *
- * @throws InvariantError if they do not follow each other: some are lost.
+ * @throws InvariantError if the entries are not consecutive, which means that some are lost.
  */
 export function outlineOf(
   { group, base, configuration, hardState }: LogHead,

@@ -4,8 +4,8 @@ import { SmaltiError } from '../../errors/smalti-error.ts';
 import { DiskError } from '../../ports/disk.ts';
 
 /**
- * What an error of a medium means to those who use its store: see `LogMedium`. `storeOver` asks; for a medium that lives in
- * another thread, where its errors do not get out as they are.
+ * Converts a medium's error to the store error described in `LogMedium`. `storeOver` does this itself. Call it directly in a medium that
+ * runs in another thread, where error classes do not survive the thread boundary.
  */
 export function storageErrorOf(error: unknown, location: string): SmaltiError {
   if (error instanceof SmaltiError) return error;
@@ -30,7 +30,7 @@ export function storageErrorOf(error: unknown, location: string): SmaltiError {
   return new SmaltiError('STORAGE_FAILED', text, { ...facts, outcome: 'unknown' });
 }
 
-/** The store or the log was closed. */
+/** Returns the error for a store or log that is closed. */
 export function closed(what: string): SmaltiError {
   return new SmaltiError('STORAGE_CLOSED', `${what} is closed`, { outcome: 'not-applied' });
 }

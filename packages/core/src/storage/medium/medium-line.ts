@@ -5,11 +5,11 @@ import type { StoreCallback } from '../log-store.ts';
 import type { LogChange, LogMedium } from './log-medium.ts';
 import { closed, storageErrorOf } from './medium-errors.ts';
 
-/** Something that was submitted: it has changed what is seen, and is not durable yet. */
+/** A submitted operation, which is already visible but not yet durable. */
 export interface Submitted {
-  /** None if it only has to complete after what was submitted before it. */
+  /** Empty if the operation only waits for earlier ones to complete. */
   readonly changes: readonly LogChange[];
-  /** Makes what is seen as it was before. Called if it is refused, after those that were submitted later. */
+  /** Rolls back the visible state if the operation fails. Later operations are rolled back first. */
   readonly undo?: () => void;
   readonly done: StoreCallback;
 }
@@ -19,18 +19,18 @@ interface Question {
   readonly done: StoreCallback<never>;
 }
 
-/** What came of a call to the medium. */
+/** The result of a call to the medium. */
 interface Answer<T> {
   readonly error: SmaltiError | null;
   readonly value: T;
 }
 
-/** Bytes of entries that are made durable at once, at most, unless one write has more. */
+/** The maximum bytes of entries in one commit, unless a single write is larger. */
 const BATCH_BYTES = 8 * 1024 * 1024;
 
 /**
- * The line in which changes and questions wait for a medium. What gathers while the medium works is its next batch: whoever
- * waits for the disk waits together with all others.
+ * The queue of changes and reads for a medium. It implements group commit: everything that arrives while the medium is busy forms the next
+ * batch.
  */
 export class MediumLine {
   readonly medium: LogMedium;
@@ -38,7 +38,7 @@ export class MediumLine {
   #changes: Submitted[] = [];
   #questions: Question[] = [];
   #working = false;
-  /** What everybody is told: the medium has failed, or was closed. It is not asked any more then. */
+  /** The error for all further calls once the medium has failed or been closed. The medium is not called after that. */
   #end: SmaltiError | null = null;
   #closing: Promise<void> | null = null;
 
@@ -52,13 +52,13 @@ export class MediumLine {
     this.#wake();
   }
 
-  /** Asks the medium something, before it gets any change that is submitted later or waits now. */
+  /** Queues a call to the medium, ahead of all changes that are still queued or submitted later. */
   ask<T>(ask: () => Promise<T>, done: StoreCallback<T>): void {
     this.#questions.push({ ask, done });
     this.#wake();
   }
 
-  /** Gives what the medium need not be asked for, in a later turn; unless it has failed. */
+  /** Calls `done` asynchronously with a value that needs no call to the medium, or with the error if the medium has failed. */
   answer<T>(value: T, done: StoreCallback<T>): void {
     this.tell(() => {
       if (this.#end === null) done(null, value);
@@ -66,16 +66,16 @@ export class MediumLine {
     });
   }
 
-  /** Tells something in a later turn. */
+  /** Runs `work` asynchronously, at the end of the turn. */
   tell(work: () => void): void {
     this.#scheduler.endOfTurn(work);
   }
 
-  /** Closes the medium after all that was submitted. */
+  /** Closes the medium after all submitted operations have completed. */
   close(done: StoreCallback): void {
     const close = (): void => {
       this.#end ??= closed(`the store at ${this.medium.location}`);
-      // What was promised is durable: that something could not be closed changes nothing of it.
+      // Everything acknowledged is already durable, so an error on closing can be ignored.
       this.#closing ??= this.medium.close().catch(() => {});
       void this.#closing.then(() => this.tell(() => done(null)));
     };
@@ -109,7 +109,7 @@ export class MediumLine {
       if (changes.length > 0) await this.medium.commit(changes);
     });
     await this.#turn(() => {
-      // What was not written takes all with it that was submitted after it.
+      // A failed batch also fails every operation submitted after it.
       const told = error === null ? batch : [...batch, ...this.#changes.splice(0)];
       if (error !== null) for (const { undo } of told.toReversed()) undo?.();
       for (const { done } of told) done(error);
@@ -127,7 +127,7 @@ export class MediumLine {
     return { error, value: undefined as T };
   }
 
-  /** Resolves when the work was done in a later turn, whatever it throws. */
+  /** Runs `work` at the end of the turn, and resolves even if it throws. */
   #turn(work: () => void): Promise<void> {
     return new Promise((resolve) => {
       this.tell(() => {
@@ -151,7 +151,7 @@ function bytesOf(change: LogChange): number {
   return change.kind === 'append' ? change.entries.reduce((sum, { frame }) => sum + frame.length, 0) : 0;
 }
 
-/** Of a group's hard states only the last one is left: nobody sees the others, as all changes are durable at once. */
+/** Drops all but each group's last hard state. The batch is atomic, so the intermediate ones could never be observed. */
 function withoutPassingStates(changes: readonly LogChange[]): readonly LogChange[] {
   const last = new Map<GroupId, LogChange>();
   for (const change of changes) if (change.kind === 'hard-state') last.set(change.group, change);

@@ -9,7 +9,7 @@ import { closed } from './medium-errors.ts';
 import type { MediumLine } from './medium-line.ts';
 import type { OutlinedLog } from './outlined-log.ts';
 
-/** The log of a group whose entries are in a medium, as its runtime uses it until it is closed. */
+/** The `GroupLog` of a group whose entries are in a medium. */
 export class MediumLog implements GroupLog {
   readonly #log: OutlinedLog;
   readonly #line: MediumLine;

@@ -6,7 +6,7 @@ import { bringsConfiguration, LogIndex } from '../log-index.ts';
 import type { HardState, LogWrite } from '../log-store.ts';
 import type { LogChange, LogOutline } from './log-medium.ts';
 
-/** Which entries a read gives: those from `first` to `kept` are in the medium, and those after them here. */
+/** The entries selected for a read: `first` to `kept` are in the medium, and `fresh` follows them from memory. */
 export interface Choice {
   readonly first: Index;
   readonly kept: Index;
@@ -14,17 +14,17 @@ export interface Choice {
 }
 
 /**
- * A log as it was submitted, without the entries that are in the medium. What changes it gives the changes of the medium that
- * do the same.
+ * The submitted state of a log, without the entries that are already in the medium. Each write operation returns the equivalent changes for
+ * the medium.
  */
 export class OutlinedLog extends LogIndex<Entry> {
   readonly group: GroupId;
   hardState: HardState;
-  /** Of the frames of all entries. */
+  /** The total size of all frames. */
   bytes = 0;
-  /** Of each entry, beginning after the base. It may go on behind the last one. */
+  /** The frame size of each entry after the base. The array may extend beyond the last entry. */
   #lengths: number[];
-  /** The entries of each change that is under way, but for those that were removed since. */
+  /** The entries of each change in flight, except those truncated since. */
   #underWay: (readonly Entry[])[] = [];
 
   constructor(outline: LogOutline) {
@@ -36,7 +36,7 @@ export class OutlinedLog extends LogIndex<Entry> {
     this.bytes = this.#bytesOf(0, this.#lengths.length);
   }
 
-  /** Begins a change. Gives what takes it back, together with those after it. */
+  /** Starts a change. Returns a function that rolls back this change and all later ones. */
   begin(): () => void {
     const { base, last, terms, configurations, hardState, bytes } = this;
     const lengths = this.#lengths;
@@ -50,12 +50,12 @@ export class OutlinedLog extends LogIndex<Entry> {
     };
   }
 
-  /** The oldest change that is under way has become durable. */
+  /** Marks the oldest change in flight as durable. */
   settle(): void {
     this.#underWay.shift();
   }
 
-  /** Makes a write that was checked. */
+  /** Applies a write that `check` has accepted. */
   write({ truncateFrom, entries = [], hardState }: LogWrite): readonly LogChange[] {
     const { group } = this;
     const changes: LogChange[] = [];
@@ -64,7 +64,7 @@ export class OutlinedLog extends LogIndex<Entry> {
       changes.push({ kind: 'truncate', group, from: truncateFrom });
     }
     if (entries.length > 0) {
-      // The caller's list is the caller's.
+      // Copy the array, because the caller may reuse it.
       const own = [...entries];
       this.append(own);
       this.#underWay.splice(-1, 1, own);
@@ -74,7 +74,7 @@ export class OutlinedLog extends LogIndex<Entry> {
     return changes;
   }
 
-  /** Removes the entries up to that index, which the log reaches. */
+  /** Removes the entries up to and including `through`, which must not be beyond the end of the log. */
   cut(through: Index): readonly LogChange[] {
     if (through <= this.base.index) return [];
     this.prune(through);
@@ -89,7 +89,7 @@ export class OutlinedLog extends LogIndex<Entry> {
     return [...dropped, this.#begunAnew(), this.#keepHardState(hardState)];
   }
 
-  /** Chooses entries of a range, clamped to what is there: as many as fit, and at least one if there is one. */
+  /** Selects the entries of a range, clamped to the log: as many as fit in `maxBytes`, but at least one if any exists. */
   choose(first: Index, last: Index, maxBytes: number): Choice {
     const from = Math.max(first, this.base.index + 1);
     const end = Math.min(last, this.last.index);
@@ -155,7 +155,7 @@ export class OutlinedLog extends LogIndex<Entry> {
   }
 }
 
-/** The same entry, for somebody who keeps it for long. */
+/** Returns a copy of the entry that does not keep a large batch buffer alive. */
 function detached(entry: Entry): Entry {
   return { ...entry, frame: ownBytes(entry.frame) };
 }

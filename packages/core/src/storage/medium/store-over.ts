@@ -20,23 +20,23 @@ import { MediumLine } from './medium-line.ts';
 import { MediumLog } from './medium-log.ts';
 import { OutlinedLog } from './outlined-log.ts';
 
-/** What a store over a medium is made with. */
+/** The options of `storeOver`. */
 export interface StoreOver {
-  /** Whose store it is. */
+  /** The node that owns the store. */
   readonly node: PeerId;
   readonly scheduler: Pick<Scheduler, 'endOfTurn'>;
-  /** Where the incarnation of a new store comes from. */
+  /** Generates the incarnation of a new store. */
   readonly random: Random;
-  /** The name of the package that has the medium, and its version. */
+  /** The name and version of the package that provides the medium. */
   readonly plugin: Pick<PluginDescriptor, 'name' | 'version'>;
 }
 
 /**
- * Makes a log store of a medium that carries out changes durably. The store has the outline of all logs in memory, a few bytes
- * for each entry, and the entries that are not durable yet; it gathers changes while the medium works, tells everybody in
- * order, and takes back what a full medium refuses.
+ * Creates a log store on top of a durable medium. The store keeps in memory the outline of each log (a few bytes per entry) and the entries
+ * that are not yet durable. It batches changes while the medium is busy, calls callbacks in order, and rolls back changes that a full
+ * medium rejects.
  *
- * Errors: `STORAGE_FOREIGN` if it is another node's; what the medium throws. It is closed then.
+ * Rejects with `STORAGE_FOREIGN` if the medium belongs to another node, or with the medium's error. In both cases it closes the medium.
  */
 export async function storeOver(medium: LogMedium, given: StoreOver): Promise<LogStore> {
   try {
@@ -90,13 +90,13 @@ class MediumStore implements LogStore {
       if (error === null) this.#logs.set(group, log);
       else this.#open.delete(group);
       const opened = error === null ? new MediumLog(log, this.#line, () => this.#open.delete(group)) : null;
-      // On an error there is no log; the contract's callback has no other way to say so.
+      // The log is null on an error, which the callback's type cannot express.
       done(error, opened as GroupLog);
     };
     this.#line.submit({ changes, done: told });
   }
 
-  /** Every fault is found by a call, and that one is told. */
+  /** Does nothing, because every fault of a medium is reported to the call that found it. */
   onFault(): void {}
 
   close(done: StoreCallback): void {

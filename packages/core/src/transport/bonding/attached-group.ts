@@ -17,7 +17,7 @@ export class AttachedGroup implements TransportGroup {
   #closed = false;
 
   constructor(board: Switchboard, credentials: BondCredentials, events: BondEvents) {
-    // What would be wrong at every handshake is said here, to who made the mistake.
+    // Report invalid credentials to the caller now, instead of failing every handshake later.
     keysOf(credentials);
     groupsOf(credentials);
     this.#board = board;
@@ -46,7 +46,7 @@ export class AttachedGroup implements TransportGroup {
     const reached = (): void => this.#board.refusals.reached(this, address);
     const dial = new Dial({ address, clock, random, limits, attempt, reached });
     this.#dials.set(address, dial);
-    // Not within this call: a transport that knows at once that nobody is there must not answer within it.
+    // Defer the dial, so that a transport that fails immediately cannot report the failure from inside this call.
     this.#board.parts.scheduler.endOfTurn(() => dial.start());
   }
 
@@ -66,14 +66,14 @@ export class AttachedGroup implements TransportGroup {
     this.#board.left(this);
   }
 
-  /** A handshake has succeeded. */
+  /** Registers a bond after a successful handshake. */
   bonded(bond: BondChannel): void {
     const replaced = this.table.add(bond);
     replaced?.close('LINK_LOST', 'a newer connection of the same process has taken its place');
     if (!this.#closed) this.line.bonded(bond);
   }
 
-  /** A bond has ended, here or there. */
+  /** Removes a bond that either side has ended. */
   unbonded(bond: BondChannel, reason: Refusal): void {
     this.table.remove(bond);
     this.line.unbonded(bond, reason);

@@ -12,16 +12,16 @@ export interface ChannelHost {
   readonly link: Link;
   readonly limits: BondLimits;
   readonly pulses: Pick<LinkPulses, 'of'>;
-  /** Sends the end of this bond and forgets it. */
+  /** Sends the bond's end frame and removes the bond. */
   endBond(bond: BondChannel, code: Refusal['code'], detail: string): void;
-  /** There is reason to doubt that the other side lives. */
+  /** Checks that the peer is still alive, and ends the link if it does not respond. */
   probe(): void;
   /**
-   * Asks the other side for a sign of life. Gives what says whether it has given one since: whatever else arrives later may
-   * have been on its way, from a process that is gone.
+   * Pings the peer, and returns a function that reports whether it has answered since. Other traffic is no proof of life, because it may
+   * have been sent before the process died.
    */
   ask?(): () => boolean;
-  /** A message of this bond was refused: it is to be asked whenever a lane has more room. */
+  /** Records that the bond rejected a message, so that it is checked whenever a lane drains. */
   refused(bond: BondChannel): void;
 }
 
@@ -30,7 +30,7 @@ export class BondChannel implements Bond {
   readonly peer: PeerIdentity;
   readonly group: GroupId;
   readonly protocol: number;
-  /** The same on both sides. */
+  /** The bond's id, which is the same on both sides. */
   readonly bondId: Uint8Array;
   readonly channel: number;
   /** True if this side opened it. */
@@ -40,7 +40,7 @@ export class BondChannel implements Bond {
   readonly #head: Uint8Array;
   #bulkReady: boolean;
   #alive = true;
-  /** Bytes of the message that was refused last, or null if its sender was told that there is room. */
+  /** The size of the last rejected message in each lane, or null once the sender has been notified that the lane is writable. */
   readonly #refused: Record<Lane, number | null> = { control: null, bulk: null };
 
   constructor(host: ChannelHost, channel: number, proven: Proven, openedHere: boolean) {
@@ -52,7 +52,7 @@ export class BondChannel implements Bond {
     this.protocol = proven.protocol;
     this.bondId = proven.bondId;
     this.openedHere = openedHere;
-    // Lanes have no order between them: an acceptor's bulk could overtake the message that makes the bond.
+    // Lanes are not ordered relative to each other, so the acceptor's bulk data could overtake the last handshake message.
     this.#bulkReady = openedHere;
     this.#head = recordHead(RecordKind.data, channel);
   }
@@ -73,7 +73,7 @@ export class BondChannel implements Bond {
     return true;
   }
 
-  /** True if a sender waits for room. */
+  /** True if a sender is waiting for a lane to become writable. */
   get waits(): boolean {
     return this.#alive && (this.#refused.control !== null || this.#refused.bulk !== null);
   }
@@ -86,21 +86,21 @@ export class BondChannel implements Bond {
     if (this.#alive) this.host.endBond(this, reason, detail);
   }
 
-  /** The bond is over: it sends nothing any more. */
+  /** Marks the bond as ended, so that it sends nothing more. */
   retire(): void {
     this.#alive = false;
   }
 
-  /** The opener knows of the bond. True if a sender waits for that. */
+  /** Enables the bulk lane once the opener has confirmed the bond. Returns true if a sender was waiting for that. */
   bulkIsReady(): boolean {
     this.#bulkReady = true;
     return this.drained('bulk');
   }
 
-  /** A lane has more room. True if it had refused a message before, and could take that now. */
+  /** Called when a lane has drained. Returns true if the message it last rejected would now fit. */
   drained(lane: Lane): boolean {
     const bytes = this.#refused[lane];
-    // A message that is too large still is waited for: the lane is drained again once it is empty.
+    // If the message still does not fit, keep waiting: the link reports the lane again when it is empty.
     if (!this.#alive || bytes === null || !this.#hasRoom(lane, bytes)) return false;
     this.#refused[lane] = null;
     return true;

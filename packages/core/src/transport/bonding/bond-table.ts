@@ -7,63 +7,63 @@ import { BondRefused } from '../refusals.ts';
 import type { PeerIdentity } from '../transport.ts';
 import type { BondChannel } from './bond-channel.ts';
 
-/** A handshake that this node opened, once the other side has said who it is. */
+/** An outgoing handshake in which the peer has claimed an identity. */
 export interface Attempt {
   readonly peer: PeerIdentity;
   readonly bondId: Uint8Array;
-  /** Gives it up, because another one made the bond. */
+  /** Aborts the handshake, because another one has created the bond. */
   abandon(): void;
 }
 
-/** An attempt that is under way. */
+/** An attempt in progress. */
 interface Rival {
   readonly attempt: Attempt;
   readonly since: number;
-  /** True once another handshake with the same peer was turned away for it. */
+  /** True once another handshake with the same peer was rejected in favour of this one. */
   contested: boolean;
 }
 
 const NO_BOND = new Uint8Array(BOND_ID_BYTES);
 const MAX_REMEMBERED = 1024;
-/** Processes that may come at a time under the identity of one that is bonded. */
+/** The maximum number of processes tracked per bond that claim the identity of its peer. */
 const MAX_DOUBLES = 16;
 
-/** The name under which there is at most one bond at a time. */
+/** Returns the peer's member key. There is at most one bond per key. */
 export function keyOfPeer(peer: PeerIdentity): MemberKey {
   return memberKey(peer.id, peer.incarnation);
 }
 
 /**
- * One group's bonds, and the rules by which there is at most one to each (id, incarnation).
+ * Holds one group's bonds, and ensures that there is at most one per (id, incarnation).
  *
- * A node opens only when it has no bond with whom it reached, and says which bond with it it last saw end. So when a
- * proven opener meets a bond that its acceptor still thinks alive, either the two opened at once, and the dial of the
- * node with the lesser key stays; or that bond has died on the opener's side, and goes. Another process under the
- * same identity is either a restart, whose old bond will soon be known dead, or a copied directory. It has to wait, and
- * the old process is asked whether it lives. If it answers, both run, and the new one has to know for certain: as anybody
- * can refuse a handshake, it is told by the end of a bond, which takes a proof.
+ * A node continues an outgoing handshake only if it has no bond with the peer, and names the last bond with that peer that it saw end. So
+ * if an authenticated opener finds that the acceptor still has a bond, there are two cases. Either both dialled at once, and the dial of
+ * the node with the lower key wins. Or the bond has died on the opener's side, and is replaced.
  *
- * Whom an attempt has reached is not proven yet: it may be a stranger under a member's name. So an attempt goes first
- * only for a while, and gives way to who comes a second time. By then an honest one, which needs one more message, is
- * over.
+ * A different process with the same identity is either a restart, whose old bond will soon time out, or runs on a copied directory. It is
+ * rejected while the old process is pinged. If the old one answers, both are running, and the new one must learn that reliably. Anyone can
+ * refuse a handshake, so the news is sent as the end of a bond, which requires authentication.
+ *
+ * The peer of an attempt is not authenticated yet, and may be an impostor. An attempt therefore has priority only for a limited time, and
+ * then yields to a second competing handshake. An honest attempt needs just one more message, and has finished by then.
  */
 export class BondTable {
   readonly #bonds = new Map<MemberKey, BondChannel>();
   readonly #attempts = new Map<MemberKey, Rival>();
   readonly #ended = new Map<MemberKey, Uint8Array>();
-  /** By bond: processes that came under its peer's identity, and whether the peer has shown life since. */
+  /** For each bond, the other processes that claimed its peer's identity, and whether the peer has answered a ping since. */
   readonly #doubles = new WeakMap<BondChannel, Map<BootNonce, () => boolean>>();
   readonly #clock: Clock;
   readonly #patienceMs: number;
   #list: readonly BondChannel[] = [];
 
-  /** @param patienceMs how long an attempt may keep others waiting. */
+  /** @param patienceMs how long an attempt may block other handshakes with the same peer. */
   constructor(clock: Clock, patienceMs: number) {
     this.#clock = clock;
     this.#patienceMs = patienceMs;
   }
 
-  /** In the order in which they were made. */
+  /** The bonds, oldest first. */
   get bonds(): readonly BondChannel[] {
     return this.#list;
   }
@@ -73,8 +73,8 @@ export class BondTable {
   }
 
   /**
-   * Why a bond with that process is to end as soon as it is made: another one with its identity is bonded, and has shown life
-   * since this one came. Null if that is not so, or not known yet.
+   * Returns the reason to end a bond with this process as soon as it is made: another process with the same identity is bonded, and has
+   * answered a ping since this one appeared. Returns null if that is not the case, or not known yet.
    */
   endOf(peer: PeerIdentity): BondRefused | null {
     const bond = this.#bonds.get(keyOfPeer(peer));
@@ -88,9 +88,9 @@ export class BondTable {
   }
 
   /**
-   * This node opened, and learns whom it reached. Gives `Prove.previous`.
+   * Registers an outgoing handshake once the peer has claimed an identity. Returns the value for `Prove.previous`.
    *
-   * @throws BondRefused `ALREADY_BONDED`.
+   * @throws BondRefused `ALREADY_BONDED` if a bond exists or another attempt has priority.
    */
   approach(attempt: Attempt): Uint8Array {
     const key = keyOfPeer(attempt.peer);
@@ -106,16 +106,16 @@ export class BondTable {
     return this.#ended.get(key) ?? NO_BOND;
   }
 
-  /** The attempt is over, with or without a bond. */
+  /** Removes an attempt that has finished, with or without a bond. */
   settled(attempt: Attempt): void {
     const key = keyOfPeer(attempt.peer);
     if (this.#attempts.get(key)?.attempt === attempt) this.#attempts.delete(key);
   }
 
   /**
-   * A peer opened and has proven itself.
+   * Decides whether to accept an incoming handshake from an authenticated peer.
    *
-   * @throws BondRefused `ALREADY_BONDED` if what there is stays.
+   * @throws BondRefused `ALREADY_BONDED` if the existing bond or attempt has priority.
    */
   admit(local: PeerIdentity, { peer }: Proven, previous: Uint8Array): void {
     const key = keyOfPeer(peer);
@@ -138,7 +138,7 @@ export class BondTable {
     }
   }
 
-  /** A bond exists. Gives the one it replaces, which the caller ends. */
+  /** Adds a bond. Returns the bond it replaces, if any, which the caller must end. */
   add(bond: BondChannel): BondChannel | undefined {
     const key = keyOfPeer(bond.peer);
     const replaced = this.#bonds.get(key);
@@ -150,7 +150,7 @@ export class BondTable {
     return replaced;
   }
 
-  /** A bond has ended. */
+  /** Removes a bond that has ended, and remembers its id. */
   remove(bond: BondChannel): void {
     const key = keyOfPeer(bond.peer);
     this.#ended.delete(key);
@@ -161,7 +161,7 @@ export class BondTable {
     this.#list = [...this.#bonds.values()];
   }
 
-  /** Another process has come under the identity of one that is bonded, which is asked whether it lives. */
+  /** Handles a second process that claims a bonded peer's identity: pings the bonded one, and returns the refusal for the second. */
   #twoProcesses(bond: BondChannel, peer: PeerIdentity): BondRefused {
     const doubles = this.#doubles.get(bond) ?? new Map<BootNonce, () => boolean>();
     this.#doubles.set(bond, doubles);
@@ -178,7 +178,7 @@ export class BondTable {
     );
   }
 
-  /** True if an attempt keeps another handshake with the same peer waiting. */
+  /** Returns true if an attempt has priority over another handshake with the same peer. */
   #goesFirst(rival: Rival | undefined): boolean {
     if (!rival) return false;
     if (rival.contested && this.#clock.now() - rival.since >= this.#patienceMs) return false;

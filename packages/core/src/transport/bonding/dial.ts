@@ -3,22 +3,22 @@ import type { Random } from '../../ports/random.ts';
 import type { MemberKey } from '../../vocabulary/ids.ts';
 import type { BondLimits } from './limits.ts';
 
-/** An address at which nobody else seems to be is asked again only this often: it may go to someone else. */
+/** The redial interval for an address that leads to this node or an already bonded peer. The address may be reassigned later. */
 const NOBODY_ELSE_MS = 30_000;
 
-/** What a {@link Dial} is made with. */
+/** The dependencies of a {@link Dial}. */
 export interface DialParts {
   readonly address: string;
   readonly clock: Clock;
   readonly random: Random;
   readonly limits: BondLimits;
-  /** Begins a handshake. Exactly one of the outcomes below follows, later. */
+  /** Starts a handshake. Its result is reported later, by exactly one call to a method of `dial`. */
   attempt(dial: Dial): void;
   /** Called when a bond exists with the node at the address. */
   reached(): void;
 }
 
-/** One address that one group wants a bond with, and when to try it next. */
+/** Keeps one group connected to one address, redialling with exponential backoff. */
 export class Dial {
   readonly address: string;
   readonly #parts: DialParts;
@@ -26,7 +26,7 @@ export class Dial {
   #failures = 0;
   #bondedAt = 0;
   #stopped = false;
-  /** Whose bond this dial rests on. */
+  /** The peer whose bond makes redialling unnecessary, or null. */
   #rest: MemberKey | null = null;
 
   constructor(parts: DialParts) {
@@ -42,7 +42,7 @@ export class Dial {
     if (!this.#stopped) this.#parts.attempt(this);
   }
 
-  /** There is no bond: again, after a while. */
+  /** Schedules a retry after a failed attempt. */
   failed(): void {
     this.#rest = null;
     const { limits, random } = this.#parts;
@@ -51,7 +51,7 @@ export class Dial {
     this.#again(longest * (0.5 + random.next() / 2));
   }
 
-  /** There is a bond with whoever is there, by this dial or by another way. */
+  /** Pauses dialling, because there is a bond with the node at this address, made by this dial or otherwise. */
   rests(key: MemberKey): void {
     this.#rest = key;
     this.#parts.reached();
@@ -59,24 +59,24 @@ export class Dial {
   }
 
   /**
-   * Who is there says that it is one with whom there is a bond already, by another way. That is not proven, and no
-   * reason to forget the address.
+   * Called when the node at this address claims to be a peer that is bonded through another address. The claim is not authenticated, so the
+   * address is dialled again later.
    */
   restsElsewhere(key: MemberKey): void {
     this.rests(key);
     this.#again(NOBODY_ELSE_MS);
   }
 
-  /** This node itself is there. */
+  /** Called when the address leads to this node itself. */
   reachedOneself(): void {
     this.#rest = null;
     this.#again(NOBODY_ELSE_MS);
   }
 
-  /** A bond has ended. */
+  /** Resumes dialling if the bond that ended is the one this dial was paused for. */
   bondEnded(key: MemberKey): void {
     if (this.#rest !== key || this.#stopped) return;
-    // A bond that comes and goes at once is no success: it must not be tried at full speed.
+    // Only a bond that lasted resets the backoff. A flapping peer must not be redialled at full speed.
     const { clock, limits } = this.#parts;
     if (clock.now() - this.#bondedAt >= limits.redialMaxMs) this.#failures = 0;
     this.failed();

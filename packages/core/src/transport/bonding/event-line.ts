@@ -2,9 +2,8 @@ import type { Scheduler } from '../../ports/clock.ts';
 import type { Bond, BondEvents, Lane, Refusal } from '../transport.ts';
 
 /**
- * Hands events to a group in order, one at a time, and never within a call to the transport. Messages, which only
- * ever come from outside, are handed over at once unless something waits before them; everything else waits for the
- * end of the turn.
+ * Delivers events to a group in order, one at a time, and never from inside a call to the transport. Messages always originate outside such
+ * calls, so they are delivered immediately unless other events are queued. All other events wait for the end of the turn.
  */
 export class EventLine {
   readonly #scheduler: Scheduler;
@@ -53,7 +52,7 @@ export class EventLine {
     }
   }
 
-  /** No event comes after it. */
+  /** Drops queued events and delivers no more. */
   stop(): void {
     this.#over = true;
     this.#waiting = [];
@@ -68,7 +67,7 @@ export class EventLine {
   }
 
   #drain(): void {
-    // What is posted meanwhile goes to the end of this line: it stays in order, and each event ends before the next.
+    // Events posted by a handler go to the end of the queue, so they stay in order and handlers never nest.
     let next = 0;
     try {
       while (next < this.#waiting.length) {
@@ -77,7 +76,7 @@ export class EventLine {
       }
     } finally {
       this.#inside = false;
-      // After a throw, what was not handed over yet is, later.
+      // If a handler threw, deliver the remaining events later.
       this.#waiting = this.#waiting.slice(next);
       this.#scheduled = this.#waiting.length > 0;
       if (this.#scheduled) this.#scheduler.endOfTurn(() => this.#drain());

@@ -23,7 +23,7 @@ export class HandshakeChannel {
   readonly #timer: Timer;
   #group: AttachedGroup | null;
   #attempt: Attempt | null = null;
-  /** Why the bond ends as soon as it is made. */
+  /** If set, the reason to end the bond as soon as it is made. */
   #ends: BondRefused | null = null;
   #over = false;
 
@@ -55,22 +55,22 @@ export class HandshakeChannel {
     this.#timer = clock.setTimer(limits.handshakeMs, () => this.#tooLate(limits.handshakeMs));
   }
 
-  /** The channel of a group that dials. */
+  /** Creates the channel for an outgoing handshake. */
   static opening(session: LinkSession, channel: number, group: AttachedGroup, dial: Dial): HandshakeChannel {
     return new HandshakeChannel(session, channel, group, dial);
   }
 
-  /** The channel of whoever dialled here. */
+  /** Creates the channel for an incoming handshake. */
   static accepting(session: LinkSession, channel: number): HandshakeChannel {
     return new HandshakeChannel(session, channel, null, null);
   }
 
-  /** Says the first word. Called on the side that opens. */
+  /** Sends the first message. Called on the opening side. */
   start(): void {
     if (this.#side instanceof Opener) this.#say(this.#side.start());
   }
 
-  /** Takes a message of the other side. */
+  /** Handles a handshake message from the peer. */
   receive(body: Uint8Array): void {
     try {
       const message = decodeHandshake(body);
@@ -99,17 +99,17 @@ export class HandshakeChannel {
     }
   }
 
-  /** Ends it from this side. */
+  /** Aborts the handshake and sends the reason to the peer. */
   refuse(code: Refusal['code'], detail: string): void {
     this.#fail(new BondRefused(code, detail), true);
   }
 
-  /** The link has ended. */
+  /** Aborts the handshake because the link has ended. */
   lost(code: Refusal['code'], detail: string): void {
     this.#fail(new BondRefused(code, detail), false);
   }
 
-  /** Stops without a word. */
+  /** Aborts the handshake without notifying the peer. */
   cancel(): void {
     this.#finish();
   }
@@ -141,13 +141,13 @@ export class HandshakeChannel {
     this.#session.send(RecordKind.handshake, this.channel, encodeHandshake(message));
   }
 
-  /** Both sides are proven, so that the other one can rely on what it is told. No group on this side hears of a bond. */
+  /** Ends the bond right after mutual authentication, so that the peer can trust the reason. No local group sees the bond. */
   #dismiss(refused: BondRefused): void {
     this.#session.send(RecordKind.end, this.channel, encodeEnd(refused.code, refused.told));
     this.#fail(refused, false);
   }
 
-  /** True the first time. */
+  /** Marks the handshake as finished. Returns false if it already was. */
   #finish(): boolean {
     if (this.#over) return false;
     this.#over = true;

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../ports/clock.ts';
 import type { BondLimits } from './limits.ts';
 
-/** What keep-alive does with a link. */
+/** The operations that the keepalive needs from a link. */
 export interface Watched {
   received(): number;
   ping(): void;
@@ -9,8 +9,8 @@ export interface Watched {
 }
 
 /**
- * Finds links whose other side is gone without a word. Any byte of control that arrives is a sign of life, so that a
- * large frame on a slow link is not mistaken for silence, and nothing is asked while there is traffic.
+ * Detects links whose peer has silently disappeared. Any byte on the control lane counts as a sign of life, so a large frame on a slow link
+ * is not mistaken for silence, and no pings are sent while there is traffic.
  */
 export class KeepAlive {
   readonly #clock: Clock;
@@ -34,7 +34,7 @@ export class KeepAlive {
     this.#schedule();
   }
 
-  /** There is reason to doubt the link: it must show life soon. */
+  /** Pings the peer, and declares the link dead unless something arrives within `probeMs`. */
   probe(): void {
     if (this.#probe || this.#limits.pingMs <= 0) return;
     const before = this.#link.received();
@@ -58,7 +58,7 @@ export class KeepAlive {
   #tick(): void {
     const now = this.#clock.now();
     const received = this.#link.received();
-    // A tick that comes late says that this process was stopped, and nothing about the other one.
+    // A late tick means that this process was paused, which says nothing about the peer.
     if (received !== this.#received || now - this.#tickedAt > this.#limits.pingMs) this.#heardAt = now;
     this.#received = received;
     this.#tickedAt = now;

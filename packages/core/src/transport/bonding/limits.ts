@@ -1,28 +1,28 @@
-/** The bounds of a transport. All of them have defaults; see {@link DEFAULT_BOND_LIMITS}. */
+/** The limits and timeouts of a transport. All have defaults: see {@link DEFAULT_BOND_LIMITS}. */
 export interface BondLimits {
   /** The largest message that a bond carries, in bytes. A larger frame ends the link with `FRAME_TOO_LARGE`. */
   readonly maxMessageBytes: number;
-  /** Bytes that may wait in the control lane of a link before `send` says false. One message always fits an empty lane. */
+  /** The bytes that may be queued in a link's control lane before `send` returns false. An empty lane always accepts one message. */
   readonly controlQueueBytes: number;
   /** The same for the bulk lane. */
   readonly bulkQueueBytes: number;
-  /** Milliseconds for a connection to stand, and then for a handshake to be over. */
+  /** The timeout for connecting, and then again for the handshake, in milliseconds. */
   readonly handshakeMs: number;
-  /** Bonds and handshakes on one link. */
+  /** The maximum number of bonds and handshakes on one link. */
   readonly maxBondsPerLink: number;
-  /** The first delay before an address is dialled again; doubled each time, with jitter. Milliseconds. */
+  /** The initial redial delay, in milliseconds. It doubles after each failure, with jitter. */
   readonly redialMinMs: number;
-  /** The longest such delay. */
+  /** The maximum redial delay, in milliseconds. */
   readonly redialMaxMs: number;
-  /** Milliseconds of silence after which the other side is asked for a sign of life; 0 switches keep-alive off. */
+  /** The milliseconds of silence after which the peer is pinged. 0 disables keepalives. */
   readonly pingMs: number;
   /** Milliseconds of silence after which a link is dead. */
   readonly deadMs: number;
-  /** Milliseconds that a link has to show life when there is reason to doubt it. */
+  /** The milliseconds within which a link that is suspected dead must respond. */
   readonly probeMs: number;
 }
 
-/** What holds where nothing else was asked for. */
+/** The default limits and timeouts. */
 export const DEFAULT_BOND_LIMITS: BondLimits = Object.freeze({
   maxMessageBytes: 32 * 1024 * 1024,
   controlQueueBytes: 64 * 1024 * 1024,

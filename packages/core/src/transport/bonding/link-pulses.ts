@@ -3,25 +3,25 @@ import { ByteWriter } from '../../codec/byte-writer.ts';
 import type { Clock, Timer } from '../../ports/clock.ts';
 import { Pulse } from './pulse.ts';
 
-/** The format of pulses and their answers. One of another version is passed over: nobody relies on it then. */
+/** The format version of pulses and their answers. Frames of another version are ignored, so neither side relies on pulses. */
 const VERSION = 1;
 
-/** What the pulses of a link need of it. */
+/** The operations that pulses need from their link. */
 export interface PulseHost {
   readonly maxChannels: number;
-  /** Sends a frame on the control lane, if there is room. */
+  /** Sends a frame on the control lane, unless its queue is full. */
   pulse(body: Uint8Array): void;
   answer(body: Uint8Array): void;
-  /** The pulse of a bond that stands. */
+  /** Returns the pulse of the established bond on that channel. */
   find(channel: number): Pulse | undefined;
-  /** The other side does not confirm that bond. */
+  /** Called when the peer does not confirm that bond. */
   objected(channel: number): void;
 }
 
 /**
- * The pulses of one link: a frame in each interval names all bonds on it that are at rest, and its answer those of them
- * that the other side does not confirm. It says of each what a message on it would say, in order with these: so what
- * it costs is one frame for however many groups.
+ * Coalesces the heartbeats of one link. In each interval one frame, the pulse, lists all quiescent bonds on the link, and the answer lists
+ * those that the peer does not confirm. For each bond this is equivalent to a heartbeat message, and is ordered with its other messages.
+ * The cost is one frame for any number of groups.
  */
 export class LinkPulses {
   readonly #clock: Clock;
@@ -36,12 +36,12 @@ export class LinkPulses {
     this.#host = host;
   }
 
-  /** The pulse of a new bond. */
+  /** Creates the pulse of a new bond. */
   of(channel: number): Pulse {
     return new Pulse((pulse, everyMs) => this.#begin(channel, pulse, everyMs));
   }
 
-  /** The other side sent a pulse. @throws DecodeError if it is none. */
+  /** Handles a pulse from the peer. @throws DecodeError if it is malformed. */
   received(body: Uint8Array): void {
     const reader = new ByteReader(body);
     if (reader.u8() !== VERSION) return;
@@ -56,7 +56,7 @@ export class LinkPulses {
     this.#host.answer(encode(sequence, objections));
   }
 
-  /** The other side answered a pulse. @throws DecodeError if it is no answer to one of ours. */
+  /** Handles the peer's answer to a pulse. @throws DecodeError if it is malformed, or answers a pulse that was never sent. */
   answered(body: Uint8Array): void {
     const reader = new ByteReader(body);
     if (reader.u8() !== VERSION) return;
@@ -76,7 +76,7 @@ export class LinkPulses {
     }
   }
 
-  /** A bond has ended. */
+  /** Stops listing a bond that has ended. */
   ended(channel: number): void {
     this.#beating.delete(channel);
   }
@@ -97,13 +97,13 @@ export class LinkPulses {
   }
 
   /**
-   * At the next multiple of the interval: so that all links of a process beat at once, and groups that rest are looked
-   * at in the same moment. What it costs to wake up is more than what there is to do.
+   * Schedules the next pulse at a multiple of the interval, so that all links and quiescent groups of a process wake up together. Waking up
+   * costs more than the work itself.
    */
   #arm(): void {
     const every = this.#everyMs;
     const left = every - (this.#clock.now() % every);
-    // Not right after the last one, should a timer come a little early.
+    // If the timer fired slightly early, do not send another pulse right away.
     const wait = left < every / 4 ? left + every : left;
     this.#timer = this.#clock.setTimer(wait, () => this.#beat());
   }

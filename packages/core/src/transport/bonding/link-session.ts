@@ -14,9 +14,9 @@ import { LinkPulses } from './link-pulses.ts';
 import { MAX_HEAD_BYTES, RecordKind, readRecord, recordHead } from './record.ts';
 import type { Switchboard } from './switchboard.ts';
 
-/** A stranger may try this often on one link before it has to come again. */
+/** An unauthenticated peer's link is closed after this many failed handshakes. */
 const MAX_FAILURES_OF_A_STRANGER = 8;
-/** No sign of life is given while so many bytes wait: whoever asks and does not read must not fill the memory. */
+/** Pings go unanswered while this many bytes are queued, so that a peer that pings without reading cannot exhaust memory. */
 const MAX_WAITING_FOR_PONG = 64 * 1024;
 const NOTHING = new Uint8Array(0);
 const PING = recordHead(RecordKind.ping, 0);
@@ -24,7 +24,7 @@ const PONG = recordHead(RecordKind.pong, 0);
 const PULSE = recordHead(RecordKind.pulse, 0);
 const PULSE_ANSWER = recordHead(RecordKind.pulseAnswer, 0);
 
-/** One link: its channels, and what the frames on it mean. */
+/** Manages the channels of one link, and dispatches its frames. */
 export class LinkSession implements LinkEvents, ChannelHost {
   readonly board: Switchboard;
   readonly address: string;
@@ -32,7 +32,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
   readonly #dialled: boolean;
   readonly #keepAlive: KeepAlive;
   readonly #channels = new Map<number, HandshakeChannel | { bond: BondChannel; group: AttachedGroup }>();
-  /** Bonds whose senders wait for room: a link is drained after nearly every write, and may have thousands of bonds. */
+  /** The bonds under backpressure. They are tracked because a link drains after nearly every write, and may have thousands of bonds. */
   readonly #crowded = new Set<BondChannel>();
   #link: Link | null = null;
   #phase: 'connecting' | 'open' | 'ending' | 'closed' = 'connecting';
@@ -42,7 +42,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
   #pings = 0;
   #pongs = 0;
   #waiting: { group: AttachedGroup; dial: Dial }[] = [];
-  /** Runs while the link has to come to something: stand, prove itself, or get a bond again. */
+  /** The timeout for the link to connect, to authenticate, or to get a new bond after losing its last one. */
   #deadline: Timer | null = null;
 
   constructor(board: Switchboard, address: string, dialled: boolean) {
@@ -70,7 +70,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     });
   }
 
-  /** What is said of many bonds at once is worth nothing later: it does not wait where much waits already. */
+  /** Sends a pulse or its answer. A late one is useless, so it is dropped if the control queue is full. */
   #say(head: Uint8Array, body: Uint8Array): void {
     const open = this.#phase === 'open' && this.link.queued('control') < this.limits.controlQueueBytes;
     if (open) this.link.send('control', head, body);
@@ -111,7 +111,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     }
   }
 
-  /** Begins a group's handshake, as soon as the link stands. */
+  /** Starts a group's handshake as soon as the link is connected. */
   open(group: AttachedGroup, dial: Dial): void {
     if (this.#phase === 'connecting') {
       this.#waiting.push({ group, dial });
@@ -180,12 +180,11 @@ export class LinkSession implements LinkEvents, ChannelHost {
   ask(): () => boolean {
     const before = this.#pings;
     this.#ping();
-    // No answer says to which question it is, but there is at most one to each: of more than there were questions, one is to
-    // a later question.
+    // Pongs do not identify their ping, but each ping gets at most one. More pongs than earlier pings prove that one answers a later ping.
     return () => this.#pongs > before;
   }
 
-  /** Ends the link: bonds on it end now, and the other side is told. */
+  /** Ends the link and its bonds, and notifies the peer. */
   end(code: Refusal['code'], detail: string): void {
     if (this.#phase === 'ending' || this.#phase === 'closed') return;
     this.#dropAll(code, detail);
@@ -194,7 +193,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     this.link.close(code, detail);
   }
 
-  /** The process is gone: nothing is said. */
+  /** Simulates a crash: ends the link without notifying the peer. */
   vanish(): void {
     this.#phase = 'closed';
     this.#keepAlive.stop();
@@ -213,7 +212,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     this.#settle();
   }
 
-  /** A frame on the control lane. */
+  /** Sends a frame on the control lane. */
   send(kind: number, channel: number, body: Uint8Array): void {
     if (this.#phase === 'open') this.link.send('control', recordHead(kind, channel), body);
   }
@@ -270,12 +269,12 @@ export class LinkSession implements LinkEvents, ChannelHost {
   }
 
   #takeUnknown(kind: number, number: number, body: Uint8Array): void {
-    // What was on its way to a channel that has ended meanwhile.
+    // Ignore frames that were in flight when their channel ended.
     if (number <= this.#lastChannel) return;
     if (this.#dialled || kind !== RecordKind.handshake)
       throw new DecodeError(`a frame for channel ${number}, which does not exist`, 0);
     this.#lastChannel = number;
-    // Whoever asks and does not read must not fill the memory with refusals. Who is only slow asks again.
+    // A peer that sends handshakes without reading must not fill memory with refusals. A peer that is merely slow will retry.
     if (this.link.queued('control') > this.limits.controlQueueBytes) return;
     const channel = HandshakeChannel.accepting(this, number);
     this.#channels.set(number, channel);
@@ -296,7 +295,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
       if (bond.bulkIsReady()) group.line.writable(bond, 'bulk');
       return;
     }
-    // An opener that gives up at the last moment refuses a bond that exists here already.
+    // An opener that gives up at the last moment sends a refusal for a bond that already exists on this side.
     const { code, detail } =
       kind === RecordKind.end
         ? decodeEnd(body)
@@ -330,7 +329,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     }
   }
 
-  /** A link without a channel is closed by who dialled it; who was dialled waits a while for the next one. */
+  /** Handles a link without channels. The dialling side closes it, and the accepting side waits a while for another handshake. */
   #settle(): void {
     if (this.#phase !== 'open' || this.#channels.size > 0) return;
     if (!this.#dialled) {

@@ -1,51 +1,51 @@
 import type { Lane, Refusal } from '../transport.ts';
 
 /**
- * A connection between two nodes, as a transport provides it to a {@link Switchboard}: whole frames on two lanes,
- * each in order and at most once until the link ends. It proves nothing by itself.
+ * A connection between two nodes, which a transport provides to a {@link Switchboard}. It carries whole frames on two lanes. Each lane
+ * delivers in order and at most once until the link ends. A link need not authenticate its peer.
  */
 export interface Link {
-  /** The address that was dialled, or where the connection came from. For messages. */
+  /** The dialled address, or the remote address of an incoming connection. Used in messages. */
   readonly address: string;
-  /** Bytes that only the two ends of this connection know (a TLS exporter's), or empty. Asked after `opened`. */
+  /** Returns the channel binding: bytes known only to the two ends, such as a TLS exporter value, or empty. Called after `opened`. */
   binding(): Uint8Array;
   /**
-   * Takes a frame of two pieces, which stay unchanged. Never refuses (the switchboard keeps the bounds by
-   * `queued`), never throws, never calls back within. After the end of the link it does nothing.
+   * Queues a frame made of `head` and `body`, which the caller does not modify afterwards. It must not reject a frame, throw, or emit an
+   * event synchronously: the switchboard enforces the limits through `queued`. Does nothing after the link has ended.
    *
-   * @param topic a frame of the same topic in the same lane that has not left yet need not be sent any more: this one says all
-   *   that it did. It may be sent after frames that come later.
+   * @param topic marks a frame that supersedes earlier frames with the same topic and lane, which may be dropped if they are still queued.
+   *   The frame may be sent after frames that were queued later.
    */
   send(lane: Lane, head: Uint8Array, body: Uint8Array, topic?: string): void;
-  /** Bytes that were taken in that lane and have not left this process. */
+  /** Returns the bytes queued in the lane that have not left this process. */
   queued(lane: Lane): number;
   /**
-   * A number that grows whenever anything arrives on the control lane, if only a part of a frame. Bulk is no sign of
-   * life: where each lane has a way of its own, consensus would stay cut off for as long as a transfer goes on.
+   * Returns a counter that grows whenever bytes arrive on the control lane, even part of a frame. Bulk traffic must not count: if each lane
+   * has its own connection, a transfer would hide a dead control lane for as long as it lasts.
    */
   received(): number;
   /**
-   * A bond was proven on this link, first or further: what was held back or bounded because the other side was a
-   * stranger need not be any more. `secret` is known to both sides only, under the same `channel`.
+   * Called for each bond that is authenticated on this link. Restrictions on unauthenticated peers can be lifted. Only the two ends know
+   * `secret`, and both know it under the same `channel`.
    */
   proven(channel: number, secret: Uint8Array): void;
-  /** The bond of that channel has ended: its secret is good for nothing from now on. */
+  /** Called when the bond on that channel has ended. Its secret must no longer be accepted. */
   forgotten(channel: number): void;
-  /** Ends the link once what was sent has left, or after a moment. `LinkEvents.closed` follows, later. */
+  /** Ends the link once queued frames are sent, or after a short timeout. `LinkEvents.closed` follows asynchronously. */
   close(code: Refusal['code'], detail: string): void;
 }
 
-/** What a link tells. Never called within a call to the link. */
+/** The events that a link emits. It must never emit one from inside a call to the link. */
 export interface LinkEvents {
-  /** A link that was dialled stands. Not called for one that came in. */
+  /** An outgoing link has connected. Not called for incoming links. */
   opened(): void;
-  /** A whole frame: head and body in one. The bytes belong to the receiver. */
+  /** A whole frame has arrived, with head and body in one array. The receiver owns the bytes. */
   frame(lane: Lane, bytes: Uint8Array): void;
-  /** `queued` of that lane went below half of the lane's bound, or to nothing. May be told more often than needed. */
+  /** The lane's queue has fallen below half of its limit, or to zero. Spurious calls are allowed. */
   drained(lane: Lane): void;
-  /** The last call: it has ended, or it never stood. */
+  /** The link has ended or failed to connect. This is the last event. */
   closed(code: Refusal['code'], detail: string): void;
 }
 
-/** Begins a connection and returns at once; what becomes of it is told to `events`. Never throws. */
+/** Starts a connection and returns immediately. It reports success or failure through `events`, and never throws. */
 export type Connect = (address: string, events: LinkEvents) => Link;

@@ -1,18 +1,18 @@
 import type { BondPulse } from '../transport.ts';
 
-/** One bond's part in the pulses of its link. */
+/** One bond's state in the coalesced heartbeats of its link. */
 export class Pulse implements BondPulse {
   heardAt = Number.NEGATIVE_INFINITY;
   answeredAt = Number.NEGATIVE_INFINITY;
-  /** This side is named in pulses until then. */
+  /** Outgoing pulses list this bond until this time. */
   beatUntil = Number.NEGATIVE_INFINITY;
-  /** The first pulse of the link that named it since it began to beat, or 0: no earlier one's answer is about it. */
+  /** The sequence number of the first pulse that listed this bond since it began to beat, or 0. Earlier answers do not apply to it. */
   firstNamed = 0;
-  /** Pulses that name it are confirmed until then. */
+  /** Incoming pulses that list this bond are confirmed until this time. */
   confirmUntil = Number.NEGATIVE_INFINITY;
   readonly #begin: (pulse: Pulse, everyMs: number) => void;
 
-  /** @param begin sees that the link sends pulses that name it. */
+  /** @param begin makes the link send pulses that list this bond. */
   constructor(begin: (pulse: Pulse, everyMs: number) => void) {
     this.#begin = begin;
   }

@@ -2,45 +2,44 @@ import { ByteReader } from '../../codec/byte-reader.ts';
 import { ByteWriter } from '../../codec/byte-writer.ts';
 
 /**
- * What a frame on a link is. A frame is its kind (1 byte), the channel it concerns (a varint), and a body. The side
- * that dialled the link numbers the channels from 1 on and uses no number twice, so that nothing sent to one bond
- * can reach a later one. The numbers here are part of the wire format.
+ * The kinds of frames on a link. A frame consists of its kind (1 byte), its channel (a varint) and a body. The dialling side numbers
+ * channels from 1 and never reuses a number, so a frame for one bond cannot reach a later one. These values are part of the wire format.
  */
 export const RecordKind = Object.freeze({
-  /** A message of the handshake. On a new channel, it begins one. */
+  /** A handshake message. On a new channel, it starts a handshake. */
   handshake: 0,
   /** A group's message. */
   data: 1,
   /** The end of a bond: code and detail. */
   end: 2,
-  /** The opener knows that the bond stands: from now on its bulk lane may be used. */
+  /** The opener confirms the bond, so the acceptor may start using the bulk lane. */
   ready: 3,
-  /** Asks for a sign of life. Channel 0. */
+  /** A keepalive request, on channel 0. */
   ping: 4,
-  /** The answer. Channel 0. */
+  /** The answer to a ping, on channel 0. */
   pong: 5,
-  /** Bonds on which nothing has changed. Channel 0. Only for who has agreed to it on each of them. */
+  /** Lists quiescent bonds, on channel 0. It is sent only if the peer has agreed to pulses on each of them. */
   pulse: 6,
-  /** Its answer: those of them that are not confirmed. Channel 0. */
+  /** The answer to a pulse, on channel 0. It lists the bonds that are not confirmed. */
   pulseAnswer: 7,
 });
 
-/** The most bytes before a frame's body. */
+/** The maximum size of a frame header, in bytes. */
 export const MAX_HEAD_BYTES = 9;
 
-/** The bytes before a body. */
+/** Encodes a frame header. */
 export function recordHead(kind: number, channel: number): Uint8Array {
   return new ByteWriter(MAX_HEAD_BYTES).u8(kind).varint(channel).finish();
 }
 
-/** A frame that came from outside. */
+/** A received frame. */
 export interface FrameRecord {
   readonly kind: number;
   readonly channel: number;
   readonly body: Uint8Array;
 }
 
-/** @throws DecodeError if the bytes do not begin as a frame does. */
+/** @throws DecodeError if the frame header is malformed. */
 export function readRecord(bytes: Uint8Array): FrameRecord {
   const kind = bytes[0] ?? 255;
   const first = bytes[1] ?? 255;

@@ -5,7 +5,7 @@ import type { AttachedGroup } from './attached-group.ts';
 
 const BURST = 32;
 const PER_SECOND = 8;
-/** A node with another key tries for hours: the same reason is a warning once in so many milliseconds. */
+/** A node with the wrong key retries for hours, so the same reason is logged as a warning only once in this interval. */
 const AGAIN_MS = 60_000;
 /** A peer that cannot be reached is probably starting or restarting. It is a warning only after this time. */
 const UNREACHABLE_GRACE_MS = 30_000;
@@ -23,8 +23,8 @@ function isAbsence({ code }: Refusal): boolean {
 }
 
 /**
- * Tells the operator and the groups of refusals. Those that strangers cause are counted instead once there are too
- * many: what tries to connect must not fill the disk with logs, nor the memory with events.
+ * Logs refusals and reports them to the groups. Refusals of incoming connections are rate-limited, and the excess is only counted, so that
+ * unknown clients cannot fill the disk with logs or memory with events.
  */
 export class RefusalReporter {
   readonly #clock: Clock;
@@ -35,7 +35,7 @@ export class RefusalReporter {
   #untold = 0;
   readonly #failedDials = new Map<string, FailedDials>();
   readonly #mayBeAbsent = new WeakMap<AttachedGroup, Set<string>>();
-  /** When each reason of those that came was a warning. */
+  /** When each reason for refusing an incoming connection was last logged as a warning. */
   readonly #warnedAt = new Map<string, number>();
 
   constructor(clock: Clock, logger: Logger, groups: Iterable<AttachedGroup>) {
@@ -45,7 +45,7 @@ export class RefusalReporter {
     this.#filledAt = clock.now();
   }
 
-  /** One who came in was refused, or refused us. `group` is null if it is not known whom it wanted: all are told. */
+  /** Reports an incoming handshake that either side refused. If `group` is null, the target is unknown and all groups are notified. */
   came(group: AttachedGroup | null, refusal: Refusal): void {
     const now = this.#clock.now();
     this.#tokens = Math.min(BURST, this.#tokens + ((now - this.#filledAt) / 1000) * PER_SECOND);
@@ -89,7 +89,7 @@ export class RefusalReporter {
     this.#failedDials.delete(`${group.network} ${address}`);
   }
 
-  /** A dial failed. They come no faster than dials do. */
+  /** Reports a failed dial. The redial backoff already limits the rate of these. */
   dialled(group: AttachedGroup, refusal: Refusal): void {
     const key = `${group.network} ${refusal.address}`;
     const now = this.#clock.now();

@@ -10,7 +10,7 @@ import type { Connect, Link, LinkEvents } from './link.ts';
 import { LinkSession } from './link-session.ts';
 import { RefusalReporter } from './refusal-reporter.ts';
 
-/** What a {@link Switchboard} is made with. */
+/** The dependencies of a {@link Switchboard}. */
 export interface SwitchboardParts {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -22,8 +22,8 @@ export interface SwitchboardParts {
 }
 
 /**
- * All of a transport that does not depend on how bytes travel: which group is meant, handshakes, bonds, dialling
- * again, and what happens when two nodes dial each other at once. A transport gives it links and is otherwise done.
+ * Implements the parts of a transport that do not depend on how bytes travel: routing to groups, handshakes, bonds, redialling, and
+ * resolving simultaneous dials. A transport only has to supply links.
  */
 export class Switchboard {
   readonly parts: SwitchboardParts;
@@ -54,7 +54,7 @@ export class Switchboard {
     return group;
   }
 
-  /** Takes a link that came in. What happens on it is to be told to what this returns. */
+  /** Accepts an incoming link. The transport must report the link's events to the returned object. */
   accept(link: Link): LinkEvents {
     const session = new LinkSession(this, link.address, false);
     this.#sessions.add(session);
@@ -62,12 +62,12 @@ export class Switchboard {
     return session;
   }
 
-  /** Someone who came in was refused before there was a link. */
+  /** Reports an incoming connection that was refused before it became a link. */
   turnedAway(code: Refusal['code'], detail: string, address: string): void {
     this.refusals.came(null, { code, detail, address, claimed: null });
   }
 
-  /** Begins a handshake of a group with whoever is at an address. Called by a group's dials. */
+  /** Starts a group's handshake with the node at an address. Called by the group's dials. */
   open(group: AttachedGroup, dial: Dial): void {
     let session = this.#dialled.get(dial.address);
     if (!session?.takesMore) {
@@ -79,24 +79,24 @@ export class Switchboard {
     session.open(group, dial);
   }
 
-  /** A group has closed. */
+  /** Removes a group that has closed. */
   left(group: AttachedGroup): void {
     this.#groups.delete(group);
   }
 
-  /** A link has ended, or takes nothing more. */
+  /** Stops opening bonds on a link, and removes it if it has ended. */
   forget(session: LinkSession, ended: boolean): void {
     if (this.#dialled.get(session.address) === session) this.#dialled.delete(session.address);
     if (ended) this.#sessions.delete(session);
   }
 
-  /** Departs from everyone. The links close themselves once that has been said. */
+  /** Closes all groups and notifies all peers. Each link closes itself after sending that notice. */
   close(): void {
     for (const group of [...this.#groups]) group.close();
     for (const session of [...this.#sessions]) session.end('DEPARTED', 'the node stops');
   }
 
-  /** As if the process had been killed: nothing is said, and nothing happens here any more. */
+  /** Simulates a killed process: stops all activity without notifying peers. */
   vanish(): void {
     for (const session of [...this.#sessions]) session.vanish();
     for (const group of [...this.#groups]) group.close();

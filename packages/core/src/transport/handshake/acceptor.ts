@@ -8,22 +8,22 @@ import { type Challenge, type HandshakeMessage, NONCE_BYTES, type Open, type Pro
 import type { HandshakeStep, Proven } from './opener.ts';
 import { bondIdOf, proofOf, secretOf } from './transcript.ts';
 
-/** What an acceptor needs. `C` is how the caller knows its groups. */
+/** The dependencies of an acceptor. `C` is the caller's type for a group. */
 export interface AcceptorParts<C extends { readonly credentials: BondCredentials }> {
   /** The groups that are open here, in the order in which they were opened. */
   readonly candidates: Iterable<C>;
   readonly hasher: Hasher;
   readonly random: Random;
-  /** Bytes that only the two ends of the channel know, or empty. */
+  /** The channel binding: bytes known only to the two ends of the connection, or empty. */
   readonly binding: Uint8Array;
   /**
-   * Called once, when the other side has proven itself and before anything is proven to it. Throws BondRefused to
-   * refuse it, e.g. because there is a bond with it that lives. `previous` is what it says in `Prove.previous`.
+   * Called once, after the peer has authenticated and before this side sends its own proof. Throw BondRefused to reject the peer, for
+   * example because a live bond with it exists. `previous` is the peer's `Prove.previous`.
    */
   admit(candidate: C, proven: Proven, previous: Uint8Array): void;
 }
 
-/** What is known once the challenge is out. */
+/** The acceptor's state after it has sent the challenge. */
 interface Challenged<C> {
   readonly open: Open;
   readonly challenge: Challenge;
@@ -31,7 +31,7 @@ interface Challenged<C> {
   readonly candidate: C;
 }
 
-/** The side that was dialled. Each message goes to `receive`; a throw ends the handshake. */
+/** The accepting side of a handshake. Pass each message to `receive`. A throw ends the handshake. */
 export class Acceptor<C extends { readonly credentials: BondCredentials }> {
   readonly #parts: AcceptorParts<C>;
   #state: Challenged<C> | null = null;
@@ -43,20 +43,20 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
     this.#parts = parts;
   }
 
-  /** Who the other side says it is, as soon as it says so. */
+  /** The identity that the peer claims, or null until it has sent one. */
   get claimed(): PeerIdentity | null {
     return this.#claimed;
   }
 
-  /** The group that is meant, as soon as it is known. */
+  /** The group that the peer asked for, or null until it is known. */
   get candidate(): C | null {
     return this.#candidate;
   }
 
   /**
-   * Takes the next message of the other side.
+   * Handles the peer's next message.
    *
-   * @throws BondRefused if the handshake ends here; also when the other side refused.
+   * @throws BondRefused if the handshake fails, including when the peer refuses it.
    */
   receive(message: HandshakeMessage): HandshakeStep {
     try {
@@ -129,7 +129,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
     const conversation = { open, challenge, previous: prove.previous, binding };
     const key = keysOf(candidate.credentials).find((each) => {
       const expected = proofOf(hasher, 'opener', each, conversation);
-      // Every proof is compared, so that the time does not tell which one fitted.
+      // Compare every proof, so that timing does not reveal which one matched.
       return prove.proofs.map((proof) => hasher.equal(proof, expected)).includes(true);
     });
     if (!key) {
@@ -154,7 +154,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
   }
 }
 
-/** There may be thousands of groups here, and each of a peer that starts has them all looked through. */
+/** Avoids allocations: a node may have thousands of groups, and scans them all for each group of a starting peer. */
 function haveCommon(own: readonly GroupId[], asked: readonly GroupId[]): boolean {
   for (const group of own) if (asked.includes(group)) return true;
   return false;

@@ -3,17 +3,17 @@ import { BondRefused } from '../refusals.ts';
 import type { BondCredentials, PeerIdentity } from '../transport.ts';
 import { MAX_GROUP_IDS, MAX_KEYS, MIN_KEY_BYTES, type Open } from './messages.ts';
 
-/** A node in a message, e.g. `n1 at 127.0.0.1:9001`. */
+/** Formats a node for a message, e.g. `n1 at 127.0.0.1:9001`. */
 export function showPeer(peer: PeerIdentity): string {
   return peer.address === '' ? peer.id : `${peer.id} at ${peer.address}`;
 }
 
-/** One start of a node in a message: its name, its directory and its process. */
+/** Formats one process of a node for a message, with its id, incarnation and boot nonce. */
 export function showProcess(peer: PeerIdentity): string {
   return `${showPeer(peer)} (directory ${peer.incarnation.slice(0, 8)}, process ${peer.boot.slice(0, 8)})`;
 }
 
-/** True if both are the same directory under the same name: for consensus, the same node. */
+/** Returns true if both have the same id and incarnation, which makes them the same member for consensus. */
 export function sameMember(a: PeerIdentity, b: PeerIdentity): boolean {
   return a.id === b.id && a.incarnation === b.incarnation;
 }
@@ -23,7 +23,7 @@ export function sameProcess(a: PeerIdentity, b: PeerIdentity): boolean {
   return sameMember(a, b) && a.boot === b.boot;
 }
 
-/** The keys of a group, checked. @throws RangeError naming what is wrong: it is the caller's mistake, not a peer's. */
+/** Returns the group's keys. @throws RangeError if their number or length is invalid, which is the caller's mistake. */
 export function keysOf(credentials: BondCredentials): readonly Uint8Array[] {
   const keys = credentials.keys();
   if (keys.length < 1 || keys.length > MAX_KEYS) {
@@ -61,7 +61,7 @@ export function refuseOneself(local: PeerIdentity, peer: PeerIdentity): void {
   );
 }
 
-/** Refuses a peer of another cluster. A blank node has none. @throws BondRefused `WRONG_CLUSTER`. */
+/** Refuses a peer of another cluster. An uninitialized node has no cluster yet. @throws BondRefused `WRONG_CLUSTER`. */
 export function refuseForeign(local: PeerIdentity, peer: PeerIdentity): void {
   if (local.cluster === null || peer.cluster === null || local.cluster === peer.cluster) return;
   throw new BondRefused(
@@ -88,8 +88,8 @@ function showRange(peer: PeerIdentity): string {
 }
 
 /**
- * The id that both will know the group by, or null if this is not a group they share. Who is born decides; of two
- * blank nodes, the acceptor's order.
+ * Returns the group id that both sides will use, or null if they share no group. The id of an initialized node wins. If both are
+ * uninitialized, the acceptor's order decides.
  */
 export function chooseGroup(own: readonly GroupId[], local: PeerIdentity, open: Open): GroupId | null {
   const common = own.find((group) => open.groups.includes(group));

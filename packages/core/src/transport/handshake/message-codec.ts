@@ -78,10 +78,10 @@ export function encodeHandshake(message: HandshakeMessage): Uint8Array {
 }
 
 /**
- * Reads a message that came from outside.
+ * Decodes an untrusted handshake message.
  *
- * @throws BondRefused `VERSION_MISMATCH` if it is of another version of the handshake, `BAD_HANDSHAKE` if it is
- * none, or longer than {@link MAX_HANDSHAKE_BYTES} allows.
+ * @throws BondRefused `VERSION_MISMATCH` for another handshake version, or `BAD_HANDSHAKE` if the message is malformed or longer than
+ *   {@link MAX_HANDSHAKE_BYTES} allows.
  */
 export function decodeHandshake(bytes: Uint8Array): HandshakeMessage {
   try {
@@ -181,7 +181,7 @@ function readIdentity(reader: ByteReader): PeerIdentity {
   return { id, incarnation, boot, cluster, bootstrapping, address, protocol };
 }
 
-/** Writes a code and a detail, cutting the detail to {@link MAX_DETAIL_BYTES}. */
+/** Writes a code and a detail, truncating the detail to {@link MAX_DETAIL_BYTES}. */
 export function writeRefusal(writer: ByteWriter, code: Refusal['code'], detail: string): void {
   let text = detail;
   while (textCodec.encode(text).length > MAX_DETAIL_BYTES)
@@ -189,7 +189,7 @@ export function writeRefusal(writer: ByteWriter, code: Refusal['code'], detail: 
   writer.u8(REFUSAL_CODES.indexOf(code)).text(text);
 }
 
-/** Reads a code and a detail that came from outside, fit for a log. @throws DecodeError if they are none. */
+/** Reads an untrusted code and detail, and makes the detail safe to log. @throws DecodeError if they are malformed. */
 export function readRefusal(reader: ByteReader): { code: Refusal['code']; detail: string } {
   const at = reader.offset;
   const code = REFUSAL_CODES[reader.u8()];

@@ -18,10 +18,10 @@ export const MIN_KEY_BYTES = 16;
 export const MAX_GROUP_IDS = 9;
 /** The longest address in an identity, in characters. */
 export const MAX_ADDRESS_CHARS = 256;
-/** The longest detail of a refusal, in bytes of UTF-8; longer ones are cut. */
+/** The maximum size of a refusal's detail, in bytes of UTF-8. Longer details are truncated. */
 export const MAX_DETAIL_BYTES = 1024;
 
-/** The opener's first word. It says who it claims to be, and proves nothing yet. */
+/** The opener's first message. It claims an identity, which is not authenticated yet. */
 export interface Open {
   readonly kind: 'open';
   readonly network: NetworkId;
@@ -31,7 +31,7 @@ export interface Open {
   readonly nonce: Uint8Array;
 }
 
-/** The acceptor's answer to an {@link Open} that it could bond with. */
+/** The acceptor's answer to an acceptable {@link Open}. */
 export interface Challenge {
   readonly kind: 'challenge';
   /** The group's id from here on. */
@@ -40,12 +40,12 @@ export interface Challenge {
   readonly nonce: Uint8Array;
 }
 
-/** The opener's proof. It proves first, so that a stranger collects no proof to work on. */
+/** The opener's proof. The opener proves first, so that an attacker who dials in gets no proof to attack offline. */
 export interface Prove {
   readonly kind: 'prove';
   /**
-   * The id of the last bond with this process that the opener saw end, {@link BOND_ID_BYTES} long, or zeros. The
-   * acceptor lets a bond that it still thinks alive go if it is the one named here, and no other.
+   * The id of the last bond with this process that the opener saw end ({@link BOND_ID_BYTES} long), or zeros. The acceptor gives up a bond
+   * that it still considers alive only if it has this id.
    */
   readonly previous: Uint8Array;
   /** One for each of the opener's accepted keys: 1 to {@link MAX_KEYS}, {@link PROOF_BYTES} each. */
@@ -62,12 +62,12 @@ export interface Bonded {
 export interface Refuse {
   readonly kind: 'refuse';
   readonly code: Refusal['code'];
-  /** True if nothing is wrong, and nobody needs to be told. */
+  /** True if the refusal is harmless and need not be reported. */
   readonly quiet: boolean;
   readonly detail: string;
 }
 
-/** Everything that is said before a bond exists. */
+/** Any message exchanged before a bond exists. */
 export type HandshakeMessage = Open | Challenge | Prove | Bonded | Refuse;
 
 /** The most bytes that each message takes when encoded. Receivers refuse longer ones unread. */

@@ -7,41 +7,41 @@ import { commonProtocol, groupsOf, keysOf, refuseForeign, refuseOneself } from '
 import { type Challenge, type HandshakeMessage, NONCE_BYTES, type Open, type Prove } from './messages.ts';
 import { bondIdOf, proofOf, secretOf } from './transcript.ts';
 
-/** What a finished handshake has proven. */
+/** The result of a successful handshake. */
 export interface Proven {
   readonly peer: PeerIdentity;
   readonly group: GroupId;
   /** The group protocol version to speak. */
   readonly protocol: number;
-  /** The name of the bond, the same on both sides, no secret. */
+  /** The bond's id. It is the same on both sides, and is not secret. */
   readonly bondId: Uint8Array;
   /** 32 bytes that only the two sides know. */
   readonly secret: Uint8Array;
 }
 
-/** What a side answers, and what it knows by then. */
+/** The result of handling one message: the reply to send, and the authenticated peer once the handshake is complete. */
 export interface HandshakeStep {
   readonly reply: HandshakeMessage | null;
   readonly proven: Proven | null;
 }
 
-/** What an opener needs. */
+/** The dependencies of an opener. */
 export interface OpenerParts {
   readonly credentials: BondCredentials;
   readonly hasher: Hasher;
   readonly random: Random;
-  /** Bytes that only the two ends of the channel know, or empty. */
+  /** The channel binding: bytes known only to the two ends of the connection, or empty. */
   readonly binding: Uint8Array;
   /**
-   * Called once, when the other side has said who it is and has not proven it. Gives `Prove.previous`, or throws
-   * BondRefused, e.g. because there is a bond with it already.
+   * Called once, when the peer has claimed an identity but not yet authenticated. Returns the value for `Prove.previous`, or throws
+   * BondRefused, for example because a bond with the peer exists.
    */
   approach(peer: PeerIdentity, bondId: Uint8Array): Uint8Array;
 }
 
 /**
- * The side that dials. `start`, then each message to `receive`; a throw ends the handshake, and its code is what the
- * other side is told.
+ * The dialling side of a handshake. Call `start`, then pass each message to `receive`. A throw ends the handshake, and its code is sent to
+ * the peer.
  */
 export class Opener {
   readonly #parts: OpenerParts;
@@ -64,17 +64,17 @@ export class Opener {
     };
   }
 
-  /** Who the other side says it is, as soon as it says so. */
+  /** The identity that the peer claims, or null until it has sent one. */
   get claimed(): PeerIdentity | null {
     return this.#challenge?.identity ?? null;
   }
 
-  /** The name that the bond will have, as soon as it is known. */
+  /** The id that the bond will have, or null until the challenge has arrived. */
   get bondId(): Uint8Array | null {
     return this.#challenge && bondIdOf(this.#parts.hasher, this.#open, this.#challenge);
   }
 
-  /** True once this side has proven itself and waits for the other's proof. */
+  /** True while this side has sent its proof and waits for the peer's. */
   get proving(): boolean {
     return this.#previous !== null && !this.#over;
   }
@@ -85,9 +85,9 @@ export class Opener {
   }
 
   /**
-   * Takes the next message of the other side.
+   * Handles the peer's next message.
    *
-   * @throws BondRefused if the handshake ends here; also when the other side refused.
+   * @throws BondRefused if the handshake fails, including when the peer refuses it.
    */
   receive(message: HandshakeMessage): HandshakeStep {
     try {
@@ -129,7 +129,7 @@ export class Opener {
   #checkGroup({ group, identity }: Challenge): void {
     const own = this.#open.groups;
     const born = this.#local.cluster !== null;
-    // A blank node takes the id of the born one on trust until the proof, which covers it.
+    // An uninitialized node provisionally accepts an initialized peer's group id. The peer's proof covers that id.
     const fits = born ? group === own[0] : identity.cluster !== null || own.includes(group);
     if (fits) return;
     throw new BondRefused(

@@ -3,7 +3,7 @@ import type { Hasher } from '../../ports/hasher.ts';
 import { encodeHandshake } from './message-codec.ts';
 import { BOND_ID_BYTES, type Challenge, HANDSHAKE_VERSION, type Open } from './messages.ts';
 
-/** All that both sides must agree on: what was said, and on which channel. */
+/** The data that both sides must agree on: the handshake messages and the channel binding. */
 export interface Conversation {
   readonly open: Open;
   readonly challenge: Challenge;
@@ -14,9 +14,9 @@ export interface Conversation {
 }
 
 /**
- * What is under a proof. The two first messages hold the network, the groups offered and chosen, both identities and
- * both nonces; each part has its length before it, so that no two conversations give the same bytes. The label says
- * what for and who proves: a proof sent back, or used for anything else, fits nothing.
+ * Encodes the transcript that a proof covers. The first two messages hold the network, the offered and chosen groups, both identities and
+ * both nonces. Every field is length-prefixed, so different conversations never give the same bytes. The label names the purpose and the
+ * prover, so a proof cannot be reflected or reused for another purpose.
  */
 function transcript(label: string, conversation: Conversation): Uint8Array {
   return new ByteWriter(2048)
@@ -39,12 +39,12 @@ export function proofOf(
   return hasher.hmacSha256(key, transcript(`proof of the ${prover}`, conversation));
 }
 
-/** A secret that only the two sides of this bond know: 32 bytes. It ties further connections to the proven one. */
+/** Derives a 32-byte secret known only to the two sides of the bond. It ties further connections to the authenticated one. */
 export function secretOf(hasher: Hasher, key: Uint8Array, conversation: Conversation): Uint8Array {
   return hasher.hmacSha256(key, transcript('secret of the bond', conversation));
 }
 
-/** The name of this bond, which is no secret. */
+/** Derives the bond's id, which is not secret. */
 export function bondIdOf(hasher: Hasher, open: Open, challenge: Challenge): Uint8Array {
   return hasher.sha256(open.nonce, challenge.nonce).slice(0, BOND_ID_BYTES);
 }
