@@ -29,7 +29,7 @@ export interface VerifiedArchive {
 /** The read-ahead in bytes. A walk visits the parts in roughly the order they were written. */
 const AHEAD_BYTES = 64 * 1024;
 /** The number of parts between progress reports. */
-const TELL_EVERY = 256;
+const PROGRESS_EVERY_PARTS = 256;
 
 /**
  * Verifies an archive offline. It must be complete and unmodified, and hold exactly one correctly chunked checkpoint. The archive is read
@@ -81,7 +81,7 @@ async function walk(
       for (const name of step.value.get) {
         bytes.push(await parts.take(name));
         gets += 1;
-        if (gets % TELL_EVERY === 0) tell();
+        if (gets % PROGRESS_EVERY_PARTS === 0) tell();
       }
       step = search.next(bytes);
     }

@@ -12,7 +12,7 @@ import { RecentNames } from './recent-names.ts';
 import { Seal } from './seal.ts';
 
 /** The number of parts requested at once. With the maximum part size, this bounds the writer's memory. */
-const AT_A_TIME = 64;
+const MAX_BATCH_PARTS = 64;
 /** The approximate size of each yielded piece, in bytes. */
 const PIECE_BYTES = 64 * 1024;
 
@@ -74,8 +74,8 @@ async function* reached({ manifest, parts, hasher }: ArchiveContent): AsyncGener
         continue;
       }
       const names = [...new Set(step.value.names)];
-      for (let at = 0; at < names.length; at += AT_A_TIME) {
-        const some = names.slice(at, at + AT_A_TIME);
+      for (let at = 0; at < names.length; at += MAX_BATCH_PARTS) {
+        const some = names.slice(at, at + MAX_BATCH_PARTS);
         for (const [i, bytes] of (await all(parts, some)).entries()) yield [some[i] as PartName, bytes];
       }
       for (const name of names) recent.add(name);

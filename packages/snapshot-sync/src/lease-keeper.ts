@@ -2,15 +2,15 @@ import type { Anchor, PeerId, SyncFarewell } from '@smalti/core';
 import type { SessionContext } from './context.ts';
 import type { SnapshotSyncMessage } from './messages.ts';
 
-/** Leases are renewed every `EVERY_MS` milliseconds, or `WORDS` times per lease period if that is more often. */
-const EVERY_MS = 5_000;
-const WORDS = 4;
+/** Leases are renewed every `RENEW_EVERY_MS` milliseconds, or `RENEWALS_PER_LEASE` times per lease period if that is more often. */
+const RENEW_EVERY_MS = 5_000;
+const RENEWALS_PER_LEASE = 4;
 
 /** Renews the leases that make peers keep a checkpoint and the log after it, for as long as the session makes progress. */
 export class LeaseKeeper {
   readonly #nonce: number;
   readonly #everyMs: number;
-  readonly #told = new Map<
+  readonly #sent = new Map<
     PeerId,
     { readonly anchor: Anchor; readonly at: number; readonly progress: number }
   >();
@@ -18,24 +18,24 @@ export class LeaseKeeper {
   /** @param leaseMs this node's setting, which peers are assumed to share. */
   constructor(nonce: number, leaseMs: number) {
     this.#nonce = nonce;
-    this.#everyMs = Math.min(EVERY_MS, leaseMs / WORDS);
+    this.#everyMs = Math.min(RENEW_EVERY_MS, leaseMs / RENEWALS_PER_LEASE);
   }
 
   /** @param progress a number that grows as the session advances. */
   poll(anchor: Anchor, peers: readonly PeerId[], progress: number, cx: SessionContext): void {
     const now = cx.clock.now();
     for (const peer of peers) {
-      const told = this.#told.get(peer);
-      const fresh = told?.anchor.root === anchor.root;
-      if (fresh && (told.progress === progress || now - told.at < this.#everyMs)) continue;
-      if (this.#send(peer, anchor, false, cx)) this.#told.set(peer, { anchor, at: now, progress });
+      const sent = this.#sent.get(peer);
+      const fresh = sent?.anchor.root === anchor.root;
+      if (fresh && (sent.progress === progress || now - sent.at < this.#everyMs)) continue;
+      if (this.#send(peer, anchor, false, cx)) this.#sent.set(peer, { anchor, at: now, progress });
     }
   }
 
   /** Releases the session's leases. A lease on an unreachable peer expires by itself. */
   release(farewell: SyncFarewell<SnapshotSyncMessage>): void {
-    for (const [peer, { anchor }] of this.#told) this.#send(peer, anchor, true, farewell);
-    this.#told.clear();
+    for (const [peer, { anchor }] of this.#sent) this.#send(peer, anchor, true, farewell);
+    this.#sent.clear();
   }
 
   #send(

@@ -22,11 +22,11 @@ const COST_OF_NODE = SEGMENT_BOUNDS;
 /** The bookkeeping overhead of a part in flight, in bytes. */
 const COST_OF_NAME = 512;
 /** The maximum number of concurrent local reads, kept below the runtime's limit per session. */
-const MAX_LOOKS = 32;
+const MAX_LOCAL_READS = 32;
 /** While a put is in flight, the next one waits until it has this many bytes. */
 const PUT_BYTES = 256 * 1024;
 /** The runtime rejects more bytes in flight than this, unless they are a single put. */
-const MOST_PUT_BYTES = 16 * 1024 * 1024;
+const MAX_PUT_BYTES = 16 * 1024 * 1024;
 /** The share of the window that may be received but not yet durable. A crash loses this data. */
 const UNSYNCED_SHARE = 1 / 4;
 /** After installs have reported this many missing parts, the whole checkpoint is checked again. */
@@ -162,22 +162,22 @@ export class MissingParts {
       if (this.#view.has(name)) this.#looks.push(name);
       else this.#wanted.add(name);
     }
-    while (this.#looking < MAX_LOOKS && this.#look());
+    while (this.#looking < MAX_LOCAL_READS && this.#look());
   }
 
   /** True if the window has space for any one part. An empty window always admits one, whatever its size. */
   get #hasRoom(): boolean {
     const held = this.#puttingBytes + this.#batchBytes + this.#neededBytes;
-    return held === 0 || held + this.#mostCost <= this.#settings.windowBytes;
+    return held === 0 || held + this.#maxCost <= this.#settings.windowBytes;
   }
 
-  get #mostCost(): number {
+  get #maxCost(): number {
     return this.#plan.root === null ? MAX_ROOT_BYTES : COST_OF_NODE * this.#plan.format.maxBytes;
   }
 
   #costOf(name: PartName): number {
     const isKnown = this.#plan.root !== null && !this.#plan.mayNameOthers(name);
-    return isKnown ? this.#plan.likelyBytes(name) + COST_OF_NAME : this.#mostCost;
+    return isKnown ? this.#plan.likelyBytes(name) + COST_OF_NAME : this.#maxCost;
   }
 
   /** Takes up to `most` unrequested parts totalling about `bytes`, and at least one if any qualifies. Takes none while `full`. */
@@ -219,7 +219,7 @@ export class MissingParts {
   flush(): void {
     if (this.#batch.size === 0) return;
     const bytes = this.#batchBytes;
-    if (this.#puttingBytes > 0 && (bytes < PUT_BYTES || this.#puttingBytes + bytes > MOST_PUT_BYTES)) return;
+    if (this.#puttingBytes > 0 && (bytes < PUT_BYTES || this.#puttingBytes + bytes > MAX_PUT_BYTES)) return;
     const batch = this.#batch;
     this.#batch = new Map();
     this.#batchBytes = 0;

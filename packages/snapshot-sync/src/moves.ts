@@ -1,9 +1,9 @@
 import { type Anchor, SmaltiError } from '@smalti/core';
 
 /** Only the last three announced checkpoints can be installed. */
-const GOOD_FOR = 3;
+const INSTALLABLE_CHECKPOINTS = 3;
 /** The session fails after this many consecutive switches that did not reduce the missing bytes. */
-const MAX_VAIN = 3;
+const MAX_FUTILE_MOVES = 3;
 
 /** Tracks the announced checkpoints, and detects when switching to newer ones does not converge. */
 export class Moves {
@@ -11,7 +11,7 @@ export class Moves {
   #newest: Anchor | null = null;
   #announced = 0;
   #left = Number.POSITIVE_INFINITY;
-  #vain = 0;
+  #futileMoves = 0;
   #moves = 0;
 
   constructor(now: number) {
@@ -27,12 +27,12 @@ export class Moves {
 
   /** True if so many newer checkpoints were announced that the current one cannot be installed. */
   get outdated(): boolean {
-    return this.#announced >= GOOD_FOR;
+    return this.#announced >= INSTALLABLE_CHECKPOINTS;
   }
 
   /** Records a switch to the newest checkpoint, with `missing` bytes of the previous one still unfetched. */
   moved(missing: number): void {
-    this.#vain = missing < this.#left ? 0 : this.#vain + 1;
+    this.#futileMoves = missing < this.#left ? 0 : this.#futileMoves + 1;
     this.#left = missing;
     this.#announced = 0;
     this.#moves += 1;
@@ -40,13 +40,13 @@ export class Moves {
 
   /** Returns the error to fail with if the session cannot converge, or null. */
   hopeless(fetchedBytes: number, now: number): SmaltiError | null {
-    if (this.#vain < MAX_VAIN) return null;
+    if (this.#futileMoves < MAX_FUTILE_MOVES) return null;
     const seconds = Math.max(1, now - this.#began) / 1000;
     const [rate, every] = [Math.round(fetchedBytes / seconds), Math.round(seconds / this.#moves)];
     const needed = Math.round((fetchedBytes + this.#left) / seconds);
     const message =
       `checkpoints are replaced faster than they are fetched: ${rate} bytes a second came, about ${needed} would have ` +
-      `been needed, as another one has to be begun every ${every} s, and ${MAX_VAIN} times no less was missing`;
+      `been needed, as another one has to be begun every ${every} s, and ${MAX_FUTILE_MOVES} times no less was missing`;
     const details = { bytesPerSecond: rate, neededBytesPerSecond: needed, moves: this.#moves };
     return new SmaltiError('CANNOT_SYNC', message, { details });
   }

@@ -8,10 +8,10 @@ import { entrySettings, type Settings } from './options.ts';
 /** A peer either has the checkpoint or not, so all parts are modelled as one position. */
 const HERE = { first: 0, last: 0 };
 /** The smallest request to a slow peer, and the first request to any peer, as fractions of the maximum batch size. */
-const LEAST_SHARE = 1 / 32;
+const MIN_BATCH_SHARE = 1 / 32;
 const FIRST_SHARE = 1 / 8;
 /** The remaining parts are divided among all peers, but not into batches smaller than this. */
-const LEAST_NAMES = 16;
+const MIN_BATCH_PARTS = 16;
 
 /** Requests parts while some are missing, a peer can serve them, and the window has space for the responses. */
 export class PartFetcher {
@@ -19,7 +19,7 @@ export class PartFetcher {
   readonly #nonce: number;
   readonly #peers: KnownPeers;
   readonly #requests: RequestTable;
-  readonly #courtesy: Courtesy;
+  readonly #throttle: Courtesy;
   /** The parts of each request that may still be answered, by request id. */
   readonly #names = new Map<number, readonly PartName[]>();
   /** The number of live requests that include each part. */
@@ -47,7 +47,7 @@ export class PartFetcher {
       wrongRestMs: Math.min(capMs, 2 * electionMs),
       maxRestMs: Math.min(capMs, 16 * electionMs),
       wrongLimit: 3,
-      leastShare: LEAST_SHARE,
+      leastShare: MIN_BATCH_SHARE,
       firstShare: FIRST_SHARE,
     });
     this.#requests = new RequestTable({
@@ -55,7 +55,7 @@ export class PartFetcher {
       capMs,
       hedgeMs: 2 * heartbeatMs,
     });
-    this.#courtesy = new Courtesy(entrySettings(settings), cx.ceiling, cx.timing, cx.clock.now(), 'parts');
+    this.#throttle = new Courtesy(entrySettings(settings), cx.ceiling, cx.timing, cx.clock.now(), 'parts');
   }
 
   /** The peers with live requests. */
@@ -92,7 +92,7 @@ export class PartFetcher {
     }
     for (const id of this.#names.keys()) if (this.#requests.find(id) === undefined) this.#names.delete(id);
     this.#noticeAnchor(cx);
-    this.#courtesy.notice(cx.ceiling, now);
+    this.#throttle.notice(cx.ceiling, now);
     this.#hedge(missingParts, cx);
     this.#plan(missingParts, cx);
     this.#ask(cx);
@@ -184,8 +184,8 @@ export class PartFetcher {
     }
     if (kept > 0) this.#unservedSince = null;
     this.sources.set(peer, (this.sources.get(peer) ?? 0) + kept);
-    this.#courtesy.received(parts.length, all, now);
-    this.#courtesy.answered(request, all, now);
+    this.#throttle.received(parts.length, all, now);
+    this.#throttle.answered(request, all, now);
     return wrong;
   }
 
@@ -204,11 +204,11 @@ export class PartFetcher {
   #plan(missingParts: MissingParts, cx: SessionContext): void {
     const now = cx.clock.now();
     const full = new Set<PeerId>();
-    while (missingParts.wanted > 0 && this.#courtesy.waitMs(now) === 0) {
+    while (missingParts.wanted > 0 && this.#throttle.waitMs(now) === 0) {
       const peer = this.#choose(full, cx);
       if (peer === null) return;
       const each = Math.ceil(missingParts.wanted / this.#peers.servers(0, now).length);
-      const most = Math.min(Math.max(LEAST_NAMES, each), MAX_NAMES);
+      const most = Math.min(Math.max(MIN_BATCH_PARTS, each), MAX_NAMES);
       const lacks = this.#lacks.get(peer);
       const names = missingParts.pick(
         most,
@@ -229,9 +229,9 @@ export class PartFetcher {
     const others = able.filter((id) => id !== leader);
     // While offers are still arriving, do not give all the work to the first peer that responded, or any to the leader.
     const early = this.#peers.awaits(now, cx.timing.heartbeatMs);
-    const limit = early ? 1 : this.#courtesy.requestsPerPeer(now);
+    const limit = early ? 1 : this.#throttle.requestsPerPeer(now);
     return choosePeer({
-      servers: others.length === 0 || this.#courtesy.mayAskLeader(now) ? able : others,
+      servers: others.length === 0 || this.#throttle.mayAskLeader(now) ? able : others,
       lastResort: leader,
       limit,
       inFlight: (id) => this.#requests.inFlight(id) + Math.min(this.#requests.late(id), limit - 1),
@@ -242,7 +242,7 @@ export class PartFetcher {
   #batchBytes(peer: PeerId, cx: SessionContext): number {
     const most = Math.min(this.#settings.batchBytes, cx.maxMessageBytes - PARTS_OVERHEAD_BYTES);
     const share = Math.floor(most * this.#peers.share(peer));
-    return Math.max(1, Math.min(this.#courtesy.batchBytes(cx.clock.now()), share));
+    return Math.max(1, Math.min(this.#throttle.batchBytes(cx.clock.now()), share));
   }
 
   #send(peer: PeerId, names: readonly PartName[], hedgeOf: number | null, cx: SessionContext): boolean {
@@ -252,7 +252,7 @@ export class PartFetcher {
     this.#requests.add({ peer, span: HERE, bytes, sentAt: cx.clock.now() }, hedgeOf);
     this.#names.set(id, names);
     for (const name of names) this.#asked.set(name, (this.#asked.get(name) ?? 0) + 1);
-    this.#courtesy.asked(names.length, bytes, peer === cx.leader());
+    this.#throttle.asked(names.length, bytes, peer === cx.leader());
     return true;
   }
 
@@ -273,7 +273,7 @@ export class PartFetcher {
   /** Speeds up when a newer checkpoint is announced, because the current one will soon be too old to install. */
   #noticeAnchor({ anchor }: SessionContext): void {
     if (anchor === null) return;
-    if (anchor.at.index > this.#announced) this.#courtesy.hurry();
+    if (anchor.at.index > this.#announced) this.#throttle.hurry();
     this.#announced = anchor.at.index;
   }
 
@@ -301,7 +301,7 @@ export class PartFetcher {
     const { heartbeatMs, electionMs } = cx.timing;
     const soon = this.#requests.live.length > 0 || this.#peers.servers(0, now).length === 0;
     const usual = now + (soon ? heartbeatMs : electionMs);
-    const pause = this.#courtesy.leastWaitMs(now);
+    const pause = this.#throttle.leastWaitMs(now);
     const free = pause > 0 ? now + pause : usual;
     const times = [usual, free, this.#requests.nextAt(now) ?? usual, this.#peers.nextRestEnd(now) ?? usual];
     cx.wakeAfter(Math.max(1, Math.min(...times) - now));

@@ -20,7 +20,7 @@ const MAX_READS = 240;
 const READS_EACH = 120;
 const NOTHING = new Uint8Array(0);
 
-interface Guest {
+interface PeerState {
   nonce: number;
   queue: Fetch[];
   reading: number;
@@ -29,7 +29,7 @@ interface Guest {
 
 /** A response whose parts are being read. */
 interface Job {
-  readonly guest: Guest;
+  readonly state: PeerState;
   readonly fetch: Fetch;
   /** The maximum size of the response, which is reserved until its real size is known. */
   readonly bound: number;
@@ -43,7 +43,7 @@ interface Job {
 export class PartServer {
   readonly #settings: Settings;
   /** The peers, in round-robin order. */
-  readonly #guests = new Map<PeerId, Guest>();
+  readonly #peers = new Map<PeerId, PeerState>();
   readonly #jobs = new Set<Job>();
   readonly #pace = new Pace();
   #bytes = 0;
@@ -55,25 +55,25 @@ export class PartServer {
 
   /** Registers a peer's session, and drops the requests of its previous one. */
   meet(peer: PeerId, nonce: number): void {
-    const guest = this.#guests.get(peer);
-    if (guest?.nonce === nonce) return;
-    if (guest !== undefined) this.#drop(guest);
-    this.#guests.set(peer, { nonce, queue: [], reading: 0, kept: [] });
+    const state = this.#peers.get(peer);
+    if (state?.nonce === nonce) return;
+    if (state !== undefined) this.#drop(state);
+    this.#peers.set(peer, { nonce, queue: [], reading: 0, kept: [] });
   }
 
   take(message: Fetch, sender: PeerId): void {
-    const guest = this.#guests.get(sender);
+    const state = this.#peers.get(sender);
     // Every session sends `ask` before `fetch`, so a different nonce belongs to a session that has ended.
-    if (guest?.nonce === message.nonce && guest.queue.length < MAX_QUEUED) guest.queue.push(message);
+    if (state?.nonce === message.nonce && state.queue.length < MAX_QUEUED) state.queue.push(message);
   }
 
   poll(cx: Context): void {
     const bonded = new Set(cx.bonds.map(({ id }) => id));
-    for (const [peer, guest] of this.#guests) {
-      if (bonded.has(peer)) this.#send(peer, guest, cx);
+    for (const [peer, state] of this.#peers) {
+      if (bonded.has(peer)) this.#send(peer, state, cx);
       else {
-        this.#drop(guest);
-        this.#guests.delete(peer);
+        this.#drop(state);
+        this.#peers.delete(peer);
       }
     }
     const { snapshots } = cx;
@@ -81,27 +81,27 @@ export class PartServer {
     this.#begin(snapshots, cx);
     for (const job of this.#jobs) this.#read(job, snapshots, cx);
     const now = cx.clock.now();
-    if ([...this.#guests.values()].some(({ kept }) => kept.length > 0)) cx.wakeAfter(cx.timing.electionMs);
+    if ([...this.#peers.values()].some(({ kept }) => kept.length > 0)) cx.wakeAfter(cx.timing.electionMs);
     const pause = this.#pace.waitMs(now);
     if (pause > 0) cx.wakeAfter(Math.max(1, pause));
   }
 
   close(): void {
-    this.#guests.clear();
+    this.#peers.clear();
     this.#jobs.clear();
   }
 
-  #drop(guest: Guest): void {
-    for (const { bytes } of guest.kept) this.#bytes -= bytes;
-    guest.kept = [];
-    guest.queue = [];
+  #drop(state: PeerState): void {
+    for (const { bytes } of state.kept) this.#bytes -= bytes;
+    state.kept = [];
+    state.queue = [];
   }
 
-  #send(peer: PeerId, guest: Guest, cx: Context): void {
-    for (let reply = guest.kept[0]; reply !== undefined; reply = guest.kept[0]) {
+  #send(peer: PeerId, state: PeerState, cx: Context): void {
+    for (let reply = state.kept[0]; reply !== undefined; reply = state.kept[0]) {
       // Drop a response that has been blocked for this long: the peer has asked elsewhere, and other peers need the memory.
       if (!cx.sendTo(peer, reply.message) && cx.clock.now() - reply.since < 4 * cx.timing.electionMs) return;
-      guest.kept.shift();
+      state.kept.shift();
       this.#bytes -= reply.bytes;
     }
   }
@@ -110,20 +110,20 @@ export class PartServer {
   #begin(snapshots: SnapshotView, cx: Context): void {
     for (let began = true; began; ) {
       began = false;
-      for (const [peer, guest] of [...this.#guests]) {
-        const [fetch] = guest.queue;
-        if (fetch === undefined || guest.kept.length > 0 || guest.reading >= MAX_OPEN) continue;
+      for (const [peer, state] of [...this.#peers]) {
+        const [fetch] = state.queue;
+        if (fetch === undefined || state.kept.length > 0 || state.reading >= MAX_OPEN) continue;
         const bound = Math.min(fetch.maxBytes, this.#settings.batchBytes);
         if (this.#pace.waitMs(cx.clock.now()) > 0 || this.#reads >= MAX_READS) return;
         if (this.#bytes > 0 && this.#bytes + bound > this.#settings.servedBytes) return;
-        guest.queue.shift();
-        guest.reading += 1;
+        state.queue.shift();
+        state.reading += 1;
         this.#bytes += bound;
-        const job: Job = { guest, fetch, bound, parts: [], at: 0, reads: 0, bytes: 0 };
+        const job: Job = { state, fetch, bound, parts: [], at: 0, reads: 0, bytes: 0 };
         this.#jobs.add(job);
         this.#read(job, snapshots, cx);
-        this.#guests.delete(peer);
-        this.#guests.set(peer, guest);
+        this.#peers.delete(peer);
+        this.#peers.set(peer, state);
         began = true;
       }
     }
@@ -155,17 +155,17 @@ export class PartServer {
 
   #finish(job: Job, cx: Context): void {
     if (!this.#jobs.delete(job)) return;
-    const { guest, fetch } = job;
-    guest.reading -= 1;
+    const { state, fetch } = job;
+    state.reading -= 1;
     this.#bytes -= job.bound;
-    const current = [...this.#guests.values()].includes(guest) && guest.nonce === fetch.nonce;
+    const current = [...this.#peers.values()].includes(state) && state.nonce === fetch.nonce;
     if (!current) return;
     const { parts, bytes } = fitting(job, cx.maxMessageBytes - PARTS_OVERHEAD_BYTES);
     const { nonce, id } = fetch;
     this.#pace.spend(bytes, this.#settings.servedBytesPerSecond, cx.clock.now());
     this.#bytes += bytes;
     const message: SnapshotSyncMessage = { type: 'parts', nonce, id, parts };
-    guest.kept.push({ message, bytes, since: cx.clock.now() });
+    state.kept.push({ message, bytes, since: cx.clock.now() });
   }
 }
 

@@ -10,7 +10,7 @@ import {
 import { NameSet } from './name-set.ts';
 
 /** The number of concurrent reads, kept below the runtime's limit per session to leave capacity for other reads. */
-const AT_A_TIME = 32;
+const MAX_BATCH_PARTS = 32;
 
 /**
  * The set of parts reachable from complete local checkpoints. When another checkpoint refers to one of them, that whole subtree can be
@@ -81,7 +81,7 @@ export class WholeParts {
     const parts: (Uint8Array | null)[] = [];
     let at = 0;
     const some = (): void => {
-      const end = Math.min(names.length, at + AT_A_TIME);
+      const end = Math.min(names.length, at + MAX_BATCH_PARTS);
       let left = end - at;
       for (; at < end; at++) {
         const place = at;

@@ -34,7 +34,7 @@ const MAX_LATE = 64;
  * makes progress.
  */
 export class RequestTable {
-  readonly #patience: RequestPatience;
+  readonly #timeouts: RequestPatience;
   readonly #latencies = new Latencies();
   readonly #live = new Map<number, Request>();
   readonly #late = new Map<number, Request>();
@@ -42,8 +42,8 @@ export class RequestTable {
   readonly #heard = new Map<PeerId, number>();
   #lastId = 0;
 
-  constructor(patience: RequestPatience) {
-    this.#patience = patience;
+  constructor(timeouts: RequestPatience) {
+    this.#timeouts = timeouts;
   }
 
   /** The requests in flight, in the order they were sent. */
@@ -106,7 +106,7 @@ export class RequestTable {
   /** Marks the requests that have timed out as late, and returns them. */
   expire(now: number): Request[] {
     for (const [id, request] of this.#late) {
-      if (now - request.sentAt >= this.#patience.capMs) this.#forget(id);
+      if (now - request.sentAt >= this.#timeouts.capMs) this.#forget(id);
     }
     const expired = this.live.filter((request) => now >= this.#deadline(request));
     for (const request of expired) this.#makeLate(request);
@@ -150,11 +150,11 @@ export class RequestTable {
   }
 
   #hedgeAfter(): number {
-    return Math.max(this.#patience.hedgeMs, 4 * (this.#latencies.percentile(0.95) ?? 0));
+    return Math.max(this.#timeouts.hedgeMs, 4 * (this.#latencies.percentile(0.95) ?? 0));
   }
 
   #deadline({ peer, sentAt }: Request): number {
-    const { silenceMs, capMs } = this.#patience;
+    const { silenceMs, capMs } = this.#timeouts;
     const heardAt = Math.max(sentAt, this.#heard.get(peer) ?? sentAt);
     return Math.min(heardAt + silenceMs, sentAt + capMs);
   }

@@ -38,7 +38,7 @@ export function bytesBelow(expected: ExpectedPart, format: CheckpointFormat): nu
 }
 
 /** Returns the maximum size of the part itself, in bytes. For a part of a split item this is the exact size. */
-export function mostBytesOf(expected: ExpectedPart, format: CheckpointFormat): number {
+export function maxBytesOf(expected: ExpectedPart, format: CheckpointFormat): number {
   if (expected.kind === 'split') return splitTopBytes(expected.length, format);
   return format.maxBytes;
 }
@@ -64,7 +64,7 @@ export function checkPart(
   const refuse: (what: string, cause?: unknown) => never = (what, cause) => {
     throw new DamagedPart(name, what, cause);
   };
-  const most = mostBytesOf(expected, format);
+  const most = maxBytesOf(expected, format);
   if (bytes.length > most) refuse(`${bytes.length} bytes, and at most ${most} are possible`);
   if (!isNameOf(name, bytes, hasher)) refuse(`its bytes are those of ${nameOfPart(bytes, hasher)}`);
   let part: Part;

@@ -40,9 +40,9 @@ export const DEFAULT_CHECKPOINT_FORMAT: CheckpointFormat = Object.freeze({
 });
 
 /** Fits at least two entries in an inner node, so that each level has fewer nodes than the one below. */
-const LEAST_MIN = 256;
+const MIN_NODE_BYTES = 256;
 /** Up to this size a segment fits in any message, and the boundary rule stays within safe integers. */
-const MOST_MAX = 128 * 1024;
+const MAX_NODE_BYTES = 128 * 1024;
 
 /** @throws RangeError unless the version is known and the sizes are integers with 256 <= minBytes < targetBytes < maxBytes <= 131072. */
 export function checkFormat(format: CheckpointFormat): CheckpointFormat {
@@ -53,10 +53,10 @@ export function checkFormat(format: CheckpointFormat): CheckpointFormat {
     );
   }
   const whole = [minBytes, targetBytes, maxBytes].every(Number.isSafeInteger);
-  const ordered = LEAST_MIN <= minBytes && minBytes < targetBytes && targetBytes < maxBytes;
-  if (!whole || !ordered || maxBytes > MOST_MAX) {
+  const ordered = MIN_NODE_BYTES <= minBytes && minBytes < targetBytes && targetBytes < maxBytes;
+  if (!whole || !ordered || maxBytes > MAX_NODE_BYTES) {
     throw new RangeError(
-      `bytes of parts must be ${LEAST_MIN} <= min < target < max <= ${MOST_MAX}, ` +
+      `bytes of parts must be ${MIN_NODE_BYTES} <= min < target < max <= ${MAX_NODE_BYTES}, ` +
         `not ${minBytes}, ${targetBytes}, ${maxBytes}`,
     );
   }

@@ -10,7 +10,7 @@ export function itemSource(items: readonly SnapshotItem[]): ItemSource {
 }
 
 /** The maximum number of items requested from a source at once. */
-const MOST = 256;
+const MAX_BATCH_ITEMS = 256;
 
 /**
  * Yields the items in batches of about `bytes`. A state machine may have to encode items on demand, and must not be made to encode hundreds
@@ -19,7 +19,7 @@ const MOST = 256;
 export function* itemsOf(source: ItemSource, bytes: number): Generator<readonly SnapshotItem[], void> {
   let average = bytes;
   for (let at = 0; at < source.length; ) {
-    const count = Math.max(1, Math.min(MOST, Math.floor(bytes / average)));
+    const count = Math.max(1, Math.min(MAX_BATCH_ITEMS, Math.floor(bytes / average)));
     const to = Math.min(source.length, at + count);
     const items = source.items(at, to);
     invariant(items.length === to - at, `a snapshot gave ${items.length} items of ${to - at}`);

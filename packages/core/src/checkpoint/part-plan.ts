@@ -1,7 +1,7 @@
 import { invariant } from '../errors/invariant.ts';
 import type { Hasher } from '../ports/hasher.ts';
 import type { PartName } from '../storage/snapshot-store.ts';
-import { bytesBelow, checkPart, type ExpectedPart, mostBytesOf, namesOthers } from './expected-part.ts';
+import { bytesBelow, checkPart, type ExpectedPart, maxBytesOf, namesOthers } from './expected-part.ts';
 import type { CheckpointFormat } from './format.ts';
 import type { CheckpointRoot } from './root.ts';
 import { openRoot } from './verify.ts';
@@ -151,7 +151,7 @@ export class PartPlan {
    */
   likelyBytes(name: PartName): number {
     const [taken] = this.#taken.get(name) ?? [];
-    if (taken?.expected.kind === 'split') return mostBytesOf(taken.expected, this.format);
+    if (taken?.expected.kind === 'split') return maxBytesOf(taken.expected, this.format);
     return taken === undefined || namesOthers(taken.expected, this.format)
       ? this.format.targetBytes
       : bytesBelow(taken.expected, this.format);

@@ -10,7 +10,7 @@ export type ReachStep = { readonly names: readonly PartName[] } | { readonly get
 /** A traversal in progress. After a `get`, resume it with the bytes of each part in order, using null for a missing part. */
 export type Reach = Generator<ReachStep, void, readonly (Uint8Array | null)[] | undefined>;
 
-const AT_A_TIME = 64;
+const MAX_BATCH_PARTS = 64;
 
 /**
  * Lists all parts reachable from a root, which are the parts that a store must keep. It reads only parts that may have children, a few
@@ -41,8 +41,8 @@ function* reachAll(
   if (fresh.length === 0) return;
   yield { names: fresh.map(({ name }) => name) };
   const inner = fresh.filter((part) => namesOthers(part, format));
-  for (let at = 0; at < inner.length; at += AT_A_TIME) {
-    const some = inner.slice(at, at + AT_A_TIME);
+  for (let at = 0; at < inner.length; at += MAX_BATCH_PARTS) {
+    const some = inner.slice(at, at + MAX_BATCH_PARTS);
     const answers = yield { get: some.map(({ name }) => name) };
     for (const [i, expected] of some.entries()) {
       const bytes = answers?.[i] ?? null;

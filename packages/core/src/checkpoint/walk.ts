@@ -20,7 +20,7 @@ export type Walk<T = void> = Generator<WalkStep, T, WalkAnswer>;
 export type WalkAnswer = readonly (Uint8Array | null)[] | undefined;
 
 /** The number of parts requested at once. With the tree height, this bounds the memory of a walk. */
-const AT_A_TIME = 64;
+const MAX_BATCH_PARTS = 64;
 /** The maximum bytes of split items yielded at once, unless a single item is larger. */
 const GROUP_BYTES = 256 * 1024;
 
@@ -49,8 +49,8 @@ class TreeWalker {
   }
 
   *walk(nodes: readonly ExpectedPart[]): Walk {
-    for (let at = 0; at < nodes.length; at += AT_A_TIME) {
-      const some = nodes.slice(at, at + AT_A_TIME);
+    for (let at = 0; at < nodes.length; at += MAX_BATCH_PARTS) {
+      const some = nodes.slice(at, at + MAX_BATCH_PARTS);
       for (const [i, { part, below }] of (yield* this.#get(some)).entries()) {
         if (part.kind === 'leaf') yield* this.#leaf(some[i] as ExpectedPart, part.entries, below);
         else yield* this.walk(below);
@@ -107,7 +107,7 @@ class TreeWalker {
     // The parts still to read, each with its item and offset. A list is replaced by its children.
     let left = tops.map((part, of) => ({ part, of, at: 0 }));
     while (left.length > 0) {
-      const now = left.slice(0, AT_A_TIME);
+      const now = left.slice(0, MAX_BATCH_PARTS);
       const got = yield* this.#get(now.map(({ part }) => part));
       const more: typeof left = [];
       for (const [i, { of, at }] of now.entries()) {
@@ -126,7 +126,7 @@ class TreeWalker {
           items[of].set(part.bytes, at);
         }
       }
-      left = [...more, ...left.slice(AT_A_TIME)];
+      left = [...more, ...left.slice(MAX_BATCH_PARTS)];
     }
     return tops.map((top, of) => this.#joined(top, items[of] as Uint8Array));
   }

@@ -3,7 +3,7 @@ import { REPLY_OVERHEAD } from './session-limits.ts';
 import type { SessionReply } from './session-reply.ts';
 
 /** The reply array is compacted once at least this many slots at its front are dropped. */
-const SWEEP = 64;
+const MIN_SWEEP_REPLIES = 64;
 
 /** The state of one client session. */
 export interface SessionState {
@@ -86,7 +86,7 @@ export class OpenSession implements SessionState {
     if (this.#head === this.#replies.length) {
       this.#replies.length = 0;
       this.#head = 0;
-    } else if (this.#head >= SWEEP && this.#head * 2 > this.#replies.length) {
+    } else if (this.#head >= MIN_SWEEP_REPLIES && this.#head * 2 > this.#replies.length) {
       this.#replies = this.#replies.slice(this.#head);
       this.#head = 0;
     }
@@ -97,7 +97,7 @@ export class OpenSession implements SessionState {
 }
 
 /** A linked list of sessions, least recently used first. */
-export class SessionLine {
+export class SessionLru {
   first: OpenSession | null = null;
   #last: OpenSession | null = null;
 

@@ -1,6 +1,6 @@
 import type { SessionPlace } from '../entry/command-envelope.ts';
 import { invariant } from '../errors/invariant.ts';
-import { OpenSession, SessionLine, type SessionState } from './open-session.ts';
+import { OpenSession, SessionLru, type SessionState } from './open-session.ts';
 import { SessionCapture } from './session-capture.ts';
 import type { SessionTableHead } from './session-head.ts';
 import type { SessionKey } from './session-key.ts';
@@ -14,7 +14,7 @@ import {
 import type { SessionReply } from './session-reply.ts';
 
 /** The headroom freed when replies exceed their limit, so that eviction does not run for every command. */
-const FREED = MAX_REPLY_BYTES / 8;
+const FREED_REPLY_BYTES = MAX_REPLY_BYTES / 8;
 
 /** The table's decision on a sequence number of a session. */
 export type SessionVerdict =
@@ -60,7 +60,7 @@ export class SessionTable {
   readonly #sessions = new Map<SessionKey, OpenSession>();
   /** The sessions, sharded by the first byte of their random keys, so that a capture need not sort all of them at once. */
   readonly #shards: (Set<OpenSession> | undefined)[] = [];
-  readonly #line = new SessionLine();
+  readonly #lru = new SessionLru();
   #time: number;
   #stamp: number;
   #floor: number;
@@ -134,7 +134,7 @@ export class SessionTable {
     this.#changes(session);
     session.used = this.#time;
     session.usedAt = index;
-    this.#line.toEnd(session);
+    this.#lru.toEnd(session);
     this.#bytes -= session.dropThrough(place.through);
     return verdictOf(session, place.sequence);
   }
@@ -146,7 +146,7 @@ export class SessionTable {
     this.#changes(session);
     this.#bytes += session.keep(reply);
     while (session.bytes > MAX_SESSION_REPLY_BYTES) this.#bytes -= session.dropOldest();
-    if (this.#bytes > MAX_REPLY_BYTES) this.#free(MAX_REPLY_BYTES - FREED);
+    if (this.#bytes > MAX_REPLY_BYTES) this.#free(MAX_REPLY_BYTES - FREED_REPLY_BYTES);
   }
 
   /** Closes a session. Its client guarantees that no duplicate of its commands is still in flight. */
@@ -170,7 +170,7 @@ export class SessionTable {
   #moveTime(stamp: number): void {
     this.#time += Math.min(stamp - this.#stamp, SESSION_STEP_MS);
     this.#stamp = stamp;
-    for (let idle = this.#line.first; idle !== null; idle = this.#line.first) {
+    for (let idle = this.#lru.first; idle !== null; idle = this.#lru.first) {
       if (this.#time - idle.used <= SESSION_IDLE_MS) return;
       this.#forget(idle);
     }
@@ -178,7 +178,7 @@ export class SessionTable {
 
   #begin({ session, opening }: SessionPlace, index: number): OpenSession | null {
     if (opening === null || opening < this.#floor) return null;
-    if (this.#sessions.size >= MAX_SESSIONS && this.#line.first !== null) this.#forget(this.#line.first);
+    if (this.#sessions.size >= MAX_SESSIONS && this.#lru.first !== null) this.#forget(this.#lru.first);
     const begun = new OpenSession(session, index, this.#time, index);
     begun.era = this.#era;
     this.#add(begun);
@@ -190,7 +190,7 @@ export class SessionTable {
     const shard = shardOf(session.key);
     this.#shards[shard] ??= new Set();
     this.#shards[shard].add(session);
-    this.#line.toEnd(session);
+    this.#lru.toEnd(session);
     this.#bytes += session.bytes;
   }
 
@@ -203,12 +203,12 @@ export class SessionTable {
     this.#changes(session);
     this.#sessions.delete(session.key);
     this.#shards[shardOf(session.key)]?.delete(session);
-    this.#line.remove(session);
+    this.#lru.remove(session);
     this.#bytes -= session.bytes;
   }
 
   #free(downTo: number): void {
-    for (let session = this.#line.first; session !== null; session = session.after) {
+    for (let session = this.#lru.first; session !== null; session = session.after) {
       if (session.bytes > 0) this.#changes(session);
       while (session.bytes > 0 && this.#bytes > downTo) this.#bytes -= session.dropOldest();
       if (this.#bytes <= downTo) return;

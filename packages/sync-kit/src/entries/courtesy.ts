@@ -5,27 +5,27 @@ import { Delays } from './delays.ts';
 import type { EntrySettings } from './entry-settings.ts';
 
 /** The fetch rate for entries is at least this multiple of the group's commit rate. */
-const AHEAD = 4;
+const COMMIT_RATE_FACTOR = 4;
 /** The interval between requests is at least this multiple of the last response's delay. */
 const PAUSE_FOR_DELAY = 4;
 /** Delays cannot lower the rate below this share of the limit, nor below this multiple of the commit rate, or catch-up might never end. */
-const LEAST_SHARE = 1 / 8;
-const LEAST_AHEAD = 2;
+const MIN_RATE_SHARE = 1 / 8;
+const MIN_COMMIT_RATE_FACTOR = 2;
 /** The maximum number of times that `hurry` doubles the rate. */
-const MOST_HURRIED = 10;
+const MAX_RATE_DOUBLINGS = 10;
 const LEADER_EVERY = 8;
 /** After this many commits, the group counts as under sustained load. */
-const AT_WORK_ENTRIES = 8;
+const BUSY_ENTRIES = 8;
 /** Up to this many commits do not count as load. Adding a member takes one or two, which is no reason to throttle that member. */
-const COMING_ENTRIES = 2;
+const JOIN_ENTRIES = 2;
 /** The maximum response size while the group is busy, small enough not to stall the serving peer. */
 const BUSY_BATCH_BYTES = 64 * 1024;
-const LEAST_BATCH_BYTES = 8 * 1024;
+const MIN_BATCH_BYTES = 8 * 1024;
 /** One response carries this many milliseconds' worth of bytes, so that data arrives evenly. */
 const BATCH_MS = 16;
 /** Slow start: the rate begins at a small share of the limit, and doubles until it reaches the limit. */
 const FIRST_SHARE = 1 / 16;
-const MOST_FIRST_BYTES_PER_SECOND = 64 * 1024;
+const MAX_FIRST_BYTES_PER_SECOND = 64 * 1024;
 const DOUBLED_EVERY_MS = 100;
 /** The doubling interval for parts is longer: a node that needs parts has usually just started, and its JIT is still warming up. */
 const PARTS_DOUBLED_EVERY_MS = 250;
@@ -95,10 +95,10 @@ export class Courtesy {
   notice(ceiling: number, now: number): void {
     if (ceiling > this.#ceiling) {
       this.#seen += ceiling - this.#ceiling;
-      if (this.#seen > COMING_ENTRIES) this.#busyAt = now;
+      if (this.#seen > JOIN_ENTRIES) this.#busyAt = now;
       // A short pause in a busy group usually means a slow disk, and fetching at full speed would make that worse. Only after an election
       // timeout without commits is the group idle or leaderless.
-      if (this.#seen >= AT_WORK_ENTRIES) this.#quietMs = Math.max(this.#countMs, this.#timing.electionMs);
+      if (this.#seen >= BUSY_ENTRIES) this.#quietMs = Math.max(this.#countMs, this.#timing.electionMs);
       this.#counted += ceiling - this.#ceiling;
       this.#ceiling = ceiling;
     }
@@ -115,13 +115,13 @@ export class Courtesy {
    */
   mayAskLeader(now: number): boolean {
     const { batchBytes, batchEntries } = this.#settings;
-    const batch = Math.min(BUSY_BATCH_BYTES, batchBytes, batchEntries * this.#each);
+    const batch = Math.min(BUSY_BATCH_BYTES, batchBytes, batchEntries * this.#entryBytes);
     return !this.isBusy(now) || LEADER_EVERY * (this.#askedOfLeader + batch) <= this.#asked;
   }
 
   /** Records a request for `entries` entries and at most `most` bytes. `leader` is true if it went to the leader. */
   asked(entries: number, most: number, leader: boolean): void {
-    const bytes = Math.min(most, entries * this.#each);
+    const bytes = Math.min(most, entries * this.#entryBytes);
     this.#asked += bytes;
     if (leader) this.#askedOfLeader += bytes;
   }
@@ -144,7 +144,7 @@ export class Courtesy {
     if (bytes === 0) return;
     const delayMs = this.#delays.note(peer, bytes, now - sentAt);
     if (!this.isBusy(now) || this.#hurried > 0) return;
-    const pauseMs = Math.min(PAUSE_FOR_DELAY * delayMs, (bytes * 1000) / this.#leastBytesPerSecond);
+    const pauseMs = Math.min(PAUSE_FOR_DELAY * delayMs, (bytes * 1000) / this.#minBytesPerSecond);
     // Measure the pause from the request, or a high-latency link would push the rate below its minimum.
     const end = Math.max(this.#pauseEnd, sentAt) + pauseMs;
     this.#pauseEnd = Math.min(end, now + this.#timing.heartbeatMs);
@@ -152,7 +152,7 @@ export class Courtesy {
 
   /** Doubles the rate and disables the pauses after delayed responses. Call it when the checkpoint being fetched is about to expire. */
   hurry(): void {
-    this.#hurried = Math.min(this.#hurried + 1, MOST_HURRIED);
+    this.#hurried = Math.min(this.#hurried + 1, MAX_RATE_DOUBLINGS);
   }
 
   isBusy(now: number): boolean {
@@ -182,7 +182,7 @@ export class Courtesy {
   batchEntries(now: number): number {
     const { batchEntries } = this.#settings;
     return this.isBusy(now)
-      ? Math.min(batchEntries, Math.ceil(this.#busyBatchBytes(now) / this.#each))
+      ? Math.min(batchEntries, Math.ceil(this.#busyBatchBytes(now) / this.#entryBytes))
       : batchEntries;
   }
 
@@ -192,33 +192,39 @@ export class Courtesy {
   }
 
   /** The average size of an entry, in bytes. */
-  get #each(): number {
+  get #entryBytes(): number {
     return this.#entries === 0 ? TYPICAL_BYTES : Math.max(1, this.#bytes / this.#entries);
   }
 
   #busyBatchBytes(now: number): number {
     const bytes = Math.round((this.#bytesPerSecond(now) * BATCH_MS) / 1000);
-    return Math.min(BUSY_BATCH_BYTES, Math.max(LEAST_BATCH_BYTES, bytes));
+    return Math.min(BUSY_BATCH_BYTES, Math.max(MIN_BATCH_BYTES, bytes));
   }
 
   #bytesPerSecond(now: number): number {
     const passed = this.#beganAt === null ? 0 : now - this.#beganAt;
     const full = this.#fullBytesPerSecond;
     const everyMs = this.#fetches === 'parts' ? PARTS_DOUBLED_EVERY_MS : DOUBLED_EVERY_MS;
-    const first = Math.min(FIRST_SHARE * full, MOST_FIRST_BYTES_PER_SECOND);
+    const first = Math.min(FIRST_SHARE * full, MAX_FIRST_BYTES_PER_SECOND);
     return Math.min(full, first * 2 ** (passed / everyMs));
   }
 
   get #fullBytesPerSecond(): number {
-    return Math.max(this.#settings.busyBytesPerSecond * 2 ** this.#hurried, AHEAD * this.#growth);
+    return Math.max(
+      this.#settings.busyBytesPerSecond * 2 ** this.#hurried,
+      COMMIT_RATE_FACTOR * this.#growth,
+    );
   }
 
-  get #leastBytesPerSecond(): number {
-    return Math.max(LEAST_SHARE * this.#settings.busyBytesPerSecond, LEAST_AHEAD * this.#growth);
+  get #minBytesPerSecond(): number {
+    return Math.max(
+      MIN_RATE_SHARE * this.#settings.busyBytesPerSecond,
+      MIN_COMMIT_RATE_FACTOR * this.#growth,
+    );
   }
 
   /** The estimated bytes per second by which the backlog of entries grows. */
   get #growth(): number {
-    return this.#fetches === 'entries' ? this.#perSecond * this.#each : 0;
+    return this.#fetches === 'entries' ? this.#perSecond * this.#entryBytes : 0;
   }
 }

@@ -31,7 +31,7 @@ interface Reply {
 }
 
 /** A peer that catches up. */
-interface Guest {
+interface PeerState {
   nonce: number;
   /** True if the response to the peer's `ask` could not be sent yet. */
   owed: boolean;
@@ -48,7 +48,7 @@ interface Guest {
 export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> {
   readonly #settings: EntrySettings;
   /** The peers, in round-robin order. */
-  readonly #guests = new Map<PeerId, Guest>();
+  readonly #peers = new Map<PeerId, PeerState>();
   /** The bytes of buffered responses. A read in flight counts with its maximum size. */
   #bytes = 0;
   #reads = 0;
@@ -60,66 +60,66 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
 
   receive(message: EntryMessage, sender: PeerId, cx: Context): boolean {
     if (message.type === 'ask') {
-      const guest = this.#guestOf(sender, message.nonce);
-      guest.owed = !cx.sendTo(sender, { type: 'available', nonce: message.nonce, ...rangeOf(cx) });
+      const state = this.#stateOf(sender, message.nonce);
+      state.owed = !cx.sendTo(sender, { type: 'available', nonce: message.nonce, ...rangeOf(cx) });
       return true;
     }
     if (message.type !== 'fetch') return false;
-    const guest = this.#guests.get(sender);
+    const state = this.#peers.get(sender);
     // Every session sends `ask` before `fetch`, so a different nonce belongs to a session that has ended.
-    if (guest?.nonce !== message.nonce) return true;
-    if (guest.queue.length < MAX_QUEUED) guest.queue.push(message);
+    if (state?.nonce !== message.nonce) return true;
+    if (state.queue.length < MAX_QUEUED) state.queue.push(message);
     else cx.sendTo(sender, refusal(message, cx));
     return true;
   }
 
   poll(cx: Context): ProviderPoll {
     const bonded = new Set(cx.bonds.map(({ id }) => id));
-    for (const [peer, guest] of this.#guests) {
-      if (!bonded.has(peer)) this.#letGo(peer, guest);
-      else this.#sendKept(peer, guest, cx);
+    for (const [peer, state] of this.#peers) {
+      if (!bonded.has(peer)) this.#letGo(peer, state);
+      else this.#sendKept(peer, state, cx);
     }
     this.#startReads(cx);
-    if ([...this.#guests.values()].some(({ kept }) => kept.length > 0)) cx.wakeAfter(cx.timing.electionMs);
+    if ([...this.#peers.values()].some(({ kept }) => kept.length > 0)) cx.wakeAfter(cx.timing.electionMs);
     return 'pending';
   }
 
   close(): void {
     this.#closed = true;
-    this.#guests.clear();
+    this.#peers.clear();
   }
 
-  #guestOf(peer: PeerId, nonce: number): Guest {
-    const guest = this.#guests.get(peer) ?? { nonce, owed: false, queue: [], reading: 0, kept: [] };
-    this.#guests.set(peer, guest);
-    if (guest.nonce !== nonce) {
-      guest.nonce = nonce;
-      guest.queue = [];
-      this.#dropKept(guest);
+  #stateOf(peer: PeerId, nonce: number): PeerState {
+    const state = this.#peers.get(peer) ?? { nonce, owed: false, queue: [], reading: 0, kept: [] };
+    this.#peers.set(peer, state);
+    if (state.nonce !== nonce) {
+      state.nonce = nonce;
+      state.queue = [];
+      this.#dropKept(state);
     }
-    return guest;
+    return state;
   }
 
-  #letGo(peer: PeerId, guest: Guest): void {
-    this.#dropKept(guest);
-    this.#guests.delete(peer);
+  #letGo(peer: PeerId, state: PeerState): void {
+    this.#dropKept(state);
+    this.#peers.delete(peer);
   }
 
-  #dropKept(guest: Guest): void {
-    for (const { bytes } of guest.kept) this.#bytes -= bytes;
-    guest.kept = [];
+  #dropKept(state: PeerState): void {
+    for (const { bytes } of state.kept) this.#bytes -= bytes;
+    state.kept = [];
   }
 
-  #sendKept(peer: PeerId, guest: Guest, cx: Context): void {
-    const { nonce } = guest;
-    if (guest.owed) guest.owed = !cx.sendTo(peer, { type: 'available', nonce, ...rangeOf(cx) });
-    for (let reply = guest.kept[0]; reply !== undefined; reply = guest.kept[0]) {
+  #sendKept(peer: PeerId, state: PeerState, cx: Context): void {
+    const { nonce } = state;
+    if (state.owed) state.owed = !cx.sendTo(peer, { type: 'available', nonce, ...rangeOf(cx) });
+    for (let reply = state.kept[0]; reply !== undefined; reply = state.kept[0]) {
       // Drop a response that has been blocked for too long: the peer has asked elsewhere, and other peers need the memory.
       if (!cx.sendTo(peer, reply.message)) {
         if (cx.clock.now() - reply.since < 4 * cx.timing.electionMs) return;
         cx.logger.debug('a peer took no run for too long', { peer });
       }
-      guest.kept.shift();
+      state.kept.shift();
       this.#bytes -= reply.bytes;
     }
   }
@@ -128,17 +128,17 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
   #startReads(cx: Context): void {
     for (let started = true; started; ) {
       started = false;
-      for (const [peer, guest] of [...this.#guests]) {
-        if (guest.kept.length > 0 || guest.reading >= MAX_OPEN) continue;
-        const fetch = guest.queue[0];
+      for (const [peer, state] of [...this.#peers]) {
+        if (state.kept.length > 0 || state.reading >= MAX_OPEN) continue;
+        const fetch = state.queue[0];
         if (fetch === undefined) continue;
         const bytes = this.#boundOf(fetch, cx);
         if (this.#reads >= MAX_READS) return;
         if (this.#bytes > 0 && this.#bytes + bytes > this.#settings.servedBytes) return;
-        guest.queue.shift();
-        this.#read(peer, guest, fetch, bytes, cx);
-        this.#guests.delete(peer);
-        this.#guests.set(peer, guest);
+        state.queue.shift();
+        this.#read(peer, state, fetch, bytes, cx);
+        this.#peers.delete(peer);
+        this.#peers.set(peer, state);
         started = true;
       }
     }
@@ -149,7 +149,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
     return Math.min(fetch.maxBytes, this.#settings.batchBytes, longest);
   }
 
-  #read(peer: PeerId, guest: Guest, fetch: EntryFetch, bytes: number, cx: Context): void {
+  #read(peer: PeerId, state: PeerState, fetch: EntryFetch, bytes: number, cx: Context): void {
     const here = rangeOf(cx);
     const prevTerm = cx.log.termAt(offset(fetch.first as Index, -1));
     if (fetch.first < here.first || fetch.first > here.last || prevTerm === undefined) {
@@ -159,23 +159,23 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
     const last = Math.min(fetch.last, here.last) as Index;
     cx.log.read(fetch.first as Index, last, bytes, (error, entries) => {
       this.#reads--;
-      guest.reading--;
+      state.reading--;
       this.#bytes -= bytes;
       if (this.#closed) return;
       cx.wakeAfter(0);
-      if (this.#guests.get(peer) !== guest || guest.nonce !== fetch.nonce) return;
-      this.#keep(guest, answer(fetch, prevTerm, error, entries, cx), cx);
+      if (this.#peers.get(peer) !== state || state.nonce !== fetch.nonce) return;
+      this.#keep(state, answer(fetch, prevTerm, error, entries, cx), cx);
     });
     // Count the read only now, so that a read that throws reserves nothing.
     this.#reads++;
-    guest.reading++;
+    state.reading++;
     this.#bytes += bytes;
   }
 
-  #keep(guest: Guest, message: EntryMessage, cx: Context): void {
+  #keep(state: PeerState, message: EntryMessage, cx: Context): void {
     const bytes = message.type === 'run' ? message.frames.length : 0;
     this.#bytes += bytes;
-    guest.kept.push({ message, bytes, since: cx.clock.now() });
+    state.kept.push({ message, bytes, since: cx.clock.now() });
   }
 }
 

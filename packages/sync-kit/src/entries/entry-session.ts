@@ -168,9 +168,9 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     const { electionMs } = cx.timing;
     if (this.#appender.failure !== null) return { failed: this.#appender.failure };
     const { fetchTimeoutMs } = settings;
-    const patience = Math.min(fetchTimeoutMs, 4 * electionMs);
+    const timeoutMs = Math.min(fetchTimeoutMs, 4 * electionMs);
     // If a checkpoint must be installed anyway, there is no point in waiting for a leader to announce the terms.
-    const isUntold = untold !== null && (cx.mustInstall || now - untold.since >= patience);
+    const isUntold = untold !== null && (cx.mustInstall || now - untold.since >= timeoutMs);
     const isThere = this.#appender.pending === 0 && cx.verified.index >= cx.position.index;
     if (isThere && !cx.mustInstall) {
       const landing = requests.live.some((request) => missingIn(this.#episode, request).length > 0);
@@ -186,7 +186,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     if (isThere) return { failed: needsCheckpoint() };
     if (
       this.#prunedSince === null ||
-      now - this.#prunedSince < (this.#someSilent ? fetchTimeoutMs : patience)
+      now - this.#prunedSince < (this.#someSilent ? fetchTimeoutMs : timeoutMs)
     )
       return 'pending';
     return { failed: this.#prunedEverywhere(cx) };

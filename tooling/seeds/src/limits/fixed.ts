@@ -76,7 +76,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/driver:PULSES_IN_A_TIMEOUT',
     'raft/policy-runner:SETTLED',
     'raft/pulses',
-    'snapshot-sync/lease-keeper:WORDS',
+    'snapshot-sync/lease-keeper:RENEWALS_PER_LEASE',
     'snapshot-sync/missing-parts:UNSYNCED_SHARE',
     'storage-wal/journal',
     'sync-kit/courtesy',
@@ -85,8 +85,8 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/bounds',
     // The last three checkpoints that were announced are good: here and there.
     'raft/session-state',
-    'snapshot-sync/missing-parts:MOST_PUT_BYTES',
-    'snapshot-sync/moves:GOOD_FOR',
+    'snapshot-sync/missing-parts:MAX_PUT_BYTES',
+    'snapshot-sync/moves:INSTALLABLE_CHECKPOINTS',
     // Fewer than there may be members: a session that finds no place is promised nothing.
     'snapshot-sync/peer-leases:MAX_LEASES',
     'sync-kit/async-session',

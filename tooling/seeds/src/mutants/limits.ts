@@ -26,7 +26,7 @@ export const limits: readonly Mutant[] = [
     of: 'H20',
     what: 'Room for entries that were read for a peer is not given back when the peer has gone',
     file: 'packages/sync-kit/src/entries/entry-server.ts',
-    find: '    for (const { bytes } of guest.kept) this.#bytes -= bytes;\n',
+    find: '    for (const { bytes } of state.kept) this.#bytes -= bytes;\n',
     replace: '',
   },
 ];

@@ -14,7 +14,7 @@ export interface Submitted {
   readonly done: StoreCallback;
 }
 
-interface Question {
+interface QueuedCall {
   readonly ask: () => Promise<unknown>;
   readonly done: StoreCallback<never>;
 }
@@ -36,7 +36,7 @@ export class MediumLine {
   readonly medium: LogMedium;
   readonly #scheduler: Pick<Scheduler, 'endOfTurn'>;
   #changes: Submitted[] = [];
-  #questions: Question[] = [];
+  #calls: QueuedCall[] = [];
   #working = false;
   /** The error for all further calls once the medium has failed or been closed. The medium is not called after that. */
   #end: SmaltiError | null = null;
@@ -54,7 +54,7 @@ export class MediumLine {
 
   /** Queues a call to the medium, ahead of all changes that are still queued or submitted later. */
   ask<T>(ask: () => Promise<T>, done: StoreCallback<T>): void {
-    this.#questions.push({ ask, done });
+    this.#calls.push({ ask, done });
     this.#wake();
   }
 
@@ -89,8 +89,8 @@ export class MediumLine {
   }
 
   async #work(): Promise<void> {
-    while (this.#questions.length + this.#changes.length > 0) {
-      const questions = this.#questions.splice(0);
+    while (this.#calls.length + this.#changes.length > 0) {
+      const questions = this.#calls.splice(0);
       const batch = this.#changes.splice(0, this.#batchSize());
       for (const question of questions) await this.#answer(question);
       if (batch.length > 0) await this.#commit(batch);
@@ -98,13 +98,13 @@ export class MediumLine {
     this.#working = false;
   }
 
-  async #answer({ ask, done }: Question): Promise<void> {
+  async #answer({ ask, done }: QueuedCall): Promise<void> {
     const { error, value } = await this.#call(ask);
     await this.#turn(() => done(error, value as never));
   }
 
   async #commit(batch: readonly Submitted[]): Promise<void> {
-    const changes = withoutPassingStates(batch.flatMap((submitted) => submitted.changes));
+    const changes = withoutSupersededStates(batch.flatMap((submitted) => submitted.changes));
     const { error } = await this.#call(async () => {
       if (changes.length > 0) await this.medium.commit(changes);
     });
@@ -152,7 +152,7 @@ function bytesOf(change: LogChange): number {
 }
 
 /** Drops all but each group's last hard state. The batch is atomic, so the intermediate ones could never be observed. */
-function withoutPassingStates(changes: readonly LogChange[]): readonly LogChange[] {
+function withoutSupersededStates(changes: readonly LogChange[]): readonly LogChange[] {
   const last = new Map<GroupId, LogChange>();
   for (const change of changes) if (change.kind === 'hard-state') last.set(change.group, change);
   return changes.filter((change) => change.kind !== 'hard-state' || last.get(change.group) === change);

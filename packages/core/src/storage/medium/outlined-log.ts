@@ -25,7 +25,7 @@ export class OutlinedLog extends LogIndex<Entry> {
   /** The frame size of each entry after the base. The array may extend beyond the last entry. */
   #lengths: number[];
   /** The entries of each change in flight, except those truncated since. */
-  #underWay: (readonly Entry[])[] = [];
+  #inFlight: (readonly Entry[])[] = [];
 
   constructor(outline: LogOutline) {
     super((entry) => (bringsConfiguration(entry) ? detached(entry) : null));
@@ -40,19 +40,19 @@ export class OutlinedLog extends LogIndex<Entry> {
   begin(): () => void {
     const { base, last, terms, configurations, hardState, bytes } = this;
     const lengths = this.#lengths;
-    this.#underWay.push([]);
+    this.#inFlight.push([]);
     return () => {
       this.take({ base, last, terms, configurations });
       this.hardState = hardState;
       this.bytes = bytes;
       this.#lengths = lengths;
-      this.#underWay = [];
+      this.#inFlight = [];
     };
   }
 
   /** Marks the oldest change in flight as durable. */
   settle(): void {
-    this.#underWay.shift();
+    this.#inFlight.shift();
   }
 
   /** Applies a write that `check` has accepted. */
@@ -67,7 +67,7 @@ export class OutlinedLog extends LogIndex<Entry> {
       // Copy the array, because the caller may reuse it.
       const own = [...entries];
       this.append(own);
-      this.#underWay.splice(-1, 1, own);
+      this.#inFlight.splice(-1, 1, own);
       changes.push({ kind: 'append', group, entries: own });
     }
     if (hardState !== undefined) changes.push(this.#keepHardState(hardState));
@@ -98,7 +98,7 @@ export class OutlinedLog extends LogIndex<Entry> {
       bytes += this.#lengths[until - this.base.index] ?? 0;
       if (until >= from && bytes > maxBytes) break;
     }
-    const fresh = this.#underWay.flat().filter(({ index }) => index >= from && index <= until);
+    const fresh = this.#inFlight.flat().filter(({ index }) => index >= from && index <= until);
     const kept = (fresh[0]?.index ?? until + 1) - 1;
     return { first: from as Index, kept: kept as Index, fresh };
   }
@@ -115,7 +115,7 @@ export class OutlinedLog extends LogIndex<Entry> {
     const left = from - this.base.index - 1;
     this.bytes -= this.#bytesOf(left, this.last.index - this.base.index);
     this.#lengths = this.#lengths.slice(0, left);
-    this.#underWay = this.#underWay.map((entries) => entries.filter(({ index }) => index < from));
+    this.#inFlight = this.#inFlight.map((entries) => entries.filter(({ index }) => index < from));
     super.truncate(from);
   }
 
@@ -132,7 +132,7 @@ export class OutlinedLog extends LogIndex<Entry> {
     if (!isHere) {
       this.bytes = 0;
       this.#lengths = [];
-      this.#underWay = this.#underWay.map(() => []);
+      this.#inFlight = this.#inFlight.map(() => []);
     }
     return isHere;
   }

@@ -54,13 +54,13 @@ export class BondTable {
   /** For each bond, the other processes that claimed its peer's identity, and whether the peer has answered a ping since. */
   readonly #doubles = new WeakMap<BondChannel, Map<BootNonce, () => boolean>>();
   readonly #clock: Clock;
-  readonly #patienceMs: number;
+  readonly #priorityMs: number;
   #list: readonly BondChannel[] = [];
 
-  /** @param patienceMs how long an attempt may block other handshakes with the same peer. */
-  constructor(clock: Clock, patienceMs: number) {
+  /** @param priorityMs how long an attempt may block other handshakes with the same peer. */
+  constructor(clock: Clock, priorityMs: number) {
     this.#clock = clock;
-    this.#patienceMs = patienceMs;
+    this.#priorityMs = priorityMs;
   }
 
   /** The bonds, oldest first. */
@@ -181,7 +181,7 @@ export class BondTable {
   /** Returns true if an attempt has priority over another handshake with the same peer. */
   #goesFirst(rival: Rival | undefined): boolean {
     if (!rival) return false;
-    if (rival.contested && this.#clock.now() - rival.since >= this.#patienceMs) return false;
+    if (rival.contested && this.#clock.now() - rival.since >= this.#priorityMs) return false;
     rival.contested = true;
     return true;
   }

@@ -4,7 +4,7 @@ import type { MemberKey } from '../../vocabulary/ids.ts';
 import type { BondLimits } from './limits.ts';
 
 /** The redial interval for an address that leads to this node or an already bonded peer. The address may be reassigned later. */
-const NOBODY_ELSE_MS = 30_000;
+const RECHECK_ADDRESS_MS = 30_000;
 
 /** The dependencies of a {@link Dial}. */
 export interface DialParts {
@@ -64,13 +64,13 @@ export class Dial {
    */
   restsElsewhere(key: MemberKey): void {
     this.rests(key);
-    this.#again(NOBODY_ELSE_MS);
+    this.#again(RECHECK_ADDRESS_MS);
   }
 
   /** Called when the address leads to this node itself. */
   reachedOneself(): void {
     this.#rest = null;
-    this.#again(NOBODY_ELSE_MS);
+    this.#again(RECHECK_ADDRESS_MS);
   }
 
   /** Resumes dialling if the bond that ended is the one this dial was paused for. */
