@@ -18,6 +18,15 @@ export interface AutoSyncOptions {
  *
  * @param strategies the children in order of preference, which breaks ties. The order does not affect the group id.
  * @throws SmaltiError `BAD_OPTION` for no strategies, more than 16, duplicate names, or an unknown `choose`.
+ *
+ * @example
+ * ```ts
+ * import { autoSync } from '@smalti/auto-sync';
+ * import { logReplay } from '@smalti/log-replay';
+ * import { snapshotSync } from '@smalti/snapshot-sync';
+ *
+ * export const sync = [autoSync([logReplay(), snapshotSync()])];
+ * ```
  */
 export function autoSync(
   strategies: readonly AnyStrategy[],

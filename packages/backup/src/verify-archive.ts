@@ -37,6 +37,17 @@ const PROGRESS_EVERY_PARTS = 256;
  *
  * @throws SmaltiError `STORAGE_CORRUPT` with the file and offset in `details`, `STORAGE_FOREIGN` if the source is not an archive, or
  *   `STORAGE_VERSION` if the archive or its checkpoint has an unknown version. Errors of the source are passed on.
+ *
+ * @example
+ * ```ts
+ * import { verifyArchive } from '@smalti/backup';
+ * import { nodeHasher } from '@smalti/platform-node';
+ *
+ * declare const bytes: Uint8Array;
+ * const read = async (offset: number, length: number) => bytes.slice(offset, offset + length);
+ * const { root } = await verifyArchive({ name: 'backup', length: bytes.length, read }, { hasher: nodeHasher });
+ * console.log(`cluster ${root.cluster} at index ${root.anchor.index}`);
+ * ```
  */
 export async function verifyArchive(source: ByteSource, options: ReadOptions): Promise<VerifiedArchive> {
   const { hasher, progress = () => {} } = options;

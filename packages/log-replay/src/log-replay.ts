@@ -13,6 +13,13 @@ import { LogReplaySession } from './session.ts';
  * with `CANNOT_SYNC`. On its own, this strategy never allows log compaction.
  *
  * @throws SmaltiError `BAD_OPTION` naming an option that is out of range.
+ *
+ * @example
+ * ```ts
+ * import { logReplay } from '@smalti/log-replay';
+ *
+ * export const sync = [logReplay({ batchEntries: 500 })];
+ * ```
  */
 export function logReplay(options: LogReplayOptions = {}): StateSync<AnyStateMachine, LogReplayMessage> {
   const settings = settingsOf(options);

@@ -12,6 +12,13 @@ import { SnapshotSyncSession } from './session.ts';
  * retains what peers' sessions need for a limited time.
  *
  * @throws SmaltiError `BAD_OPTION` naming an option that is out of range.
+ *
+ * @example
+ * ```ts
+ * import { snapshotSync } from '@smalti/snapshot-sync';
+ *
+ * export const sync = [snapshotSync({ servedBytesPerSecond: 16 * 1024 * 1024 })];
+ * ```
  */
 export function snapshotSync(
   options: SnapshotSyncOptions = {},

@@ -36,6 +36,28 @@ export interface ApplyContext {
  *
  * Commands before that entry keep their old meaning, and the codecs must still decode them. Raise `oldestVersion` to drop an old version
  * once no log, checkpoint or backup needs it.
+ *
+ * @example
+ * ```ts
+ * import { jsonCodec, RejectCommand, type StateMachine } from '@smalti/core';
+ *
+ * export function counter(): StateMachine<number, null, number> {
+ *   let total = 0;
+ *   return {
+ *     descriptor: { name: 'counter', version: '1.0.0', contract: 'state-machine', contractVersion: 1 },
+ *     signature: 'example.com/counter/1',
+ *     commands: jsonCodec(),
+ *     queries: jsonCodec(),
+ *     results: jsonCodec(),
+ *     apply(amount) {
+ *       if (total + amount < 0) throw new RejectCommand('NEGATIVE', 'the counter cannot go below zero');
+ *       total += amount;
+ *       return total;
+ *     },
+ *     query: () => total,
+ *   };
+ * }
+ * ```
  */
 export interface StateMachine<Command, Query, Result> {
   readonly descriptor: PluginDescriptor;
