@@ -137,7 +137,7 @@ const cannot = (why: string): SyncCost => ({ bytes: 0, impossible: why });
 const failed = (why: string): SessionPoll => ({ failed: new SmaltiError('CANNOT_SYNC', why) });
 
 describe('a session', () => {
-  it('follows the cheapest way once all have said what they cost, and says why', () => {
+  it('chooses the cheapest strategy once all have estimated their cost, and logs why', () => {
     const [log, parts] = [new Scripted('log'), new Scripted('parts')];
     const { poll, lines } = session(log, parts);
     log.cost = costs(900);
@@ -149,7 +149,7 @@ describe('a session', () => {
     expect(lines).toEqual(['catches up by parts (parts: about 300 bytes; log: about 900 bytes)']);
   });
 
-  it('follows the first way that can be followed, whatever it costs, where it is told to', () => {
+  it('chooses the first possible strategy, whatever its cost, with choose: first', () => {
     const [log, parts] = [new Scripted('log'), new Scripted('parts')];
     log.cost = costs(900);
     parts.cost = costs(300);
@@ -161,7 +161,7 @@ describe('a session', () => {
     expect(() => autoSync([log as never], { choose: 'last' as never })).toThrow(/must be cheapest or first/);
   });
 
-  it('prefers the first where costs are alike, and what is possible to what is not', () => {
+  it('breaks ties by order, and prefers possible strategies to impossible ones', () => {
     const [log, parts] = [new Scripted('log'), new Scripted('parts')];
     log.cost = costs(300);
     parts.cost = costs(300);
@@ -174,7 +174,7 @@ describe('a session', () => {
     expect(lines[0]).toContain('parts: it was pruned');
   });
 
-  it('waits an election timeout for those that do not know', () => {
+  it('waits an election timeout for missing estimates', () => {
     const [log, parts] = [new Scripted('log'), new Scripted('parts')];
     const { poll, clock } = session(log, parts);
     parts.cost = costs(1e9);
@@ -186,7 +186,7 @@ describe('a session', () => {
     expect([log.polls, parts.polls]).toEqual([0, 1]);
   });
 
-  it('goes another way when one fails before its install, and then fails with all reasons', () => {
+  it('falls back when a strategy fails before its install, and finally fails with all reasons', () => {
     const [log, parts] = [new Scripted('log'), new Scripted('parts')];
     log.cost = costs(1);
     parts.cost = costs(2);
@@ -202,7 +202,7 @@ describe('a session', () => {
     expect(end.failed.message).toBe('log: pruned everywhere; parts: nobody has it');
   });
 
-  it('goes another way when one throws, and none after an install was asked for', () => {
+  it('falls back when a strategy throws, but not after it has requested an install', () => {
     const [log, parts] = [new Scripted('log'), new Scripted('parts')];
     log.cost = costs(1);
     parts.cost = costs(2);
@@ -218,7 +218,7 @@ describe('a session', () => {
     expect(second.poll()).toMatchObject({ failed: { message: 'parts: damaged' } });
   });
 
-  it('goes another way when one answers what is no answer', () => {
+  it('falls back when a strategy returns an invalid poll result', () => {
     // A promise that is rejected must not end the process either.
     for (const nonsense of ['maybe', undefined, {}, Promise.reject(new Error('late'))]) {
       const [log, parts] = [new Scripted('log'), new Scripted('parts')];
@@ -230,7 +230,7 @@ describe('a session', () => {
     }
   });
 
-  it('goes another way when one cannot begin, and fails if none can', () => {
+  it('falls back when a strategy cannot start, and fails if none can', () => {
     const [log, parts] = [new Scripted('log'), new Scripted('parts')];
     [log.cost, parts.cost] = [costs(1), costs(2)];
     log.cannotBegin = true;
@@ -248,7 +248,7 @@ describe('a session', () => {
     expect(later.poll()).toMatchObject({ failed: { message: 'log: pruned; parts cannot begin: no room' } });
   });
 
-  it('ends a way that was given up: nothing is told to it, and its context is dead', () => {
+  it('stops calling an abandoned strategy, and revokes its context', () => {
     const [log, parts] = [new Scripted('log'), new Scripted('parts')];
     const { poll, pending } = session(log, parts);
     const told: string[] = [];
@@ -264,7 +264,7 @@ describe('a session', () => {
     expect(parts.cx?.snapshots).toBeNull();
   });
 
-  it('is done when its way is', () => {
+  it('is done when the chosen strategy is done', () => {
     const log = new Scripted('log');
     log.cost = costs(1);
     log.answer = { done: cursor(1, 10) };
@@ -274,7 +274,7 @@ describe('a session', () => {
     expect(log.closed).toBe(1);
   });
 
-  it('H27: lets each way say its last word, whether it is given up or the whole session ends', () => {
+  it('H27: lets each strategy send messages from close, whether it is abandoned or the whole session ends', () => {
     const [log, parts] = [new Scripted('log'), new Scripted('parts')];
     [log.cost, parts.cost] = [costs(1), costs(2)];
     [log.last, parts.last] = ['bye', 'farewell'];
@@ -288,7 +288,7 @@ describe('a session', () => {
     expect(sent.slice(1)).toEqual([{ child: 0, message: 'bye' }]);
   });
 
-  it('keeps apart what is for whom', () => {
+  it('routes each event to the right strategy', () => {
     const [log, parts] = [new Scripted('log'), new Scripted('parts')];
     const { made, cx, sent, started } = session(parts, log);
     log.cx?.sendTo(toPeerId('n2'), 'hi');
@@ -307,7 +307,7 @@ describe('a session', () => {
 });
 
 describe('a provider', () => {
-  it('is all of them: messages, markers and work go to whose they are', () => {
+  it('routes messages, markers and task results to the right child', () => {
     const [log, parts] = [new Scripted('log'), new Scripted('parts')];
     const { sync, cx, fed } = world([parts, log]);
     const provider = sync.createProvider(cx as never);
@@ -324,7 +324,7 @@ describe('a provider', () => {
     expect([log.closed, parts.closed]).toEqual([1, 1]);
   });
 
-  it('feeds bytes that say whose they are, and leaves it to the host to refuse what are none', () => {
+  it('prefixes fed bytes with the child index, and leaves invalid values for the runtime to reject', () => {
     const { cx, fed } = world([new Scripted('log')]);
     const contexts: SyncProviderContext<never, string>[] = [];
     const strategies = [new Scripted('log'), new Scripted('parts')].map((each) => ({
@@ -341,7 +341,7 @@ describe('a provider', () => {
     expect(fed).toEqual([Uint8Array.of(1, 7), 'text']);
   });
 
-  it('lets be pruned what all allow, and abstains if all do', () => {
+  it('allows the compaction that all children allow, and abstains if all do', () => {
     const [log, parts] = [new Scripted('log'), new Scripted('parts')];
     const { sync, cx } = world([log, parts]);
     const provider = sync.createProvider(cx as never);
@@ -352,7 +352,7 @@ describe('a provider', () => {
     expect(provider.safeToPrunePrefix?.(cx as never)).toBe(5);
   });
 
-  it('serves all, though one of them throws', () => {
+  it('calls all children even if one throws', () => {
     const [log, parts] = [new Scripted('log'), new Scripted('parts')];
     const { sync, cx } = world([log, parts]);
     const provider = sync.createProvider(cx as never);
@@ -362,8 +362,8 @@ describe('a provider', () => {
   });
 });
 
-describe('the composition', () => {
-  it('is one strategy, whatever is preferred here, and another with other parts', () => {
+describe('the combined strategy', () => {
+  it('has a signature that depends on its children but not on their order', () => {
     const [a, b, c] = [new Scripted('a'), new Scripted('b'), new Scripted('c')] as unknown as AnyStrategy[];
     const of = (...strategies: (AnyStrategy | undefined)[]) =>
       autoSync(strategies as AnyStrategy[]).signature;
@@ -373,7 +373,7 @@ describe('the composition', () => {
     expect(() => autoSync([a, a] as AnyStrategy[])).toThrow(expect.objectContaining({ code: 'BAD_OPTION' }));
   });
 
-  it('speaks a version that all of its parts speak', () => {
+  it('uses a wire version that all children support', () => {
     const strategies = [new Scripted('a', { min: 1, max: 3 }), new Scripted('b')] as unknown as AnyStrategy[];
     const sync = autoSync(strategies);
     expect(sync.wireVersions).toEqual({ min: 1, max: 3 });

@@ -53,7 +53,7 @@ describe('an archive', () => {
     );
   });
 
-  it('is verified, whatever the state', async () => {
+  it('passes verification for any state', async () => {
     const state = fc.record({ machine: fc.nat(200), sessions: fc.nat(20), seed: fc.string() });
     await fc.assert(
       fc.asyncProperty(state, async ({ machine, sessions, seed }) => {
@@ -68,7 +68,7 @@ describe('an archive', () => {
     );
   });
 
-  it('is the same bytes, whoever makes it', async () => {
+  it('has the same bytes on every node', async () => {
     expect(await archiveOf(STATE)).toEqual(
       await archiveOf(cut({ birth: items(1, 'b'), machine: items(60), sessions: [] })),
     );
@@ -81,14 +81,14 @@ describe('an archive', () => {
     expect(verified.parts).toBe(STATE.parts.size);
   });
 
-  it('is made of agreed checkpoints alone', async () => {
+  it('can be written only from an agreed checkpoint', async () => {
     const manifest = { ...STATE.manifest, agreed: false };
     await expect(archiveOf({ ...STATE, manifest })).rejects.toMatchObject({ code: 'STORAGE_RANGE' });
     const parts = await partsOfArchive(await archiveOf(STATE));
     expect(await problemOf(forge(manifest, parts))).toBe('STORAGE_CORRUPT');
   });
 
-  it('is not made if any part is missing or damaged', async () => {
+  it('cannot be written if a part is missing or corrupt', async () => {
     for (const name of STATE.parts.keys()) {
       const parts = new Map(STATE.parts);
       parts.delete(name);
@@ -99,7 +99,7 @@ describe('an archive', () => {
     }
   });
 
-  it('is read no faster than it is taken', async () => {
+  it('reads parts no faster than its output is consumed', async () => {
     const big = cut({ machine: items(3000) });
     let asked = 0;
     const parts = {
@@ -117,8 +117,8 @@ describe('an archive', () => {
   });
 });
 
-describe('damage', () => {
-  it('of any byte is found', async () => {
+describe('verification detects', () => {
+  it('corruption of any byte', async () => {
     const bytes = await archiveOf(cut({ machine: items(10).slice(1) }));
     for (let at = 0; at < bytes.length; at++) {
       const damaged = Uint8Array.from(bytes);
@@ -127,20 +127,20 @@ describe('damage', () => {
     }
   });
 
-  it('by a cut anywhere is found', async () => {
+  it('truncation at any offset', async () => {
     const bytes = await archiveOf(cut({ machine: items(10).slice(1) }));
     for (let length = 0; length < bytes.length; length++) {
       expect(await problemOf(bytes.subarray(0, length)), `${length} bytes`).not.toBe('none');
     }
   });
 
-  it('by more at the end is found', async () => {
+  it('trailing bytes', async () => {
     expect(await problemOf(Buffer.concat([await archiveOf(STATE), Uint8Array.of(0)]))).toBe(
       'STORAGE_CORRUPT',
     );
   });
 
-  it('by exchanged, doubled or removed records is found', async () => {
+  it('swapped, duplicated or removed records', async () => {
     const bytes = await archiveOf(STATE);
     const reader = await ArchiveReader.open(sourceOf(bytes), hasher);
     const places: { from: number; to: number }[] = [];
@@ -171,7 +171,7 @@ describe('damage', () => {
   });
 });
 
-describe('what is right in itself and no checkpoint', () => {
+describe('a well-formed archive is rejected if it', () => {
   it('lacks a part', async () => {
     const parts = await partsOfArchive(await archiveOf(STATE));
     for (const [i] of parts.entries()) {
@@ -179,13 +179,13 @@ describe('what is right in itself and no checkpoint', () => {
     }
   });
 
-  it('has a part too many', async () => {
+  it('has an extra part', async () => {
     const parts = await partsOfArchive(await archiveOf(STATE));
     const more = [...cut({ machine: items(3, 'other') }).parts].slice(0, 1);
     expect(await problemOf(forge(STATE.manifest, [...parts, ...more]))).toBe('STORAGE_CORRUPT');
   });
 
-  it('is of another manifest', async () => {
+  it('has the manifest of another checkpoint', async () => {
     const parts = await partsOfArchive(await archiveOf(STATE));
     const { manifest } = STATE;
     for (const wrong of [
@@ -199,15 +199,15 @@ describe('what is right in itself and no checkpoint', () => {
   });
 });
 
-describe('a file that is no archive', () => {
-  it('is told as such', async () => {
+describe('an unsupported file', () => {
+  it('is reported as not being an archive', async () => {
     expect(await problemOf(new Uint8Array(0))).toBe('STORAGE_FOREIGN');
     expect(await problemOf(new TextEncoder().encode('{"a file": "of another kind"}'))).toBe(
       'STORAGE_FOREIGN',
     );
   });
 
-  it('or is one of a later version', async () => {
+  it('is reported as having a newer version', async () => {
     const bytes = await archiveOf(STATE);
     bytes[14] = 2;
     expect(await problemOf(bytes)).toBe('STORAGE_VERSION');

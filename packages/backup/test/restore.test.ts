@@ -152,7 +152,7 @@ for (const [title, make] of Object.entries(PLACES)) {
       expect(place.store.manifests()).toEqual([]);
     });
 
-    it('holds no checkpoint if reading ends in the middle', async () => {
+    it('holds no checkpoint if reading fails midway', async () => {
       const bytes = await archiveOf(cut({ machine: items(16_000) }));
       const place = make();
       const source = sourceOf(bytes);
@@ -176,7 +176,7 @@ for (const [title, make] of Object.entries(PLACES)) {
       expect(place.store.manifests()).toEqual([]);
     });
 
-    it('is whole afterwards', async () => {
+    it('is complete afterwards', async () => {
       const place = make();
       const archive = await archiveOf(cut({ machine: items(300) }));
       const { checkpoint } = await restoreArchive(sourceOf(archive), { ...into(place.driven), hasher });
@@ -192,7 +192,7 @@ for (const [title, make] of Object.entries(PLACES)) {
 }
 
 describe('progress', () => {
-  it('never goes back, and ends at all there is', async () => {
+  it('never decreases, and ends at the total', async () => {
     const archive = await archiveOf(cut({ machine: items(3000) }));
     const told: number[] = [];
     let whole = 0;

@@ -19,7 +19,7 @@ import {
 const safe = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
 
 describe('bytes', () => {
-  it('are read as they were written', () => {
+  it('round-trip', () => {
     fc.assert(
       fc.property(
         safe,
@@ -40,7 +40,7 @@ describe('bytes', () => {
     );
   });
 
-  it('stay as they are when they were cut off, whatever one writer writes after them', () => {
+  it('returned by cut are unaffected by later writes', () => {
     const pieces = fc.array(fc.tuple(fc.uint8Array({ maxLength: 40 }), safe), {
       minLength: 1,
       maxLength: 30,
@@ -59,14 +59,14 @@ describe('bytes', () => {
     );
   });
 
-  it.each([127, 128])('have the length of a text of %i before it', (length) => {
+  it.each([127, 128])('prefix a text of %i characters with its length', (length) => {
     for (const text of ['a'.repeat(length), `${'a'.repeat(length - 2)}é`]) {
       const written = new ByteWriter(1).text(text).finish();
       expect([...written]).toEqual([...new ByteWriter().bytes(textCodec.encode(text)).finish()]);
     }
   });
 
-  it('are refused where they end too early, whatever they are', () => {
+  it('are rejected if truncated, for every type', () => {
     fc.assert(
       fc.property(safe, fc.uint8Array({ minLength: 1 }), fc.nat(), (number, bytes, cut) => {
         const whole = new ByteWriter().varint(number).bytes(bytes).u64(number).finish();
@@ -80,7 +80,7 @@ describe('bytes', () => {
     );
   });
 
-  it('are numbers below 2^53 or refused', () => {
+  it('are rejected if they encode a number of 2^53 or more', () => {
     expect(() => new ByteWriter().u64(2 ** 53)).toThrow(RangeError);
     expect(() => new ByteWriter().varint(-1)).toThrow(RangeError);
     expect(() => new ByteWriter().varint(0.5)).toThrow(RangeError);
@@ -92,7 +92,7 @@ describe('bytes', () => {
     expect([reader.varint(), reader.u64()]).toEqual([Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER]);
   });
 
-  it('are text, whatever a program without types gives for one', () => {
+  it('encode any value that an untyped caller passes as text', () => {
     for (const [given, text] of [
       [404, '404'],
       [undefined, ''],
@@ -106,11 +106,11 @@ describe('bytes', () => {
     }
   });
 
-  it('have one way to write a number', () => {
+  it('have exactly one encoding per number', () => {
     expect(() => new ByteReader(new Uint8Array([0x80, 0x00])).varint()).toThrow('longer than it needs');
   });
 
-  it('are bounded where the reader says so', () => {
+  it('are rejected beyond the limit passed to the reader', () => {
     const bytes = new ByteWriter().bytes(new Uint8Array(11)).finish();
     expect(() => new ByteReader(bytes).bytes(10)).toThrow('at most 10');
     expect(() => new ByteReader(new Uint8Array([2, 0xc3, 0x28])).text()).toThrow('UTF-8');
@@ -132,7 +132,7 @@ describe('codecs', () => {
       expect(() => fromHex(text)).toThrow(RangeError);
   });
 
-  it('of text and JSON give back what they were given', () => {
+  it('round-trip text and JSON', () => {
     fc.assert(
       fc.property(fc.json(), (json) => {
         const value: unknown = JSON.parse(json);
@@ -159,7 +159,7 @@ describe('codecs', () => {
   });
 });
 
-describe('a writer that is used again', () => {
+describe('a reused writer', () => {
   /** Counts how many were made, and hands out copies. */
   function counting() {
     const made: { bytes: number[] }[] = [];
@@ -182,7 +182,7 @@ describe('a writer that is used again', () => {
     expect([[...first], [...second], made.length]).toEqual([[1, 2], [3], 1]);
   });
 
-  it('is left alone after an error, and while it is in use', () => {
+  it('is not reused after an error or while it is in use', () => {
     const { made, encoded } = counting();
     const failing = (): Uint8Array =>
       encoded(({ bytes }) => {
@@ -207,10 +207,10 @@ describe('a writer that is used again', () => {
   });
 });
 
-describe('bytes that are kept for long', () => {
+describe('bytes copied for long retention', () => {
   const memory = Uint8Array.from({ length: 1_000 }, (_, i) => i);
 
-  it('keep little else in memory', () => {
+  it('retain little other memory', () => {
     expect(ownBytes(memory.subarray(500))).toEqual(memory.subarray(500));
     expect(ownBytes(memory.subarray(500)).buffer).toBe(memory.buffer);
     const few = ownBytes(memory.subarray(10, 20));
@@ -230,8 +230,8 @@ describe('bytes that are kept for long', () => {
   });
 });
 
-describe('a message with room in front of it', () => {
-  it('is not copied when something is put there, as long as there is room, and once', () => {
+describe('a message with headroom', () => {
+  it('is not copied when a header is prepended, if the headroom is large enough and unused', () => {
     const message = roomyBytes(3);
     message.set([7, 8, 9]);
     const first = behind(Uint8Array.of(1), message);

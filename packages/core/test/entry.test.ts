@@ -50,7 +50,7 @@ describe('entry frames', () => {
     );
   });
 
-  it('have these bytes, on every disk and wire there is', () => {
+  it('have a fixed encoding on disk and on the wire', () => {
     const [entry] = framer.seal(
       [{ kind: EntryKind.command, payload: new Uint8Array([1, 2, 3]) }],
       toIndex(42),
@@ -62,7 +62,7 @@ describe('entry frames', () => {
     );
   });
 
-  it('do not survive a change of any bit', () => {
+  it('fail verification if any bit changes', () => {
     const sealed = framer.seal(
       [
         { kind: EntryKind.command, payload: new Uint8Array([5, 6, 7]) },
@@ -95,7 +95,7 @@ describe('entry frames', () => {
     expect(() => framer.open(joinFrames(sealed))).toThrow('checksum');
   });
 
-  it('are joined without a copy where they lie side by side', () => {
+  it('are joined without a copy if they are contiguous', () => {
     const list = [1, 2, 3].map((n) => ({ kind: EntryKind.command, payload: new Uint8Array([n]) }));
     const sealed = framer.seal(list, toIndex(1), toTerm(1), 0);
     expect(joinFrames(sealed).buffer).toBe(sealed[0]?.frame.buffer);
@@ -103,7 +103,7 @@ describe('entry frames', () => {
     expect(joinFrames([])).toHaveLength(0);
   });
 
-  it('never say that they are larger than allowed', () => {
+  it('cannot declare a length above the limit', () => {
     const bytes = new Uint8Array(FRAME_HEADER_BYTES);
     new DataView(bytes.buffer).setUint32(0, MAX_PAYLOAD_BYTES + 1, true);
     expect(() => readFrames(bytes)).toThrow(DecodeError);
@@ -111,7 +111,7 @@ describe('entry frames', () => {
     expect(() => framer.seal([draft], toIndex(1), toTerm(1), 0)).toThrow(RangeError);
   });
 
-  it('of kinds that this version does not know are told apart', () => {
+  it('of unknown kinds are recognized as such', () => {
     expect(isKnownKind(EntryKind.marker)).toBe(true);
     expect(isKnownKind(99)).toBe(false);
   });
@@ -122,7 +122,7 @@ describe('command envelopes', () => {
 
   const session = sessionKeyOf(toClientSessionId('00ffd8007f80dc00a1b2c3d4e5f60718'));
 
-  it('are read as they were written', () => {
+  it('round-trip', () => {
     fc.assert(
       fc.property(
         fc.nat(),
@@ -159,7 +159,7 @@ describe('command envelopes', () => {
     );
   });
 
-  it('that cannot be are refused', () => {
+  it('are rejected if invalid', () => {
     const none = new Uint8Array(0);
     const place = { session, sequence: 2, through: 1, opening: null };
     const wrong: CommandEnvelope[] = [

@@ -3,7 +3,7 @@ import { DecodeError, DiskError, PluginMismatch, RejectCommand, SmaltiError } fr
 
 const KINDS = { SmaltiError, RejectCommand, PluginMismatch, DecodeError, DiskError };
 
-it('errors of another copy of the package are what they say, and nothing else', async () => {
+it('instanceof recognizes errors from another copy of the package, and only as their own class', async () => {
   vi.resetModules();
   const other = await import('../src/index.ts');
   expect(other.SmaltiError).not.toBe(SmaltiError);
@@ -18,14 +18,14 @@ it('errors of another copy of the package are what they say, and nothing else', 
   for (const value of [null, undefined, 'NO', {}, new Error('NO')]) expect(kindsOf(value)).toEqual([]);
 });
 
-it('classes that extend them are known by themselves', () => {
+it('subclasses get the ordinary instanceof check', () => {
   class Own extends RejectCommand {}
   expect(new Own('NO')).toBeInstanceOf(RejectCommand);
   expect(new Own('NO')).toBeInstanceOf(Own);
   expect(new RejectCommand('NO')).not.toBeInstanceOf(Own);
 });
 
-it('a refusal of release 0.1.0, which had no brands, is one', () => {
+it('instanceof recognizes the unbranded RejectCommand of release 0.1.0', () => {
   class Released extends Error {
     override readonly name = 'RejectCommand';
     readonly reason = 'NO';

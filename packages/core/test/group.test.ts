@@ -35,7 +35,7 @@ const configuration: Configuration = {
 };
 
 describe('configurations', () => {
-  it('are read as they were written', () => {
+  it('round-trip', () => {
     expect(decodeConfiguration(encodeConfiguration(configuration))).toEqual(configuration);
     const names = { cluster: toClusterId('0'.repeat(32)), group: toGroupId('1'.repeat(64)) };
     const genesis = { ...names, configuration, machineVersion: 3 };
@@ -44,7 +44,7 @@ describe('configurations', () => {
     expect(() => decodeGenesis(none)).toThrow('0 is no version');
   });
 
-  it('are refused unless they are whole and name each member once', () => {
+  it('are rejected unless they are complete and list each member once', () => {
     const bytes = encodeConfiguration(configuration);
     for (let end = 0; end < bytes.length; end++) {
       expect(() => decodeConfiguration(bytes.slice(0, end)), `cut at ${end}`).toThrow(DecodeError);
@@ -66,7 +66,7 @@ describe('configurations', () => {
     );
   });
 
-  it('list every member once, under the name it is counted by', () => {
+  it('list every member once, by member key', () => {
     expect(
       membersOf(configuration)
         .map(({ id }) => id)
@@ -88,13 +88,13 @@ describe('group ids', () => {
   const id = (change: Partial<GroupIngredients> = {}): string =>
     deriveGroupId(nodeHasher, { ...base, ...change });
 
-  it('are equal for equal ingredients, in whatever order they are listed', () => {
+  it('are equal for equal inputs in any order', () => {
     expect(id()).toBe(id());
     expect(id({ strategies: ['snapshot/1', 'log-replay/1'] })).toBe(id());
     expect(id()).toMatch(/^[0-9a-f]{64}$/);
   });
 
-  it('differ with every single ingredient', () => {
+  it('change with every input', () => {
     const others = [
       id({ network: toNetworkId('other') }),
       id({ key: new Uint8Array(16).fill(8) }),
@@ -108,7 +108,7 @@ describe('group ids', () => {
 });
 
 describe('names', () => {
-  it('that are none are refused, with the rule', () => {
+  it('are rejected if invalid, with the rule in the message', () => {
     for (const text of ['', 'a b', 'ä', 'x'.repeat(65), 'n/1']) {
       expect(() => toPeerId(text)).toThrow('1 to 64 characters');
       expect(() => toNetworkId(text)).toThrow('1 to 64 characters');

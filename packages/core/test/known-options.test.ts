@@ -33,7 +33,7 @@ it.each([
   ['timeoutms', 'timeoutMs'],
   ['ttl', 'ttlMs'],
   ['maxMemory', 'maxMemoryBytes'],
-])('takes %s for %s', (given, meant) => {
+])('treats %s as a misspelling of %s', (given, meant) => {
   // Also if nothing is in it: the name is wrong all the same.
   expect(refusal('', { [given]: undefined })).toMatchObject({
     code: 'BAD_OPTION',
@@ -42,14 +42,14 @@ it.each([
   });
 });
 
-it('names all that are known where none is near', () => {
+it('lists all known options if none is similar', () => {
   expect(refusal('map users', { colour: 1 })).toMatchObject({
     message: 'map users: colour is no option; known are peers, join, timeoutMs, ttlMs, maxMemoryBytes',
   });
   expect(refusal('', { toString: 1 })).toMatchObject({ details: { option: 'toString' } });
 });
 
-it('takes those that are known, and refuses what holds none', () => {
+it('accepts known options, and rejects a value that is not an options object', () => {
   expect(refusal('', {})).toBeNull();
   expect(refusal('', { peers: [], ttlMs: undefined })).toBeNull();
   expect(refusal('', Object.create({ peer: [] }))).toMatchObject({ details: { option: 'peer' } });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { cursor, LogState } from '../src/index.ts';
 
-it('a log whose entries were all pruned ends where it begins, however that was told', () => {
+it('a fully compacted log ends at its base, even if the base was set directly', () => {
   const state = new LogState();
   state.base = cursor(7, 100);
   expect(state.last).toEqual(state.base);

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { DecodeError, decodeMachineVersion, encodeMachineVersion, versionsOf } from '../src/index.ts';
 
-describe('versions of a machine', () => {
-  it('are 1 alone unless it says otherwise', () => {
+describe('machine versions', () => {
+  it('default to version 1 only', () => {
     expect(versionsOf({})).toEqual({ oldest: 1, newest: 1 });
     expect(versionsOf({ version: 3 })).toEqual({ oldest: 1, newest: 3 });
     expect(versionsOf({ version: 3, oldestVersion: 3 })).toEqual({ oldest: 3, newest: 3 });
@@ -17,7 +17,7 @@ describe('versions of a machine', () => {
     expect(() => versionsOf(machine)).toThrow(why);
   });
 
-  it('come out of entries as they went in, and out of nothing else', () => {
+  it('round-trip through entries, and other bytes are rejected', () => {
     for (const version of [1, 2, 300, Number.MAX_SAFE_INTEGER]) {
       expect(decodeMachineVersion(encodeMachineVersion(version))).toBe(version);
     }

@@ -9,7 +9,7 @@ const plugin: PluginDescriptor = {
 };
 
 describe('plugin descriptors', () => {
-  it('that fit are accepted', () => {
+  it('are accepted if they match', () => {
     expect(() => checkDescriptor(plugin, 'log-store')).not.toThrow();
     expect(() => checkDescriptor(noopMachine().descriptor, 'state-machine')).not.toThrow();
   });

@@ -77,7 +77,7 @@ class Driven {
 }
 
 describe('the table of client sessions', () => {
-  it('H7: gives the next number once, and to its copies what became of it', () => {
+  it('H7: accepts the next number once, and answers duplicates with the cached reply', () => {
     const driven = new Driven();
     expect(driven.open(1)).toEqual({ type: 'next' });
     const at = driven.index;
@@ -87,7 +87,7 @@ describe('the table of client sessions', () => {
     expect(driven.take(1, 3)).toEqual({ type: 'next' });
   });
 
-  it('refuses what is out of order, and keeps no trace of it', () => {
+  it('rejects an out-of-order number without recording it', () => {
     const driven = new Driven();
     driven.open(1);
     expect(driven.take(1, 3)).toEqual({ type: 'out-of-order', next: 2 });
@@ -95,7 +95,7 @@ describe('the table of client sessions', () => {
     expect(driven.take(1, 3)).toEqual({ type: 'next' });
   });
 
-  it('drops replies that are no longer needed, and says that they are gone', () => {
+  it('drops acknowledged replies, and reports them as gone', () => {
     const driven = new Driven();
     driven.open(1);
     driven.take(1, 2);
@@ -108,7 +108,7 @@ describe('the table of client sessions', () => {
     expect(driven.take(1, 1)).toEqual({ type: 'gone' });
   });
 
-  it('refuses a session that it does not know, and one that was closed', () => {
+  it('rejects unknown and closed sessions', () => {
     const driven = new Driven();
     expect(driven.take(1, 1)).toEqual({ type: 'unknown' });
     driven.open(1);
@@ -125,7 +125,7 @@ describe('the table of client sessions', () => {
     expect(driven.take(1, 1)).toEqual({ type: 'next' });
   });
 
-  it('forgets a session that was idle for too long, and never begins it again by a late copy', () => {
+  it('expires an idle session, and never reopens it for a late duplicate', () => {
     const driven = new Driven();
     driven.open(1);
     driven.open(2);
@@ -138,14 +138,14 @@ describe('the table of client sessions', () => {
     expect(driven.open(3)).toEqual({ type: 'next' });
   });
 
-  it('counts no step of time for more than it may be: a clock that jumps ends no session', () => {
+  it('caps each time step, so that a clock jump expires no session', () => {
     const driven = new Driven();
     driven.open(1);
     driven.stamp += 10 * SESSION_IDLE_MS;
     expect(driven.take(1, 2)).toEqual({ type: 'next' });
   });
 
-  it('forgets the session that was idle for the longest time when there are too many', () => {
+  it('evicts the least recently used session when there are too many', () => {
     const driven = new Driven();
     for (let n = 1; n <= MAX_SESSIONS; n++) driven.open(n);
     driven.take(1, 2);
@@ -171,7 +171,7 @@ describe('the table of client sessions', () => {
     expect(driven.table.replyBytes).toBe(0);
   });
 
-  it('drops the replies of idle sessions first when all together keep too many bytes', () => {
+  it('drops the replies of idle sessions first when the total exceeds its limit', () => {
     const driven = new Driven();
     const bytes = MAX_SESSION_REPLY_BYTES - REPLY_OVERHEAD;
     const sessions = MAX_REPLY_BYTES / MAX_SESSION_REPLY_BYTES;
@@ -234,8 +234,8 @@ function tableOf(items: readonly SnapshotItem[]): SessionTable {
   return reader.finish();
 }
 
-describe('a table in items', () => {
-  it('is read as it was written, and goes on as the one that was written', () => {
+describe('a table as checkpoint items', () => {
+  it('round-trips, and then behaves like the original', () => {
     fc.assert(
       fc.property(steps, steps, (first, second) => {
         const one = new Driven();
@@ -253,7 +253,7 @@ describe('a table in items', () => {
     );
   });
 
-  it('is equal where the entries were equal, and H7: no number is ever given twice', () => {
+  it('is equal for equal entries, and H7: never accepts a number twice', () => {
     fc.assert(
       fc.property(steps, (list) => {
         const [one, other] = [new Driven(), new Driven()];
@@ -274,7 +274,7 @@ describe('a table in items', () => {
     );
   });
 
-  it('stands still in a capture, whatever becomes of the table, and for each of several captures', () => {
+  it('stays unchanged in each of several captures while the table changes', () => {
     fc.assert(
       fc.property(steps, steps, steps, (first, second, third) => {
         const driven = new Driven();
@@ -295,7 +295,7 @@ describe('a table in items', () => {
     );
   });
 
-  it('gives any range of its items, in the order of their keys', () => {
+  it('returns any range of its items in key order', () => {
     const driven = new Driven();
     // First bytes all over the range, in no order.
     const names = Array.from(
@@ -321,7 +321,7 @@ describe('a table in items', () => {
     capture.release();
   });
 
-  it('is captured without a look at its sessions, and copies a session once, when it changes', () => {
+  it('is captured without visiting its sessions, and copies a session once, when it changes', () => {
     const driven = new Driven();
     for (let n = 1; n <= 1_000; n++) driven.open(n);
     const copies = vi.spyOn(OpenSession.prototype, 'copy');
@@ -340,7 +340,7 @@ describe('a table in items', () => {
     copies.mockRestore();
   });
 
-  it('that is damaged or of another format is refused', () => {
+  it('is rejected if it is corrupt or has another format', () => {
     const driven = new Driven();
     driven.open(1);
     driven.open(2);
@@ -359,10 +359,10 @@ describe('a table in items', () => {
   });
 });
 
-describe('results in bytes', () => {
+describe('encoded results', () => {
   const codec = jsonCodec<unknown>();
 
-  it('are read as they were written, refusals among them', () => {
+  it('round-trip, including rejections', () => {
     const part = fc.oneof(fc.jsonValue(), fc.record({ reason: fc.string({ unit: 'grapheme' }) }));
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.boolean(), part), { maxLength: 5 }), (parts) => {
@@ -380,7 +380,7 @@ describe('results in bytes', () => {
     );
   });
 
-  it('that end within themselves are refused', () => {
+  it('are rejected if truncated', () => {
     const bytes = encodeResults([1, 2], codec);
     expect(() => decodeResults(bytes.subarray(0, 3), codec)).toThrow();
     expect(() => decodeResults(new Uint8Array([7]), codec)).toThrow('type 7');
@@ -388,7 +388,7 @@ describe('results in bytes', () => {
   });
 });
 
-it('a session has one name, in digits and as a key', () => {
+it('a session id converts between hex digits and a key', () => {
   const id = toClientSessionId('00ffd8007f80dc00a1b2c3d4e5f60718');
   expect(sessionIdOf(sessionKeyOf(id))).toBe(id);
   expect(() => toClientSessionId('00FF')).toThrow(RangeError);

@@ -22,11 +22,11 @@ const SKIP: Skip = {
 };
 
 describe('a skip', () => {
-  it('is read as it was written', () => {
+  it('round-trips', () => {
     expect(decodeSkip(encodeSkip(SKIP))).toEqual(SKIP);
   });
 
-  it('is refused if it is damaged, or says what cannot be', () => {
+  it('is rejected if it is corrupt or invalid', () => {
     const bytes = encodeSkip(SKIP);
     for (let end = 0; end < bytes.length; end++) {
       expect(() => decodeSkip(bytes.subarray(0, end)), `${end} bytes`).toThrow(DecodeError);
@@ -41,13 +41,13 @@ describe('a skip', () => {
     for (const each of wrong) expect(() => decodeSkip(encodeSkip({ ...SKIP, ...each }))).toThrow(DecodeError);
   });
 
-  it('has a reason of so many bytes, and not of blanks', () => {
+  it('needs a reason that is within the size limit and not blank', () => {
     expect(isSkipReason('x'.repeat(MAX_SKIP_REASON_BYTES))).toBe(true);
     expect(isSkipReason('ä'.repeat(MAX_SKIP_REASON_BYTES / 2 + 1))).toBe(false);
     expect(isSkipReason(' \n')).toBe(false);
   });
 
-  it('names an entry by its place, its term and its bytes', () => {
+  it('identifies an entry by its index, term and checksum', () => {
     const framer = new Framer('c'.repeat(32) as ClusterId, nodeHasher);
     const entryOf = (index: number, term: number, text: string) =>
       framer.seal(

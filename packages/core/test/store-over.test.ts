@@ -98,7 +98,7 @@ async function settle(): Promise<void> {
 const term = (number: number): LogWrite => ({ hardState: { ...NO_HARD_STATE, term: number as Term } });
 
 describe('a store over a medium', () => {
-  it('makes durable at once what gathers while the medium works, and of hard states only the last', async () => {
+  it('commits everything queued while the medium is busy as one batch, with only the last hard state', async () => {
     const { medium, log } = await openHeld();
     const order: number[] = [];
     const write = (number: number, change: LogWrite): void => log.write(change, () => order.push(number));
@@ -118,7 +118,7 @@ describe('a store over a medium', () => {
     expect(order).toEqual([1, 2, 3, 4, 5]);
   });
 
-  it('is back where it was when there is no room, with all that was submitted since, and goes on', async () => {
+  it('rolls back all pending writes when the medium is full, and then continues', async () => {
     const { medium, log } = await openHeld();
     const before = [log.base, log.last, log.terms, log.bytes, log.hardState];
     const codes: unknown[] = [];
@@ -136,7 +136,7 @@ describe('a store over a medium', () => {
     expect(medium.commits.at(-1)).toBe('+4');
   });
 
-  it('gives what is not durable yet out of memory, without waiting for the medium', async () => {
+  it('serves entries that are not yet durable from memory, without waiting for the medium', async () => {
     const { medium, log } = await openHeld();
     log.write({ entries: commands(4, 6) }, () => {});
     await settle();
@@ -145,7 +145,7 @@ describe('a store over a medium', () => {
     expect(medium.commits).toEqual(['+4 5 6']);
   });
 
-  it('reads before it removes what was there when it was asked', async () => {
+  it('completes a read before a later removal of its entries', async () => {
     const { medium, log } = await openHeld();
     const read = told<readonly Entry[]>((done) => log.read(1 as Index, 2 as Index, 1000, done));
     log.prunePrefix(3 as Index, () => {});
@@ -158,7 +158,7 @@ describe('a store over a medium', () => {
     expect(medium.commits).toEqual(['base']);
   });
 
-  it('takes it for damage if the medium lacks entries, and tells everybody from then on', async () => {
+  it('reports corruption if the medium lacks entries, and fails every later call', async () => {
     const { medium, log } = await openHeld();
     const read = told<readonly Entry[]>((done) => log.read(1 as Index, 3 as Index, 1000, done));
     await settle();

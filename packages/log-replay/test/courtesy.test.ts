@@ -27,7 +27,7 @@ function lacking(commits: number, busyBytesPerSecond: number): Bench {
 }
 
 describe('while the group commits', () => {
-  it('entries are fetched at a bounded rate, and from both who have them', () => {
+  it('entries are fetched at a bounded rate, from both peers that have them', () => {
     const bench = lacking(400, MIB);
     bench.run(4_000);
     const bytes = bench.joiner.verifiedBytes;
@@ -37,7 +37,7 @@ describe('while the group commits', () => {
     expect(sources.sort()).toEqual(['a', 'leader']);
   });
 
-  it('more slowly while answers are delayed', () => {
+  it('the rate drops while responses are delayed', () => {
     const bench = lacking(400, MIB);
     bench.run(2_000);
     const before = bench.joiner.verifiedBytes;
@@ -47,7 +47,7 @@ describe('while the group commits', () => {
     expect(bench.joiner.verifiedBytes - before).toBeLessThan(MIB);
   });
 
-  it('a little at a time', () => {
+  it('batches are small', () => {
     const bench = lacking(100, MIB);
     bench.run(2_000);
     for (const { message } of bench.delivered) {
@@ -55,7 +55,7 @@ describe('while the group commits', () => {
     }
   });
 
-  it('slowly at first, and twice as fast every tenth of a second', () => {
+  it('the rate starts low and doubles every 100 ms', () => {
     const bench = lacking(400, MIB);
     const at: number[] = [];
     for (let tenth = 0; tenth < 20; tenth++) {
@@ -69,14 +69,14 @@ describe('while the group commits', () => {
     expect((at[19] ?? 0) - (at[9] ?? 0)).toBeGreaterThan(0.9 * MIB);
   });
 
-  it('and a long entry at the beginning costs hardly more than at any time', () => {
+  it('a large entry during slow start causes hardly more delay than later', () => {
     const courtesy = new Courtesy(settingsOf({ busyBytesPerSecond: MIB }), 100, TIMING, 0);
     courtesy.received(1, 2 * MIB, 0);
     expect(courtesy.waitMs(0)).toBeGreaterThan(2_000);
     expect(courtesy.waitMs(0)).toBeLessThan(2_500);
   });
 
-  it('never more slowly than it can be overtaken', () => {
+  it('the rate stays above the commit rate', () => {
     const courtesy = new Courtesy(settingsOf({ busyBytesPerSecond: 1_000 }), 100, TIMING, 0);
     courtesy.received(10, 1_000, 0);
     for (let ms = 1; ms <= 1_000; ms++) courtesy.notice(100 + ms, ms);
@@ -88,8 +88,8 @@ describe('while the group commits', () => {
   });
 });
 
-describe('in a quiet group', () => {
-  it('entries come as fast as they can, after a heartbeat', () => {
+describe('in an idle group', () => {
+  it('entries are fetched at full speed after one heartbeat', () => {
     const bench = lacking(0, MIB);
     bench.run(TIMING.heartbeatMs);
     expect(bench.joiner.verifiedBytes).toBeLessThan(MIB);
@@ -97,7 +97,7 @@ describe('in a quiet group', () => {
     expect(bench.joiner.end).toMatchObject({ done: { index: 10_000 } });
   });
 
-  it('or after an election timeout, once it was seen at work: a disk that stands still is no rest', () => {
+  it('throttling ends only after an election timeout if the group was busy, in case a disk has stalled', () => {
     const courtesy = new Courtesy(settingsOf({ busyBytesPerSecond: MIB }), 100, TIMING, 0);
     courtesy.notice(104, 20);
     courtesy.notice(108, 50);
@@ -105,7 +105,7 @@ describe('in a quiet group', () => {
     expect(courtesy.isBusy(50 + TIMING.electionMs)).toBe(false);
   });
 
-  it('or two heartbeats after a few commits, and one or two are none: that a member comes is no work', () => {
+  it('throttling ends two heartbeats after a few commits, and the one or two commits of a join do not count', () => {
     const { heartbeatMs } = TIMING;
     const courtesy = new Courtesy(settingsOf({ busyBytesPerSecond: MIB }), 100, TIMING, 0);
     courtesy.notice(102, heartbeatMs - 1);
@@ -116,7 +116,7 @@ describe('in a quiet group', () => {
     expect(courtesy.isBusy(200 + 2 * heartbeatMs)).toBe(false);
   });
 
-  it('and so they do in a busy one that was told to', () => {
+  it('entries come at full speed, and in a busy group too if throttling is off', () => {
     const bench = lacking(400, 0);
     bench.run(600);
     expect(bench.joiner.verified.index).toBeGreaterThanOrEqual(10_000);

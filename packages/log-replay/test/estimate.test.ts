@@ -14,33 +14,33 @@ function estimate(options: Partial<BenchOptions>, first = 1, ms = 100) {
 }
 
 describe('an estimate', () => {
-  it('is what is missing, by the size of the entries that are here', () => {
+  it('counts the missing entries at the size of the local ones', () => {
     expect(estimate({ held: SOURCE.slice(0, 500) }, 1, 5)).toBeNull();
     expect(estimate({ held: SOURCE.slice(0, 500) })).toEqual({ bytes: 500 * BYTES, impossible: null });
     expect(estimate({})).toEqual({ bytes: 1_000 * 256, impossible: null });
   });
 
-  it('of a new member goes by the entries that the leader sends meanwhile', () => {
+  it('uses the entries that the leader sends meanwhile on a new member', () => {
     const bench = new Bench({ source: SOURCE });
     bench.add('a');
     const cost = bench.joiner.estimate(100, { count: 4, bytes: 40_000 });
     expect(cost).toEqual({ bytes: 1_000 * 10_000, impossible: null });
   });
 
-  it('takes entries for short if none can be read', () => {
+  it('assumes small entries if none can be read', () => {
     const bench = new Bench({ source: SOURCE, held: SOURCE.slice(0, 500) });
     bench.add('a');
     bench.joiner.log.read = (_first, _last, _maxBytes, done) => done(null, []);
     expect(bench.joiner.estimate(100)).toEqual({ bytes: 500 * 256, impossible: null });
   });
 
-  it('says why it cannot be done', () => {
+  it('gives the reason if replay is impossible', () => {
     expect(estimate({ held: SOURCE.slice(0, 500) }, 700)?.impossible).toContain(
       "entry 501 is in no peer's log",
     );
   });
 
-  it('is none of what others lack as well, and those that had it have pruned', () => {
+  it('reports replay as impossible if peers either lack the entries or have compacted them', () => {
     const bench = new Bench({ source: SOURCE, held: SOURCE.slice(0, 500) });
     bench.add('a', { first: 700 });
     bench.add('b', { last: 500 });

@@ -47,7 +47,7 @@ describe.each(Object.keys(FAULTS))('with a provider that is %s', (fault) => {
     expect(world.sim.now - since).toBeLessThan(soon);
   });
 
-  it('and is the only one, ends when it is back', () => {
+  it('finishes when the only such peer returns', () => {
     const world = bench();
     const a = world.add('a');
     world.joiner.start();
@@ -65,7 +65,7 @@ describe.each(Object.keys(FAULTS))('with a provider that is %s', (fault) => {
   });
 });
 
-describe('entries that nobody has any more', () => {
+describe('entries that no peer has', () => {
   it.each([
     ['that is as far behind', (world: Bench) => world.add('b', { last: 500 })],
     ['that is further behind', (world: Bench) => world.add('b', { last: 300 })],
@@ -80,7 +80,7 @@ describe('entries that nobody has any more', () => {
     expect(world.joiner.end).toEqual({ failed: expect.objectContaining({ code: 'CANNOT_SYNC' }) });
   });
 
-  it('are awaited from a node that may get them, while nobody has pruned them', () => {
+  it('are awaited from a peer that may still get them, unless a peer has compacted them', () => {
     const source = makeLog(1_000);
     const world = new Bench({ source, held: source.slice(0, 500) });
     world.add('b', { last: 500 });
@@ -90,8 +90,8 @@ describe('entries that nobody has any more', () => {
   });
 });
 
-describe('who is asked', () => {
-  it('is the leader last: for nothing while the others have room', () => {
+describe('peer selection', () => {
+  it('does not ask the leader while other peers have capacity', () => {
     const world = new Bench({ source: makeLog(800), options: { batchEntries: 100 } });
     for (const name of ['a', 'b', 'leader']) world.add(name);
     world.joiner.start();
@@ -99,7 +99,7 @@ describe('who is asked', () => {
     expect(world.joiner.sources()).toEqual({ a: 400, b: 400 });
   });
 
-  it('is the leader with one request at a time while others serve', () => {
+  it('sends the leader one request at a time while other peers serve', () => {
     const world = bench();
     for (const name of ['a', 'leader']) world.add(name);
     world.joiner.start();
@@ -116,7 +116,7 @@ describe('who is asked', () => {
     expect(most).toBe(1);
   });
 
-  it('is the leader with all requests where nobody else can serve', () => {
+  it('sends the leader all requests if no other peer can serve', () => {
     const world = bench();
     world.add('leader');
     world.add('a', { last: 0 });
@@ -126,7 +126,7 @@ describe('who is asked', () => {
     expect(world.sim.now).toBeLessThan(500);
   });
 
-  it('are two providers in parts that are alike', () => {
+  it('divides the work evenly between two providers', () => {
     const world = bench();
     for (const name of ['a', 'b']) world.add(name);
     world.joiner.start();
@@ -136,7 +136,7 @@ describe('who is asked', () => {
     expect(Math.min(a, b)).toBeGreaterThan(LENGTH / 3);
   });
 
-  it('is a second peer after two heartbeats, and the slow one is not at fault', () => {
+  it('hedges to a second peer after two heartbeats, without blaming the slow one', () => {
     const world = new Bench({ source: makeLog(300), options: { batchEntries: 100 } });
     const a = world.add('a');
     world.add('b');
@@ -150,7 +150,7 @@ describe('who is asked', () => {
     expect(world.joiner.refusals).toEqual([]);
   });
 
-  it('are those with room: a full lane is nobody’s fault and is tried again', () => {
+  it('skips a peer with a full lane without blaming it, and retries it later', () => {
     const world = new Bench({ source: makeLog(3_000, { 1: 1 }, 200), options: { batchBytes: 20_000 } });
     for (const name of ['a', 'b']) world.add(name).lane = 25_000;
     world.joiner.start();
@@ -160,8 +160,8 @@ describe('who is asked', () => {
   });
 });
 
-describe('the end', () => {
-  it('comes while a steady load goes on', () => {
+describe('a session', () => {
+  it('finishes under a steady write load', () => {
     const world = new Bench({ source: makeLog(20_000), position: 10_000, ceiling: 10_000 });
     for (const name of ['a', 'b']) world.add(name);
     world.joiner.start();
@@ -176,7 +176,7 @@ describe('the end', () => {
     expect(world.joiner.verified.index).toBeGreaterThanOrEqual(10_000);
   });
 
-  it('awaits nobody who is silent, once others have given the same', () => {
+  it('does not wait for a silent peer once others have sent the same entries', () => {
     const source = makeLog(300);
     const world = new Bench({ source, position: 200, ceiling: 200, options: { batchEntries: 100 } });
     const a = world.add('a');
@@ -191,7 +191,7 @@ describe('the end', () => {
     expect(world.sim.now).toBeLessThan(3 * TIMING.heartbeatMs);
   });
 
-  it('comes at once when only an install fills the gap, and blames nobody for it', () => {
+  it('fails at once, blaming no peer, if only an install can fill the gap', () => {
     const world = bench();
     world.add('a');
     world.joiner.toldFrom = 100;
@@ -208,7 +208,7 @@ describe('the end', () => {
     expect(world.joiner.refusals).toEqual([]);
   });
 
-  it('is where all is on disk, though the log goes on', () => {
+  it('finishes at the durable position, even if the log extends further', () => {
     const source = makeLog(100);
     const world = new Bench({
       source,
@@ -224,7 +224,7 @@ describe('the end', () => {
     expect(world.joiner.end).toEqual({ done: { index: 90, term: source[89]?.term } });
   });
 
-  it('is no success while a checkpoint has to be installed', () => {
+  it('does not succeed while a checkpoint must be installed', () => {
     const world = bench();
     world.add('a');
     world.joiner.mustInstall = true;
@@ -234,7 +234,7 @@ describe('the end', () => {
     expect(String((world.joiner.end as { failed: Error }).failed.message)).toContain('the log is whole');
   });
 
-  it('comes when no leader tells the terms of what is missing', () => {
+  it('fails if no leader announces the terms of the missing entries', () => {
     const world = bench();
     world.add('a');
     world.joiner.toldFrom = LENGTH;
@@ -245,7 +245,7 @@ describe('the end', () => {
     );
   });
 
-  it('is where the terms end that a leader has told, also in the midst of an answer', () => {
+  it('keeps entries up to the last announced term, even in the middle of a response', () => {
     const world = bench();
     world.add('a');
     world.joiner.position = 150;
@@ -255,7 +255,7 @@ describe('the end', () => {
     expect(world.joiner.end).toEqual({ done: { index: 150, term: 1 } });
   });
 
-  it('goes on when a leader has told the terms', () => {
+  it('continues once a leader has announced the terms', () => {
     const world = bench();
     world.add('a');
     world.joiner.toldFrom = 100;
@@ -266,7 +266,7 @@ describe('the end', () => {
     expect(world.joiner.end).toHaveProperty('done');
   });
 
-  it('comes with a reason when the log takes no more', () => {
+  it('fails with a reason if the log accepts no more entries', () => {
     const world = bench();
     world.add('a');
     world.joiner.refuseNext = [new SmaltiError('STORAGE_FAILED', 'planted')];
@@ -275,7 +275,7 @@ describe('the end', () => {
     expect(world.joiner.end).toMatchObject({ failed: { code: 'CANNOT_SYNC' } });
   });
 
-  it('comes in spite of appends that the runtime refused', () => {
+  it('finishes despite appends that the runtime rejected', () => {
     const world = bench();
     world.add('a');
     const refused = () => new SmaltiError('SYNC_REFUSED', 'planted');
@@ -285,7 +285,7 @@ describe('the end', () => {
     expect(world.joiner.end).toEqual({ done: { index: LENGTH, term: 4 } });
   });
 
-  it('has reported what was done, by whom, and what is left', () => {
+  it('reports its progress, its sources and the remaining work', () => {
     const world = bench();
     for (const name of ['a', 'b']) world.add(name);
     world.joiner.start();

@@ -20,7 +20,7 @@ describe('availability', () => {
     expect(bench.joiner.end).toEqual({ done: { index: 100, term: 1 } });
   });
 
-  it('H12: a ceiling that rises beyond what peers said is asked for anew', () => {
+  it('H12: peers are asked again when the ceiling rises beyond their reported range', () => {
     const bench = new Bench({
       source: makeLog(9_000),
       position: 90,
@@ -39,7 +39,7 @@ describe('availability', () => {
     expect(bench.joiner.end).toEqual({ done: { index: 9_000, term: 1 } });
   });
 
-  it('waits with nobody there, and goes on when somebody comes', () => {
+  it('waits while there are no peers, and continues when one connects', () => {
     const bench = new Bench({ source: makeLog(100) });
     bench.joiner.start();
     bench.run(20_000);
@@ -50,8 +50,8 @@ describe('availability', () => {
   });
 });
 
-describe('answers', () => {
-  it('H13: an empty run costs the peer the run, and is filed nowhere', () => {
+describe('responses', () => {
+  it('H13: an empty run is discarded and its request reassigned', () => {
     const bench = new Bench({ source: makeLog(5_000), options: { batchEntries: 100 } });
     const a = bench.add('a');
     bench.add('b');
@@ -64,7 +64,7 @@ describe('answers', () => {
     expect(bench.fetches('a')).toBeLessThanOrEqual(6);
   });
 
-  it('H13: a run for another place, or longer than asked for, is refused', () => {
+  it('H13: a run with the wrong start, or longer than requested, is rejected', () => {
     for (const shift of ['elsewhere', 'said elsewhere', 'inside', 'longer']) {
       const bench = new Bench({ source: makeLog(1_000), options: { batchEntries: 100 } });
       const a = bench.add('a');
@@ -85,7 +85,7 @@ describe('answers', () => {
     }
   });
 
-  it('H13: an answer to what was asked of another costs the one who gives it', () => {
+  it('H13: a peer that answers the request to another peer is blamed', () => {
     const bench = new Bench({ source: makeLog(2_000), options: { batchEntries: 100 } });
     const a = bench.add('a');
     const b = bench.add('b');
@@ -103,7 +103,7 @@ describe('answers', () => {
     expect(bench.sim.now).toBeLessThan(500);
   });
 
-  it('H13: a peer that has just pruned says so, and others are asked', () => {
+  it('H13: a peer that has just compacted its log reports it, and other peers are asked', () => {
     const bench = new Bench({ source: makeLog(4_000), options: { batchEntries: 100 } });
     const a = bench.add('a');
     bench.add('b');
@@ -114,7 +114,7 @@ describe('answers', () => {
     expect(bench.joiner.end).toMatchObject({ done: { index: 4_000 } });
   });
 
-  it('H14: what is fetched again overlaps what came meanwhile, and is trimmed', () => {
+  it('H14: a refetched run that overlaps entries received meanwhile is trimmed', () => {
     const bench = new Bench({ source: makeLog(2_050), options: { batchEntries: 50, requestsPerPeer: 2 } });
     const a = bench.add('a');
     bench.add('b');
@@ -132,7 +132,7 @@ describe('answers', () => {
     expect(bench.joiner.refusals).toEqual([]);
   });
 
-  it('H14: a hole of 50 is fetched as a hole of 50, whatever the size of a batch', () => {
+  it('H14: a gap of 50 entries is requested as 50 entries, whatever the batch size', () => {
     const bench = new Bench({ source: makeLog(6_000), options: { batchEntries: 2_000 } });
     const a = bench.add('a');
     bench.add('b');
@@ -155,7 +155,7 @@ describe('answers', () => {
     expect(total).toBe(6_050);
   });
 
-  it('H17: an answer to an older session is never taken', () => {
+  it('H17: a response to an older session is never accepted', () => {
     // When the second session begins, answers to questions of the first are on their way, or its requests, or runs.
     for (const at of [7, 12, 17]) {
       const bench = new Bench({ source: makeLog(3_000), options: { batchEntries: 100 } });
@@ -176,7 +176,7 @@ describe('answers', () => {
     }
   });
 
-  it('H17: a run with the nonce of another session is dropped unseen, and blamed on nobody', () => {
+  it('H17: a run with the nonce of another session is ignored without blame', () => {
     const bench = new Bench({ source: makeLog(300), options: { batchEntries: 100 } });
     const a = bench.add('a');
     bench.joiner.start();
@@ -206,7 +206,7 @@ describe('memory', () => {
     expect(bench.joiner.end).toMatchObject({ done: { index: 4_000 } });
   });
 
-  it('H20: no more is handed over than the runtime takes, while the disk is slow and the runs are short', () => {
+  it('H20: pending appends stay within the limit of the runtime, with a slow disk and short runs', () => {
     const bench = new Bench({
       source: makeLog(6_000, { 1: 1 }),
       options: { batchEntries: 2, requestsPerPeer: 64 },
@@ -221,7 +221,7 @@ describe('memory', () => {
     expect(bench.joiner.end).toMatchObject({ done: { index: 6_000 } });
   });
 
-  it('H20: nor more bytes, however large the window', () => {
+  it('H20: pending bytes stay within the limit of the runtime, however large the window', () => {
     const bench = new Bench({
       source: makeLog(90, { 1: 1 }, 1_000_000),
       options: { windowBytes: 256 * MIB, batchBytes: 2 * MIB },
@@ -236,7 +236,7 @@ describe('memory', () => {
     expect(bench.joiner.end).toMatchObject({ done: { index: 90 } });
   });
 
-  it('H20: nor while the first run is missing, and the rest does not wait for ever for it', () => {
+  it('H20: the window is respected while the first run is missing, and later runs do not wait forever', () => {
     const bench = new Bench({
       source: makeLog(4_000, { 1: 1 }, 1_000),
       options: { windowBytes: MIB, batchBytes: 100_000 },
@@ -252,7 +252,7 @@ describe('memory', () => {
     expect(bench.joiner.end).toMatchObject({ done: { index: 4_000 } });
   });
 
-  it('H20: a provider reads no more ahead than it may hold, however slow the peer', () => {
+  it('H20: the read-ahead of a provider stays within its limit, however slow the peer', () => {
     const bench = new Bench({
       source: makeLog(4_000, { 1: 1 }, 1_000),
       options: { batchBytes: 100_000, servedBytes: 200_000 },
@@ -283,7 +283,7 @@ describe('leaders', () => {
     expect(asked.reduce((sum, count) => sum + count, 0)).toBe(20_000);
   });
 
-  it('H24: a slow peer does not hold up the head of the line', () => {
+  it('H24: a slow peer causes no head-of-line blocking', () => {
     const bench = new Bench({ source: makeLog(5_000), options: { batchEntries: 100 } });
     bench.add('a').extraMs = 450;
     bench.add('b');
@@ -294,7 +294,7 @@ describe('leaders', () => {
     expect(bench.sim.now).toBeLessThan(400);
   });
 
-  it('H44: genuine entries of a deposed leader are refused, and their server is asked no more', () => {
+  it('H44: genuine entries of a deposed leader are rejected, and their sender is not asked again', () => {
     const source = makeLog(1_000, { 1: 1, 501: 3 });
     const bench = new Bench({ source, options: { batchEntries: 50 } });
     bench.add('stale', { entries: [...source.slice(0, 500), ...sealed(501, 1_000, 2)] });
@@ -306,7 +306,7 @@ describe('leaders', () => {
     expect(bench.joiner.appended).toHaveLength(1_000);
   });
 
-  it('H44: a claim about the entry before a run is checked when that entry comes', () => {
+  it('H44: the prevTerm of a run is checked when the preceding entry arrives', () => {
     const bench = new Bench({ source: makeLog(1_000, { 1: 1, 101: 2 }), options: { batchEntries: 100 } });
     const a = bench.add('a');
     bench.add('b').extraMs = 20;
@@ -317,7 +317,7 @@ describe('leaders', () => {
     expect(bench.joiner.sources().a ?? 0).toBeLessThanOrEqual(100);
   });
 
-  it('makes the phantoms of a deposed leader give way to the first append', () => {
+  it('replaces the stale entries of a deposed leader on the first append', () => {
     const source = makeLog(20, { 1: 1, 11: 2 });
     const bench = new Bench({ source, held: source.slice(0, 10), phantoms: sealed(11, 15, 1) });
     bench.add('a');
@@ -327,7 +327,7 @@ describe('leaders', () => {
     expect(bench.joiner.log.termAt(bench.source[10]?.index ?? (0 as never))).toBe(2);
   });
 
-  it('takes damaged frames from nobody', () => {
+  it('rejects corrupt frames from any peer', () => {
     const bench = new Bench({ source: makeLog(1_000), options: { batchEntries: 100 } });
     bench.add('a').lie = (m) => (m.type === 'run' ? { ...m, frames: damaged(m.frames) } : m);
     bench.add('b').garbled = true;
@@ -339,7 +339,7 @@ describe('leaders', () => {
     expect(() => framer.open(damaged(bench.source[0]?.frame ?? new Uint8Array(0)))).toThrow();
   });
 
-  it('fails with what everybody has when it was pruned everywhere', () => {
+  it('fails with the range of each peer if all have compacted the entries', () => {
     const bench = new Bench({ source: makeLog(100) });
     bench.add('a', { first: 40 });
     bench.add('b', { first: 60 });

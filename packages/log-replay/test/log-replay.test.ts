@@ -15,7 +15,7 @@ describe('log replay', () => {
     expect(bench.joiner.committed.index).toBe(10_000);
   });
 
-  it('shares a small gap among all, though one of them says first what it has', () => {
+  it('divides a small gap among all peers, even if one reports its range first', () => {
     const bench = new Bench({ source: makeLog(300), options: { batchEntries: 100 } });
     bench.add('a').extraMs = 3;
     bench.add('b').extraMs = 2;
@@ -29,7 +29,7 @@ describe('log replay', () => {
     expect(leader).toBeLessThanOrEqual(100);
   });
 
-  it('asks for so many entries at a time, down to one', () => {
+  it('requests the configured number of entries at a time, even just one', () => {
     const bench = new Bench({ source: makeLog(30), options: { batchEntries: 1 } });
     for (const name of ['a', 'leader']) bench.add(name);
     bench.joiner.start();
@@ -41,7 +41,7 @@ describe('log replay', () => {
     expect(new Set(counts)).toEqual(new Set([1]));
   });
 
-  it('waits two heartbeats at most for those who do not say what they have', () => {
+  it('waits at most two heartbeats for peers that do not report their range', () => {
     const bench = new Bench({ source: makeLog(300), options: { batchEntries: 100 } });
     bench.add('a').paused = true;
     bench.add('leader');

@@ -6,7 +6,7 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 
 describe('options', () => {
-  it('are nobody’s identity', () => {
+  it('do not affect the signature', () => {
     expect(logReplay({ windowBytes: 70_000 }).signature).toBe(logReplay().signature);
   });
 
@@ -31,6 +31,6 @@ describe('options', () => {
   });
 });
 
-it('speaks one version of its messages', () => {
+it('support one wire version', () => {
   expect(logReplay().wireVersions).toEqual({ min: 1, max: 1 });
 });

@@ -33,7 +33,7 @@ const world = fc.record({
   events: fc.array(event, { maxLength: 12 }),
 });
 
-it('appends what the source has and nothing else, through any faults, and all of it once they are over', () => {
+it('appends only the entries of the source under random faults, and all of them once the faults end', () => {
   fc.assert(
     fc.property(world, ({ seed, length, batch, window, lane, events, ...conditions }) => {
       const third = Math.ceil(length / 3);

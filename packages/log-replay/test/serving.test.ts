@@ -31,7 +31,7 @@ function guest(source: readonly Entry[], options = {}, lane: number | null = nul
 }
 
 describe('a provider', () => {
-  it('says what can be read and is committed, and sends the frames as they are', () => {
+  it('reports its readable committed range, and sends frames unchanged', () => {
     const source = makeLog(100, { 1: 1, 50: 2 });
     const { provider, fetch, ask, answers } = guest(source);
     provider.committed = { index: source[79]?.index as never, term: 2 as never };
@@ -49,7 +49,7 @@ describe('a provider', () => {
     expect(Buffer.compare(second.frames, sent)).toBe(0);
   });
 
-  it('refuses what it does not have, and what is not committed', () => {
+  it('rejects requests for missing or uncommitted entries', () => {
     const source = makeLog(100);
     const { provider, fetch, ask, answers } = guest(source);
     provider.committed = { index: 80 as never, term: 1 as never };
@@ -60,7 +60,7 @@ describe('a provider', () => {
     );
   });
 
-  it('keeps to the bound of the request, its own, and the transport’s', () => {
+  it('respects the size limits of the request, its own options and the transport', () => {
     const source = makeLog(1_000, { 1: 1 }, 964);
     for (const [maxBytes, batchBytes, entries] of [
       [5_500, 50_000, 5],
@@ -75,13 +75,13 @@ describe('a provider', () => {
     }
   });
 
-  it('says so when an entry is longer than any message', () => {
+  it('reports an entry that is too large for any message', () => {
     const { fetch, ask, answers } = guest(makeLog(3, { 1: 1 }, 200_000));
     ask(fetch(1, 1, 3));
     expect(answers()[1]).toEqual({ type: 'unavailable', nonce: 1, id: 1, first: 1, last: 3 });
   });
 
-  it('lets so many requests of one peer wait, and refuses more', () => {
+  it('queues a limited number of requests per peer, and rejects more', () => {
     const { provider, fetch, ask, answers } = guest(makeLog(100));
     answers();
     provider.pause();
@@ -93,7 +93,7 @@ describe('a provider', () => {
     expect(types.filter((type) => type === 'unavailable')).toHaveLength(22);
   });
 
-  it('reads no more than it may hold while nothing can be sent, and goes on when it can', () => {
+  it('stops reading at its memory limit while sends are blocked, and resumes afterwards', () => {
     const { bench, provider, fetch, ask, answers } = guest(makeLog(1_000, { 1: 1 }, 964), {
       batchBytes: 10_000,
     });
@@ -107,7 +107,7 @@ describe('a provider', () => {
     expect(answers().filter(({ type }) => type === 'run')).toHaveLength(10);
   });
 
-  it('drops what an older session of the peer asked for, and what nobody announced', () => {
+  it('drops requests from older or unannounced sessions', () => {
     const { provider, fetch, ask, answers } = guest(makeLog(100));
     answers();
     provider.lane = 0;
@@ -121,7 +121,7 @@ describe('a provider', () => {
     expect(provider.reads).toBe(3);
   });
 
-  it('drops everything of a peer that is gone', () => {
+  it('drops all state of a disconnected peer', () => {
     const { bench, provider, fetch, ask } = guest(makeLog(100));
     provider.lane = 0;
     ask(fetch(1, 1, 10));
@@ -135,7 +135,7 @@ describe('a provider', () => {
     expect(bench.delivered.filter(({ message }) => message.type === 'run')).toEqual([]);
   });
 
-  it('has no say in what is pruned', () => {
+  it('abstains on log compaction', () => {
     const { provider } = guest(makeLog(10));
     const own = logReplay().createProvider(provider.cx);
     expect(own.safeToPrunePrefix?.(provider.cx)).toBeNull();

@@ -39,24 +39,24 @@ function shareOfRate(bench: Bench): number {
 }
 
 describe('while the group commits, parts are fetched', () => {
-  it('at the rate', () => {
+  it('at the configured rate', () => {
     expect(shareOfRate(fetching())).toBeCloseTo(1, 0.8);
   });
 
-  it('more slowly while answers are delayed', () => {
+  it('more slowly while responses are delayed', () => {
     const bench = fetching();
     bench.conditions.latencyMs = 20;
     expect(shareOfRate(bench)).toBeLessThan(0.6);
   });
 
-  it('twice as fast when a younger checkpoint is announced', () => {
+  it('twice as fast when a newer checkpoint is announced', () => {
     const bench = fetching();
     bench.anchor = { at: YOUNGER.at, root: YOUNGER.root };
     expect(shareOfRate(bench)).toBeCloseTo(2, 0.5);
   });
 });
 
-it('in a quiet group the slow beginning costs no more than a heartbeat', () => {
+it('in an idle group, slow start costs at most one heartbeat', () => {
   const took = (busyBytesPerSecond: number): number => {
     const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT], options: { busyBytesPerSecond } });
     for (const name of ['a', 'leader']) bench.add(name);

@@ -16,19 +16,19 @@ function estimate(options: Partial<BenchOptions>, ms = 100): { cost: SyncCost | 
 }
 
 describe('an estimate', () => {
-  it('is not known before a peer has answered, and then what peers say of the checkpoint', () => {
+  it('is unknown until a peer responds, and then is the offered size of the checkpoint', () => {
     expect(estimate({}, 5).cost).toBeNull();
     const { cost, bench } = estimate({});
     expect(cost).toEqual({ bytes: CHECKPOINT.manifest.bytes, impossible: null });
     expect(bench.fetches('a')).toBe(0);
   });
 
-  it('is no more than what can have changed since a checkpoint that is here', () => {
+  it('is capped by what can have changed since a local checkpoint', () => {
     const own = checkpointAt(SOURCE[490], 5_000);
     expect(estimate({ own: [own] }).cost?.bytes).toBe(9 * 8 * 1024);
   });
 
-  it('says why it cannot be done', () => {
+  it('gives the reason if snapshot sync is impossible', () => {
     expect(estimate({ checkpoints: [] }).cost?.impossible).toContain('no leader has announced');
     const held = SOURCE.slice(0, 600);
     expect(estimate({ held, mustInstall: false }).cost?.impossible).toContain('is here');

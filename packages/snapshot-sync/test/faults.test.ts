@@ -40,19 +40,22 @@ const FAULTS: Readonly<Record<string, (provider: Provider) => void>> = {
 };
 
 describe.each(Object.keys(FAULTS))('with a provider that is %s', (fault) => {
-  it.each([10, 50, 90])('H24: at %i percent, the others finish soon, and little comes twice', (percent) => {
-    const { bench, a } = world();
-    bench.runTo(percent / 100);
-    FAULTS[fault]?.(a);
-    const since = bench.sim.now;
-    bench.run();
-    expect(bench.joiner.end).toEqual({ done: { index: 1_000, term: 1 } });
-    expect(bench.sim.now - since).toBeLessThan(2 * TIMING.electionMs);
-    // What was in flight at the time, and what a liar has sent.
-    expect(bench.partBytes()).toBeLessThan(CHECKPOINT.bytes + 1_600_000);
-  });
+  it.each([10, 50, 90])(
+    'H24: at %i percent, the others finish soon, and little is fetched twice',
+    (percent) => {
+      const { bench, a } = world();
+      bench.runTo(percent / 100);
+      FAULTS[fault]?.(a);
+      const since = bench.sim.now;
+      bench.run();
+      expect(bench.joiner.end).toEqual({ done: { index: 1_000, term: 1 } });
+      expect(bench.sim.now - since).toBeLessThan(2 * TIMING.electionMs);
+      // What was in flight at the time, and what a liar has sent.
+      expect(bench.partBytes()).toBeLessThan(CHECKPOINT.bytes + 1_600_000);
+    },
+  );
 
-  it('and is the only one, ends when it is back', () => {
+  it('finishes when the only such peer returns', () => {
     const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT] });
     const a = bench.add('a');
     a.bytesPerMs = 5_000;
@@ -70,7 +73,7 @@ describe.each(Object.keys(FAULTS))('with a provider that is %s', (fault) => {
   });
 });
 
-describe('a joiner', () => {
+describe('a joining node', () => {
   it.each([10, 50, 90])(
     'H24: that is killed at %i percent fetches again what was in flight, at most',
     (percent) => {
@@ -93,7 +96,7 @@ describe('a joiner', () => {
     },
   );
 
-  it('H24: that is killed again and again gets there', () => {
+  it('H24: catches up although it is killed repeatedly', () => {
     const { bench } = world();
     for (let crashes = 0; crashes < 60 && bench.joiner.end === null; crashes++) {
       bench.run(60);
@@ -108,7 +111,7 @@ describe('a joiner', () => {
     expect(bench.joiner.end).toEqual({ done: { index: 1_000, term: 1 } });
   });
 
-  it('H24: goes on while the leader changes every second', () => {
+  it('H24: continues while the leader changes every second', () => {
     const checkpoint = checkpointAt(SOURCE[499], 60_000);
     const bench = new Bench({ source: SOURCE, checkpoints: [checkpoint] });
     for (const name of ['a', 'b', 'c']) bench.add(name).bytesPerMs = 500;
@@ -128,8 +131,8 @@ describe('a joiner', () => {
   });
 });
 
-describe('who is asked', () => {
-  it('is a second peer after two heartbeats, when the first is slow', () => {
+describe('peer selection', () => {
+  it('hedges to a second peer after two heartbeats if the first is slow', () => {
     const { bench, a } = world();
     bench.runTo(0.3);
     a.extraMs = 400;
@@ -139,7 +142,7 @@ describe('who is asked', () => {
     expect(bench.warnings).toEqual([]);
   });
 
-  it('is the leader last', () => {
+  it('asks the leader last', () => {
     const { bench } = world();
     bench.run();
     const [a, b, leader] = [bench.partBytes('a'), bench.partBytes('b'), bench.partBytes('leader')];
@@ -147,7 +150,7 @@ describe('who is asked', () => {
     expect(Math.min(a, b)).toBeGreaterThan((a + b) / 4);
   });
 
-  it('is the leader last, though a younger checkpoint is announced before the others have said what they have', () => {
+  it('asks the leader last, even if a newer checkpoint is announced before the offers arrive', () => {
     const [older, younger] = [checkpointAt(SOURCE[399], 10), CHECKPOINT];
     const bench = new Bench({ source: SOURCE, checkpoints: [older, younger] });
     bench.anchor = { at: older.at, root: older.root };
@@ -161,7 +164,7 @@ describe('who is asked', () => {
     expect([bench.fetches('a') > 0, bench.fetches('leader')]).toEqual([true, 0]);
   });
 
-  it('is again soon whoever comes back after a while in which it was silent', () => {
+  it('soon asks a peer again that returns after a silence', () => {
     const bench = new Bench({
       source: SOURCE,
       checkpoints: [CHECKPOINT],
@@ -181,7 +184,7 @@ describe('who is asked', () => {
     expect(bench.fetches('a')).toBeGreaterThan(before);
   });
 
-  it('is the leader alone where nobody else has the checkpoint', () => {
+  it('asks only the leader if no other peer has the checkpoint', () => {
     const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT] });
     bench.add('a', { checkpoints: [], first: 501 });
     bench.add('leader');
@@ -191,7 +194,7 @@ describe('who is asked', () => {
     expect(bench.partBytes('a')).toBe(0);
   });
 
-  it('are asked for more at a time as long as they answer quickly', () => {
+  it('increases the batch size while peers respond quickly', () => {
     const checkpoint = checkpointAt(SOURCE[499], 60_000);
     const bench = new Bench({ source: SOURCE, checkpoints: [checkpoint] });
     bench.add('quick').bytesPerMs = 50_000;
@@ -209,7 +212,7 @@ describe('who is asked', () => {
     expect(asked('slow')).toBe(128 * 1024);
   });
 
-  it('are those with room: a full lane is nobody’s fault and is tried again', () => {
+  it('skips a peer with a full lane without blaming it, and retries it later', () => {
     const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT] });
     for (const name of ['a', 'b']) bench.add(name).lane = 300_000;
     bench.joiner.start();
@@ -219,8 +222,8 @@ describe('who is asked', () => {
   });
 });
 
-describe('the end', () => {
-  it('does not come while the disk is slow, though each peer lacked a part once', () => {
+describe('a session', () => {
+  it('does not fail while the disk is slow, although each peer once lacked a part', () => {
     const bench = new Bench({
       source: SOURCE,
       checkpoints: [CHECKPOINT],
@@ -248,7 +251,7 @@ describe('the end', () => {
     expect(bench.joiner.end).toEqual({ done: { index: 1_000, term: 1 } });
   });
 
-  it('comes with a reason when nobody has the checkpoint', () => {
+  it('fails with a reason if no peer has the checkpoint', () => {
     const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT] });
     bench.add('a', { checkpoints: [] });
     bench.add('b', { checkpoints: [checkpointAt(SOURCE[99], 10)] });
@@ -260,7 +263,7 @@ describe('the end', () => {
     expect(failed.message).toContain('a has none, b has 100');
   });
 
-  it('comes with a reason when every peer lacks the same part, however often they are asked again', () => {
+  it('fails with a reason if every peer keeps lacking the same part', () => {
     const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT] });
     const [part] = CHECKPOINT.parts.keys();
     for (const name of ['a', 'b', 'leader']) bench.add(name).store.data.parts.delete(part as never);
@@ -272,7 +275,7 @@ describe('the end', () => {
     expect(bench.sim.now).toBeLessThan(10 * TIMING.electionMs);
   });
 
-  it('comes with a reason when a checkpoint is needed and no leader has announced one', () => {
+  it('fails with a reason if it needs a checkpoint and no leader has announced one', () => {
     const bench = new Bench({ source: SOURCE });
     bench.add('a');
     bench.joiner.start();
@@ -282,7 +285,7 @@ describe('the end', () => {
     });
   });
 
-  it('comes with a reason when entries are nowhere any more, and no checkpoint helps', () => {
+  it('fails with a reason if no peer has the entries and no checkpoint helps', () => {
     const bench = new Bench({ source: SOURCE, held: SOURCE.slice(0, 100), mustInstall: false });
     bench.add('a', { first: 700 });
     bench.joiner.start();
@@ -292,7 +295,7 @@ describe('the end', () => {
     });
   });
 
-  it('needs no checkpoint where none was announced and the log is there', () => {
+  it('needs no checkpoint if none was announced and the entries are available', () => {
     const bench = new Bench({ source: SOURCE, mustInstall: false });
     bench.add('a');
     bench.joiner.start();
@@ -301,7 +304,7 @@ describe('the end', () => {
     expect(bench.joiner.reports.at(-1)?.phase).toBe('replaying');
   });
 
-  it('comes by a checkpoint where the log turns out to be missing', () => {
+  it('falls back to a checkpoint if the entries turn out to be unavailable', () => {
     const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT], mustInstall: false });
     const announced = bench.anchor;
     bench.anchor = null;
@@ -314,7 +317,7 @@ describe('the end', () => {
     expect(bench.joiner.installs).toHaveLength(1);
   });
 
-  it('has reported what was done, by whom, and what is left', () => {
+  it('reports its progress, its sources and the remaining work', () => {
     const { bench } = world();
     bench.run();
     const { reports } = bench.joiner;

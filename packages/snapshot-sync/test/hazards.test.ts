@@ -29,8 +29,8 @@ function expectSound({ joiner }: Bench, ...checkpoints: readonly Checkpoint[]): 
   }
 }
 
-describe('a joiner that dies', () => {
-  it('H24: has lost what was in flight, and of what has come a quarter of its window at most', () => {
+describe('a joining node that crashes', () => {
+  it('H24: loses what was in flight, and at most a quarter of its window of received data', () => {
     const options = { windowBytes: 256 * KIB, batchBytes: 8 * KIB, requestsPerPeer: 2 };
     const world = bench({ options });
     let sent = 0;
@@ -71,7 +71,7 @@ describe('an older checkpoint', () => {
     expect(world.joiner.reports.at(-1)?.partsReused).toBeGreaterThan(50);
   });
 
-  it('that lacks a part is none, and what is left of it is used all the same', () => {
+  it('that lacks a part counts as incomplete, but its other parts are reused', () => {
     const older = checkpointAt(SOURCE[299], 15_000);
     for (const kind of ['leaf', 'inner'] as const) {
       const world = bench({ own: [older] });
@@ -88,7 +88,7 @@ describe('an older checkpoint', () => {
     }
   });
 
-  it('with parts that have rotten is repaired by what an install misses', () => {
+  it('with corrupt parts is repaired by fetching the parts that an install reports missing', () => {
     const world = bench({ own: [CHECKPOINT] });
     const { parts: held } = world.joiner.store.data;
     const names = [...held.keys()];
@@ -103,7 +103,7 @@ describe('an older checkpoint', () => {
     expect(world.partBytes()).toBeLessThan(20_000);
   });
 
-  it('H19: with a part that has rotten is not repaired with another that has', () => {
+  it('H19: with a corrupt part is not repaired with another corrupt part', () => {
     const world = bench({ own: [CHECKPOINT] });
     const { parts: held } = world.joiner.store.data;
     held.set([...held.keys()][5] as PartName, new Uint8Array(7));
@@ -120,7 +120,7 @@ describe('an older checkpoint', () => {
     expect(world.warnings).toContainEqual(expect.objectContaining({ peer: 'a' }));
   });
 
-  it('of which most has rotten is looked at from the root', () => {
+  it('that is mostly corrupt is checked again from the root', () => {
     const world = bench({ own: [CHECKPOINT] });
     const { parts: held } = world.joiner.store.data;
     for (const [i, name] of [...held.keys()].entries()) if (i % 4 === 0) held.set(name, new Uint8Array(7));
@@ -134,7 +134,7 @@ describe('an older checkpoint', () => {
 });
 
 describe('peers', () => {
-  it('H15: that pause all together are asked again, ever more seldom, and then it goes on', () => {
+  it('H15: that all pause at once are asked again with backoff, until the session continues', () => {
     const world = bench();
     const providers = ['a', 'b', 'leader'].map((name) => world.add(name));
     for (const provider of providers) provider.bytesPerMs = 1_000;
@@ -157,7 +157,7 @@ describe('peers', () => {
     expect(world.joiner.end).toEqual(DONE);
   });
 
-  it('H15: that are not there at all are waited for', () => {
+  it('H15: are waited for if none is connected', () => {
     const world = bench();
     world.joiner.start();
     world.run(20_000);
@@ -167,7 +167,7 @@ describe('peers', () => {
     expect(world.joiner.end).toEqual(DONE);
   });
 
-  it('H27: that are not there while one checkpoint after the other is announced are waited for', () => {
+  it('H27: are waited for while several checkpoints are announced in their absence', () => {
     const world = bench();
     const anchors = Array.from({ length: 40 }, (_, i) => checkpointAt(SOURCE[539 + i], 50, () => true));
     world.joiner.start();
@@ -183,7 +183,7 @@ describe('peers', () => {
     expect(world.joiner.installs.map(({ at }) => at.index)).toEqual([579]);
   });
 
-  it('H17: an offer or parts for an older session are not taken', () => {
+  it('H17: have their offers and parts for an older session ignored', () => {
     for (const at of [7, 12, 17, 22]) {
       const world = bench();
       world.add('a');
@@ -203,7 +203,7 @@ describe('peers', () => {
     }
   });
 
-  it('H17: that answer an older session late are not blamed by one that has asked another instead', () => {
+  it('H17: that answer an older session late are not blamed by a session that asked another peer', () => {
     const world = bench({ checkpoints: [checkpointAt(SOURCE[499], 100)] });
     world.add('slow').extraMs = 50;
     world.joiner.start();
@@ -222,7 +222,7 @@ describe('peers', () => {
     expect(world.warnings).toEqual([]);
   });
 
-  it('H19: that send damaged, wrong, extra or empty parts are named, and asked no more', () => {
+  it('H19: that send corrupt, wrong, extra or empty parts are logged, and not asked again', () => {
     const lies: Record<string, ReturnType<typeof parts>> = {
       damaged: parts((all) => all.map((bytes) => Uint8Array.from(bytes, (byte) => byte ^ 1))),
       'cut off': parts((all) => all.map((bytes) => bytes.subarray(0, -1))),
@@ -245,7 +245,7 @@ describe('peers', () => {
     }
   });
 
-  it('H19: that say they have nothing of it after all are named once, not believed for ever, and no liars', () => {
+  it('H19: that lack the parts they offered are logged once, retried later, and not blamed', () => {
     const world = bench();
     const a = world.add('a');
     a.lie = parts((all) => all.map(() => new Uint8Array(0)));
@@ -258,7 +258,7 @@ describe('peers', () => {
     expect(world.warnings).toEqual([{ text: 'a peer does not have a part of what it offered', peer: 'a' }]);
   });
 
-  it('H19: that offer what nobody announced are not asked for it', () => {
+  it('H19: are not asked for a checkpoint that no leader announced', () => {
     const world = bench();
     const other = checkpointAt(SOURCE[499], 100);
     world.add('a', { checkpoints: [other] });
@@ -287,7 +287,7 @@ describe('memory', () => {
     expect(world.joiner.mostPutting).toBeLessThanOrEqual(MIB);
   });
 
-  it('H20: no more is put at once than the host takes, though much was under way when the disk became slow', () => {
+  it('H20: puts stay within the limit of the runtime, even if much was in flight when the disk slowed down', () => {
     const large = checkpointAt(SOURCE[499], 10, undefined, 30 * MIB);
     const options = { requestsPerPeer: 16 };
     const world = bench({ checkpoints: [large], conditions: { latencyMs: 5 }, options });
@@ -300,7 +300,7 @@ describe('memory', () => {
     expect(world.joiner.mostPutting).toBeGreaterThan(8 * MIB);
   });
 
-  it('H20: what is asked for at once is bounded, however many peers there are', () => {
+  it('H20: the data requested at once is bounded, however many peers there are', () => {
     const world = bench({ options: { windowBytes: MIB }, conditions: { latencyMs: 50 } });
     for (const name of ['a', 'b', 'c', 'd', 'e', 'leader']) world.add(name);
     world.joiner.start();
@@ -323,10 +323,10 @@ describe('memory', () => {
   });
 });
 
-describe('checkpoints that are replaced', () => {
+describe('when checkpoints are superseded, a session', () => {
   const younger = checkpointAt(SOURCE[799], 15_000, (i) => i % 100 < 10);
 
-  it('H24: while they are fetched are gone on with, and what is alike is kept', () => {
+  it('H24: switches to the newer one and keeps the shared parts', () => {
     const world = bench({ options: { batchBytes: 64 * KIB } });
     const providers = ['a', 'b', 'leader'].map((name) => world.add(name));
     for (const provider of providers) provider.bytesPerMs = 1_000;
@@ -344,7 +344,7 @@ describe('checkpoints that are replaced', () => {
     expect(world.partBytes()).toBeLessThan(different);
   });
 
-  it('H24: leave no room taken in a small window', () => {
+  it('H24: leaks no space in a small window', () => {
     const world = bench({ options: { windowBytes: 64 * KIB, batchBytes: 4 * KIB } });
     const providers = ['a', 'leader'].map((name) => world.add(name));
     for (const provider of providers) provider.bytesPerMs = 100;
@@ -357,7 +357,7 @@ describe('checkpoints that are replaced', () => {
     expect(world.joiner.end).toEqual(DONE);
   });
 
-  it('H24: are finished with all the same as long as somebody has them', () => {
+  it('H24: finishes the current one while a peer still has it', () => {
     const world = bench();
     const [a] = ['a', 'leader'].map((name) => world.add(name));
     if (a !== undefined) a.bytesPerMs = 1_000;
@@ -370,7 +370,7 @@ describe('checkpoints that are replaced', () => {
     expect(world.joiner.installs.map(({ at }) => at.index)).toEqual([500]);
   });
 
-  it('H24: that cannot be installed any more are left, and what is alike is kept', () => {
+  it('H24: abandons one that is too old to install, and keeps the shared parts', () => {
     const world = bench();
     world.add('a').replace(younger, 1);
     world.joiner.oldestGood = 800;
@@ -382,7 +382,7 @@ describe('checkpoints that are replaced', () => {
     expect(world.joiner.installs.map(({ at }) => at.index)).toEqual([800]);
   });
 
-  it('H24: faster than they come end it with both rates', () => {
+  it('H24: fails with both rates if it cannot keep up', () => {
     const world = bench({ options: { batchBytes: 16 * KIB } });
     const a = world.add('a');
     a.bytesPerMs = 200;
@@ -405,7 +405,7 @@ describe('checkpoints that are replaced', () => {
     expect(failed.details).toMatchObject({ bytesPerSecond: expect.any(Number), moves: expect.any(Number) });
   });
 
-  it('H24: before a slow disk has said what is here are no reason to end it', () => {
+  it('H24: does not fail while a slow disk is still reporting the local parts', () => {
     const older = checkpointAt(SOURCE[499], 500);
     const world = bench({ checkpoints: [older], own: [older] });
     const { store } = world.joiner;
@@ -424,7 +424,7 @@ describe('checkpoints that are replaced', () => {
     expect(world.joiner.end).toEqual(DONE);
   });
 
-  it('H20: a put that fails ends it with the reason', () => {
+  it('H20: fails with the reason if a put fails', () => {
     const world = bench();
     world.add('a');
     world.joiner.store.capacity = 100_000;
@@ -435,7 +435,7 @@ describe('checkpoints that are replaced', () => {
     });
   });
 
-  it('an install that is refused for no part is tried again, three times', () => {
+  it('tries an install three times if the rejection names no part', () => {
     const refused = () => new SmaltiError('SYNC_REFUSED', 'planted');
     for (const times of [2, 3]) {
       const world = bench();
@@ -451,7 +451,7 @@ describe('checkpoints that are replaced', () => {
 });
 
 describe('writers', () => {
-  it('H28: answers are short, and paced by whoever serves', () => {
+  it('H28: responses are small, and paced by the provider', () => {
     const world = bench({ options: { servedBytesPerSecond: 256 * KIB, batchBytes: 16 * KIB } });
     world.add('a');
     world.joiner.start();
@@ -486,7 +486,7 @@ describe('writers', () => {
     expect(CHECKPOINT.bytes / (last / 1000)).toBeLessThan(1.3 * 512 * KIB);
   });
 
-  it('H26: joiners write no markers, and nothing else into the log', () => {
+  it('H26: joining nodes write no markers or other entries to the log', () => {
     const world = bench();
     const a = world.add('a');
     let fed = 0;

@@ -20,7 +20,7 @@ function setup(options = {}, checkpoints: readonly Checkpoint[] = [OLD, NEW]) {
   return { bench, provider, word, lease };
 }
 
-describe('the word on pruning', () => {
+describe('the compaction limit', () => {
   it('is the newest agreed checkpoint', () => {
     const { provider, word } = setup();
     expect(word()).toBe(600);
@@ -28,7 +28,7 @@ describe('the word on pruning', () => {
     expect(word()).toBe(300);
   });
 
-  it('is nothing while no checkpoint is agreed', () => {
+  it('is 0 while no checkpoint is agreed', () => {
     const { provider, word } = setup();
     provider.store.data.manifests = [{ ...OLD.manifest, agreed: false }];
     expect(word()).toBe(0);
@@ -36,7 +36,7 @@ describe('the word on pruning', () => {
     expect(none.safeToPrunePrefix?.({ ...provider.cx, snapshots: null })).toBe(0);
   });
 
-  it('H27: leaves the log after a checkpoint that a session fetches, until it is released', () => {
+  it('H27: keeps the log after a checkpoint that a session fetches, until the lease is released', () => {
     const { word, lease } = setup();
     lease(OLD);
     lease(NEW, 'j2');
@@ -47,7 +47,7 @@ describe('the word on pruning', () => {
     expect(word()).toBe(600);
   });
 
-  it('H27: is not held back by a session that is dead', () => {
+  it('H27: is not held back by a dead session', () => {
     const { bench, word, lease } = setup({ leaseMs: 10_000 });
     lease(OLD);
     bench.pass(9_000);
@@ -58,7 +58,7 @@ describe('the word on pruning', () => {
     expect(word()).toBe(600);
   });
 
-  it('H27: is not held back for ever by one that lives', () => {
+  it('H27: is not held back forever by a live session', () => {
     const { bench, word, lease } = setup({ leaseMs: 10_000, maxLeaseMs: 60_000 });
     for (let i = 0; i < 12; i++) {
       lease(OLD);
@@ -81,7 +81,7 @@ describe('a checkpoint', () => {
     expect([...OLD.parts.keys()].every((name) => provider.store.has(name))).toBe(false);
   });
 
-  it('H27: is fetched to its end by the session for which it is kept, though it was dropped meanwhile', () => {
+  it('H27: can be fetched completely by the session that leased it, even after it was dropped', () => {
     const { bench, provider } = setup({ leaseMs: 10_000, batchBytes: 4096 }, [OLD]);
     provider.bytesPerMs = 20;
     bench.joiner.start();
@@ -117,7 +117,7 @@ describe('a checkpoint', () => {
     },
   );
 
-  it('H27: is given back at once when the session is ended by others, by peers that it left as well', () => {
+  it('H27: is released at once when the runtime ends the session, also on peers that the session no longer uses', () => {
     const { bench, provider, word } = setup({ batchBytes: 4096 }, [OLD]);
     const other = bench.add('b', { first: 1, checkpoints: [OLD] });
     provider.bytesPerMs = 20;
@@ -131,7 +131,7 @@ describe('a checkpoint', () => {
     expect([word(), other.provider.safeToPrunePrefix?.(other.cx)]).toEqual([600, 600]);
   });
 
-  it('H27: counts from when it is not the newest any more, and is kept no longer if that is too much', () => {
+  it('H27: counts against the byte limit once it is superseded, and loses its lease if it exceeds the limit', () => {
     const { bench, provider, word, lease } = setup({ leasedBytes: OLD.manifest.bytes, leaseMs: 10_000 }, [
       OLD,
     ]);
@@ -152,7 +152,7 @@ describe('a checkpoint', () => {
     expect(word()).toBe(800);
   });
 
-  it('H27: is kept for so many sessions and so many bytes, and others find what they find', () => {
+  it('H27: is leased to a limited number of sessions and bytes, and further sessions get no lease', () => {
     const older = checkpointAt(SOURCE[199], 2_000);
     const { word, lease, bench } = setup({ leasedBytes: OLD.manifest.bytes + 10 }, [older, OLD, NEW]);
     lease(NEW, 'j0');
@@ -169,14 +169,14 @@ describe('a checkpoint', () => {
     expect(bench.warnings.length).toBeGreaterThan(1);
   });
 
-  it('H27: that is not here is not kept', () => {
+  it('H27: cannot be leased from a node that lacks it', () => {
     const { word, lease } = setup();
     lease(checkpointAt(SOURCE[99], 3));
     expect(word()).toBe(600);
   });
 });
 
-it('H24: what a session has put is kept as long as it fetches, however long that takes', () => {
+it('H24: keeps its fetched parts for as long as the session is fetching', () => {
   const bench = new Bench({ source: SOURCE, checkpoints: [NEW], options: { windowBytes: 64 * 1024 } });
   for (const name of ['a', 'leader']) bench.add(name);
   const { joiner, sim } = bench;

@@ -71,7 +71,7 @@ function plain(value: unknown): unknown {
 }
 
 describe('messages', () => {
-  it('come back as they were', () => {
+  it('round-trip', () => {
     fc.assert(
       fc.property(messages, (message) => {
         expect(plain(messageCodec.decode(messageCodec.encode(message)))).toEqual(plain(message));
@@ -79,7 +79,7 @@ describe('messages', () => {
     );
   });
 
-  it('with parts are what protobuf writes', () => {
+  it('with parts match the protobuf encoding', () => {
     const several = fc.array(bytes, { minLength: 1, maxLength: 20 });
     fc.assert(
       fc.property(number, number, several, (nonce, id, parts) => {
@@ -90,7 +90,7 @@ describe('messages', () => {
     );
   });
 
-  it('are refused with an error of their own when they are none', () => {
+  it('are rejected with a specific error if malformed', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (noise) => {
         try {
@@ -128,7 +128,7 @@ describe('messages', () => {
     }
   });
 
-  it('with parts are no longer than what is counted', () => {
+  it('with parts stay within the declared overhead', () => {
     const most = Number.MAX_SAFE_INTEGER;
     for (const lengths of [[0], [1, 2, 3], [100_000, 5], [300_000]]) {
       const parts = lengths.map((length) => new Uint8Array(length));

@@ -7,7 +7,7 @@ const MIB = 1024 * KIB;
 const GIB = 1024 * MIB;
 
 describe('options', () => {
-  it('are nobody’s identity', () => {
+  it('do not affect the signature', () => {
     expect(snapshotSync({ windowBytes: 70_000 }).signature).toBe(snapshotSync().signature);
   });
 
@@ -35,6 +35,6 @@ describe('options', () => {
   });
 });
 
-it('speaks one version of its messages', () => {
+it('support one wire version', () => {
   expect(snapshotSync().wireVersions).toEqual({ min: 1, max: 1 });
 });

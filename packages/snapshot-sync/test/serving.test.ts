@@ -33,7 +33,7 @@ function lengths(message: SnapshotSyncMessage | undefined): readonly number[] {
 }
 
 describe('a provider', () => {
-  it('offers what is whole there, the newest first', () => {
+  it('offers its complete checkpoints, newest first', () => {
     const { answers } = guest();
     expect(answers()).toEqual([
       {
@@ -44,7 +44,7 @@ describe('a provider', () => {
     ]);
   });
 
-  it('sends parts in the order in which they were asked for, and none for those that are not there', () => {
+  it('sends parts in request order, with an empty value for each missing one', () => {
     const { fetch, ask, answers } = guest();
     const missing = '0'.repeat(64) as PartName;
     ask(fetch(1, [NAMES[2] as PartName, missing, NAMES[0] as PartName]));
@@ -56,7 +56,7 @@ describe('a provider', () => {
     ]);
   });
 
-  it('keeps to the bound of the request, its own, and the transport’s, and sends one part in any case', () => {
+  it('respects the size limits of the request, its own options and the transport, but always sends one part', () => {
     for (const [maxBytes, batchBytes, maxMessageBytes] of [
       [9_000, 128_000, 100_000],
       [50_000, 9_000, 100_000],
@@ -74,7 +74,7 @@ describe('a provider', () => {
     }
   });
 
-  it('sends as many bytes as were asked for, to the last one', () => {
+  it('fills the requested byte limit exactly', () => {
     const { fetch, ask, answers } = guest({ batchBytes: 128_000 });
     const names = NAMES.slice(0, 3);
     const all = names.map((name) => NEW.parts.get(name)?.length ?? 0);
@@ -83,7 +83,7 @@ describe('a provider', () => {
     expect(answers().slice(1).map(lengths)).toEqual([all, all.slice(0, 2)]);
   });
 
-  it('H20: reads hardly more than it sends, however much is asked for at once', () => {
+  it('H20: reads hardly more than it sends, however much is requested at once', () => {
     const { provider, fetch, ask, answers } = guest();
     ask(
       fetch(
@@ -96,14 +96,14 @@ describe('a provider', () => {
     expect(provider.partsRead).toBeLessThan(300);
   });
 
-  it('says that it has not what no message carries', () => {
+  it('reports a part as missing if it is too large for any message', () => {
     const { fetch, ask, answers } = guest({}, 1_000);
     const long = NAMES.find((name) => (NEW.parts.get(name)?.length ?? 0) > 2_000) as PartName;
     ask(fetch(1, [long]));
     expect(lengths(answers()[1])).toEqual([0]);
   });
 
-  it('H20: lets so many requests of one peer wait, and holds so many bytes, while nothing can be sent', () => {
+  it('H20: limits queued requests per peer and buffered bytes while sends are blocked', () => {
     const { bench, provider, fetch, ask, answers } = guest({ servedBytes: 65_536, batchBytes: 10_000 });
     answers();
     provider.lane = 0;
@@ -115,7 +115,7 @@ describe('a provider', () => {
     expect(answers().filter(({ type }) => type === 'parts')).toHaveLength(18);
   });
 
-  it('H17: drops what an older session of the peer asked for, and what nobody announced', () => {
+  it('H17: drops requests from older or unannounced sessions', () => {
     const { provider, fetch, ask, answers } = guest();
     answers();
     provider.lane = 0;
@@ -131,7 +131,7 @@ describe('a provider', () => {
     ]);
   });
 
-  it('drops everything of a peer that is gone', () => {
+  it('drops all state of a disconnected peer', () => {
     const { bench, provider, fetch, ask } = guest();
     bench.pass(100);
     provider.lane = 0;
@@ -146,7 +146,7 @@ describe('a provider', () => {
     expect(bench.delivered.filter(({ message }) => message.type === 'parts')).toEqual([]);
   });
 
-  it('H28: lets peers wait for their turn, where what they ask for is more than is served in a second', () => {
+  it('H28: serves peers in turn if they request more than the rate limit allows', () => {
     const { bench, provider, fetch } = guest({ servedBytesPerSecond: 200_000, batchBytes: 200_000 });
     bench.pass(100);
     const peers = Array.from({ length: 8 }, (_, i) => identityOf(`joiner-${i}`));
@@ -172,7 +172,7 @@ describe('a provider', () => {
     expect(answers).toBe(8);
   });
 
-  it('hands back what is for sessions', () => {
+  it('passes on messages that are meant for sessions', () => {
     const { provider } = guest();
     const offer: SnapshotSyncMessage = { type: 'offer', nonce: 1, checkpoints: [] };
     expect(provider.provider.receive(offer, provider.id, provider.cx)).toBe(false);

@@ -26,7 +26,7 @@ function wholeWithout(missing: PartName | null): WholeParts {
   return whole;
 }
 
-it('a checkpoint is whole with all of its parts, and without any one of them it is not', () => {
+it('a checkpoint is complete with all its parts, and incomplete without any one of them', () => {
   const whole = wholeWithout(null);
   expect([whole.done, names.every((name) => whole.has(name))]).toEqual([true, true]);
   for (const missing of names) {
@@ -35,7 +35,7 @@ it('a checkpoint is whole with all of its parts, and without any one of them it 
   }
 });
 
-it('parts that are read for a checkpoint which is not wanted any more count for nothing', () => {
+it('reads for a checkpoint that is no longer wanted are ignored', () => {
   const younger = checkpointAt(makeLog(20)[19], 500);
   const answers: (() => void)[] = [];
   const lease = { root: null, renew: () => {}, release: () => {} };

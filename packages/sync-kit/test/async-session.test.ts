@@ -64,8 +64,8 @@ class Host {
   }
 }
 
-describe('a session written with promises', () => {
-  it('is done with what it resolves with, and failed with what it throws', async () => {
+describe('an async session', () => {
+  it('is done when its function resolves, and fails when it throws', async () => {
     expect(await new Host(async (cx) => cx.log.last).poll()).toEqual({ done: cursor(1, 9) });
     const cannot = new SmaltiError('CANNOT_SYNC', 'no');
     expect(await new Host(() => Promise.reject(cannot)).poll()).toEqual({ failed: cannot });
@@ -96,7 +96,7 @@ describe('a session written with promises', () => {
     expect(await host.poll()).toEqual({ done: cursor(1, 9) });
   });
 
-  it('rejects an append that was refused', async () => {
+  it('rejects an append that the runtime refused', async () => {
     const host = new Host(async (cx) => {
       await cx.append([]).catch((error: SmaltiError) => expect(error.code).toBe('SYNC_REFUSED'));
       return cx.position;
@@ -127,7 +127,7 @@ describe('a session written with promises', () => {
     expect(seen).toEqual(['slept', null]);
   });
 
-  it('wakes for each that sleeps: of several times its host keeps the first', async () => {
+  it('wakes every sleeper, although the runtime keeps only the earliest wake-up', async () => {
     const host = new Host(async (cx) => {
       await Promise.all([cx.sleep(100), cx.sleep(200)]);
       return cx.position;
@@ -139,7 +139,7 @@ describe('a session written with promises', () => {
     expect(host.wakes).toContain(200);
   });
 
-  it('does not give a message to a wait that is over', async () => {
+  it('does not deliver a message to a receive that has timed out', async () => {
     const seen: unknown[] = [];
     const host = new Host(async (cx) => {
       seen.push(await cx.receive(10));
@@ -154,7 +154,7 @@ describe('a session written with promises', () => {
     expect(seen).toEqual([null, 'later']);
   });
 
-  it('keeps so many messages and no more', async () => {
+  it('buffers a limited number of messages', async () => {
     const seen: unknown[] = [];
     const host = new Host(async (cx) => {
       await cx.sleep(10);
@@ -172,7 +172,7 @@ describe('a session written with promises', () => {
     expect(() => asyncSession(async (cx) => cx.position, { maxQueued: 0 })).toThrow(RangeError);
   });
 
-  it('ends with its session: what it awaits rejects, its signal is aborted, its context is dead', async () => {
+  it('rejects pending promises, aborts its signal and revokes its context when it ends', async () => {
     let kept: Cx | undefined;
     let ended: unknown;
     let aborted: AbortSignal | undefined;

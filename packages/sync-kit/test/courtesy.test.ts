@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { Courtesy } from '../src/index.ts';
 import { SETTINGS } from './settings.ts';
 
-it('of a group at work few entries are asked for at a time, and of a quiet one as many as may be', () => {
+it('batches are small in a busy group, and full-sized in an idle one', () => {
   const settings = { ...SETTINGS, busyBytesPerSecond: 1024 * 1024 };
   const courtesy = new Courtesy(settings, 100, { heartbeatMs: 50, electionMs: 500 }, 0);
   // 8 KiB of them, of which nothing is known.
@@ -54,8 +54,8 @@ class Fetching {
   }
 }
 
-describe('answers that are delayed', () => {
-  it('lower the rate by their delay, down to an eighth, and it is back when they are quick again', () => {
+describe('delayed responses', () => {
+  it('lower the rate, down to an eighth, until responses are fast again', () => {
     const fetching = new Fetching('parts').warm();
     expect(fetching.rate(1)).toBeCloseTo(16, 0);
     expect(fetching.ask(5)).toBeCloseTo(16);
@@ -63,26 +63,26 @@ describe('answers that are delayed', () => {
     expect(fetching.rate(1)).toBeCloseTo(16, 0);
   });
 
-  it('leave twice as many entries as the group commits', () => {
+  it('do not lower the rate below twice the commit rate', () => {
     expect(new Fetching('entries', 512).warm().rate(10)).toBeCloseTo(4, 0);
   });
 
-  it('are followed by no pause if they took as long as the lowest rate allows', () => {
+  it('cause no pause if they took as long as the minimum rate allows', () => {
     expect(new Fetching('entries').warm(60).ask(80)).toBe(80);
   });
 
-  it('are followed by a pause of one heartbeat at most', () => {
+  it('cause a pause of at most one heartbeat', () => {
     const fetching = new Fetching('parts').warm(1, MIB);
     expect(fetching.ask(200, MIB)).toBe(200 + TIMING.heartbeatMs);
   });
 
-  it('are not those that are longer, or of a peer that is farther away', () => {
+  it('do not include larger responses, or those of a more distant peer', () => {
     expect(new Fetching('parts').warm(1, 8 * KIB).rate(3)).toBeCloseTo(16, 0);
     expect(new Fetching('parts').warm(1).rate(3, BATCH, 'far')).toBeCloseTo(16, 0);
   });
 });
 
-it('answers that were asked for in a quiet moment share one pause of the slow beginning', () => {
+it('responses requested while the group was idle share one slow-start pause', () => {
   const { courtesy } = new Fetching('entries');
   courtesy.notice(10, 0);
   for (let i = 0; i < 16; i++) courtesy.received(16, BATCH, 0);
@@ -92,7 +92,7 @@ it('answers that were asked for in a quiet moment share one pause of the slow be
 });
 
 describe('the rate of parts', () => {
-  it('begins at 64 KiB a second, and is reached after two seconds', () => {
+  it('starts at 64 KiB per second, and reaches its limit after two seconds', () => {
     const { courtesy } = new Fetching('parts');
     courtesy.notice(10, 0);
     courtesy.received(1, 16 * KIB, 0);
@@ -102,12 +102,12 @@ describe('the rate of parts', () => {
     expect(courtesy.waitMs(2_000)).toBeCloseTo(230);
   });
 
-  it('does not grow with the commits, as that of entries does', () => {
+  it('does not grow with the commit rate, unlike that of entries', () => {
     expect(new Fetching('parts', 2_048).warm().rate(1)).toBeCloseTo(16, 0);
     expect(new Fetching('entries', 2_048).warm().rate(1)).toBeCloseTo(32, -1);
   });
 
-  it('is doubled in a hurry, whatever the delay', () => {
+  it('is doubled by hurry, whatever the delay', () => {
     const fetching = new Fetching('parts').warm();
     fetching.courtesy.hurry();
     expect(fetching.rate(1)).toBeCloseTo(32, 0);

@@ -33,8 +33,8 @@ const any: fc.Arbitrary<EntryMessage> = fc.oneof(
 
 const read = (message: EntryMessage) => entryCodec.decode(Uint8Array.from(entryCodec.encode(message)));
 
-describe('messages about entries', () => {
-  it('come out as they went in', () => {
+describe('entry messages', () => {
+  it('round-trip', () => {
     fc.assert(
       fc.property(any, (message) => {
         // In Node.js no bytes at all are an empty Buffer.
@@ -45,7 +45,7 @@ describe('messages about entries', () => {
     );
   });
 
-  it('weigh little more than their frames', () => {
+  it('add little overhead to their frames', () => {
     const most = Number.MAX_SAFE_INTEGER;
     const frames = new Uint8Array(3 * 1024 * 1024);
     const bytes = entryCodec.encode({
@@ -73,7 +73,7 @@ describe('messages about entries', () => {
     for (const [message, hex] of golden) expect(toHex(entryCodec.encode(message))).toBe(hex);
   });
 
-  it('that nobody encoded are refused', () => {
+  it('are rejected if malformed', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         try {

@@ -99,7 +99,7 @@ describe('entries that were read for a peer, and cannot be sent', () => {
   });
 });
 
-it('entries that are gone when they are read are refused', () => {
+it('a request is rejected if its entries are gone by the time they are read', () => {
   const serving = new Serving();
   serving.isCut = true;
   serving.ask(b);
@@ -107,7 +107,7 @@ it('entries that are gone when they are read are refused', () => {
   expect([serving.served, serving.refused]).toEqual([[], [b]]);
 });
 
-it('a read that is refused takes no room from others', () => {
+it('a rejected read reserves no memory', () => {
   const serving = new Serving();
   serving.isRefused = true;
   serving.ask(b);
@@ -118,7 +118,7 @@ it('a read that is refused takes no room from others', () => {
   expect(serving.served).toEqual([b]);
 });
 
-it('reads for no more than a few at a time, however often a peer goes and comes back before its entries are read', () => {
+it('concurrent reads stay bounded, however often a peer reconnects before its entries are read', () => {
   const serving = new Serving(1_000 * ENTRY_BYTES);
   const slow: (() => void)[] = [];
   serving.slow = slow;

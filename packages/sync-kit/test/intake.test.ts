@@ -24,7 +24,7 @@ function contextOf({ warn, verify }: Parts): SessionContext {
   } as unknown as SessionContext;
 }
 
-it('H17: answers to an older session change nothing, and nobody is blamed for them', () => {
+it('H17: responses to an older session are ignored without blame', () => {
   const warnings: string[] = [];
   const cx = contextOf({ warn: (text) => void warnings.push(text) });
   const episode = newEpisode(SETTINGS, cx);
@@ -47,7 +47,7 @@ it('H17: answers to an older session change nothing, and nobody is blamed for th
   expect(requests.live).toEqual([request]);
 });
 
-it('what another peer has brought before is not looked at again', () => {
+it('entries that another peer has already sent are not verified again', () => {
   const warnings: string[] = [];
   const cx = contextOf({
     warn: (text) => void warnings.push(text),
@@ -61,7 +61,7 @@ it('what another peer has brought before is not looked at again', () => {
   expect(warnings).toEqual([]);
 });
 
-it('H13: a run of no entries is blamed on its sender as what it is', () => {
+it('H13: an empty run is blamed on its sender, with that reason', () => {
   const reasons: string[] = [];
   const cx = contextOf({ warn: (_, { reason }) => void reasons.push(reason), verify: () => [] });
   const episode = newEpisode(SETTINGS, cx);
@@ -72,7 +72,7 @@ it('H13: a run of no entries is blamed on its sender as what it is', () => {
   expect(reasons).toEqual(['a run of no entries']);
 });
 
-it('H13: a run that is longer than asked for is blamed on its sender, unless it is one entry', () => {
+it('H13: a run that is larger than requested is blamed on its sender, unless it is a single entry', () => {
   const reasons: string[] = [];
   const entry = (index: number) => ({ index, term: 1, frame: new Uint8Array(600) });
   const cx = contextOf({

@@ -11,8 +11,8 @@ function peersOf(...ids: (typeof a)[]) {
   return peers;
 }
 
-describe('the peers of a session', () => {
-  it('notices who comes, goes, and has been away', () => {
+describe('KnownPeers', () => {
+  it('detects peers that join, leave and restart', () => {
     const peers = new KnownPeers({ slowRestMs: 1, wrongRestMs: 1, maxRestMs: 1, wrongLimit: 3 });
     expect(peers.meet([identity(a), identity(b)])).toEqual({ joined: [a, b], left: [] });
     peers.says(a, all, 5);
@@ -22,7 +22,7 @@ describe('the peers of a session', () => {
     expect(peers.servers(50, 10)).toEqual([]);
   });
 
-  it('asks at the start, every so often, and sooner if it is urgent or somebody failed', () => {
+  it('asks at the start and periodically, and sooner if it is urgent or a peer has failed', () => {
     const peers = peersOf(a, b);
     expect(peers.toAsk(0, 500, 50, false)).toEqual([a, b]);
     peers.asked(a, 0);
@@ -35,7 +35,7 @@ describe('the peers of a session', () => {
     expect(peers.toAsk(50, 500, 50, false)).toEqual([b]);
   });
 
-  it('learns nothing of whoever was never there', () => {
+  it('ignores reports about a peer that never connected', () => {
     const peers = peersOf(a);
     peers.good(b, true);
     peers.slow(b, 0);
@@ -43,7 +43,7 @@ describe('the peers of a session', () => {
     expect(peers.servers(50, 0)).toEqual([a]);
   });
 
-  it('lets rests double, as far as the cap, until a good answer', () => {
+  it('doubles the backoff, up to the maximum, until a good response', () => {
     const peers = peersOf(a);
     const rest = (now: number) => {
       peers.slow(a, now);
@@ -56,13 +56,13 @@ describe('the peers of a session', () => {
     expect(rest(50_000)).toBe(100);
   });
 
-  it('takes what fails within a rest for the same failure', () => {
+  it('counts failures during a backoff as one', () => {
     const peers = peersOf(a);
     for (let i = 0; i < 4; i++) peers.slow(a, 0);
     expect(peers.nextRestEnd(0)).toBe(100);
   });
 
-  it('asks a slow peer for less, and for more again', () => {
+  it('shrinks the batches of a slow peer, and grows them again', () => {
     const peers = peersOf(a);
     const share = [0, 1_000, 2_000, 3_000].map((now) => {
       peers.slow(a, now);
@@ -77,7 +77,7 @@ describe('the peers of a session', () => {
     expect(peers.share(a)).toBe(1);
   });
 
-  it('asks for as little at first, and at least, as it is told to', () => {
+  it('respects the configured initial and minimum batch shares', () => {
     const policy = { slowRestMs: 1, wrongRestMs: 1, maxRestMs: 1, wrongLimit: 3 };
     const peers = new KnownPeers({ ...policy, firstShare: 1 / 8, leastShare: 1 / 16 });
     peers.meet([identity(a)]);
@@ -88,7 +88,7 @@ describe('the peers of a session', () => {
     expect(peers.share(a)).toBe(1 / 8);
   });
 
-  it('bars whoever was wrong too often, until nobody else is left, also when it comes back', () => {
+  it('bars a peer after too many invalid responses, even across reconnects, unless no other is left', () => {
     const peers = peersOf(a, b);
     expect([0, 1, 2].map((now) => peers.wrong(a, now))).toEqual([false, false, true]);
     peers.good(a, true);
@@ -101,7 +101,7 @@ describe('the peers of a session', () => {
     expect(peers.servers(50, 100_000)).toEqual([a]);
   });
 
-  it('goes back to those that rest when they have said meanwhile what they have, not if they were wrong', () => {
+  it('falls back to slow peers in backoff that have reported their range since, but not to those that sent invalid data', () => {
     const peers = peersOf(a, b);
     peers.slow(a, 10);
     peers.wrong(b, 10);
@@ -114,10 +114,10 @@ describe('the peers of a session', () => {
   });
 });
 
-describe('the choice of a peer', () => {
+describe('choosePeer', () => {
   const loads = (of: Readonly<Record<string, number>>) => (peer: typeof a) => of[peer] ?? 0;
 
-  it('falls on the one with the least to do that has room', () => {
+  it('picks the least-loaded peer with capacity', () => {
     const choice = { servers: [a, b, c], lastResort: null, limit: 2 };
     expect(choosePeer({ ...choice, inFlight: loads({ a: 1, c: 1 }) })).toBe(b);
     expect(choosePeer({ ...choice, inFlight: loads({ a: 2, b: 2, c: 1 }) })).toBe(c);
@@ -125,7 +125,7 @@ describe('the choice of a peer', () => {
     expect(choosePeer({ ...choice, inFlight: loads({}), except: new Set([a]) })).toBe(b);
   });
 
-  it('falls on the last resort when no other has room, once while others serve', () => {
+  it('picks the last resort if no other peer has capacity, for one request while others serve', () => {
     const choice = { servers: [a, c], lastResort: c, limit: 2 };
     expect(choosePeer({ ...choice, inFlight: loads({ a: 1 }) })).toBe(a);
     expect(choosePeer({ ...choice, inFlight: loads({ a: 2 }) })).toBe(c);

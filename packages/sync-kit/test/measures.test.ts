@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { Latencies, RateMeter } from '../src/index.ts';
 
-describe('measures', () => {
-  it('know the latency that most answers keep, of the last ones', () => {
+describe('measurements', () => {
+  it('give latency percentiles over the most recent responses', () => {
     const latencies = new Latencies();
     expect(latencies.percentile(0.95)).toBeNull();
     for (let ms = 1; ms <= 100; ms++) latencies.record(ms);
@@ -11,7 +11,7 @@ describe('measures', () => {
     expect(latencies.percentile(0.95)).toBe(7);
   });
 
-  it('estimate the time left from how fast it goes, from the beginning on', () => {
+  it('estimate the remaining time from the rate, even at the start', () => {
     const rate = new RateMeter();
     expect(rate.remainingMs(100)).toBeNull();
     rate.record(0, 1_000);

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Pace } from '../src/index.ts';
 
-describe('a pace', () => {
-  it('lets nothing more be spent before what was spent is paid off', () => {
+describe('Pace', () => {
+  it('blocks spending until the debt is paid off', () => {
     const pace = new Pace(20);
     expect(pace.waitMs(1_000)).toBe(0);
     pace.spend(500, 1_000, 1_000);
@@ -11,14 +11,14 @@ describe('a pace', () => {
     expect(pace.waitMs(1_480)).toBe(0);
   });
 
-  it('saves up no more than its burst, which is 20 ms if nobody says otherwise', () => {
+  it('saves up at most its burst, 20 ms by default', () => {
     const pace = new Pace();
     pace.spend(10, 1_000, 0);
     pace.spend(100, 1_000, 60_000);
     expect(pace.waitMs(60_000)).toBe(80);
   });
 
-  it('is held over any stretch of time, but for one burst and one helping', () => {
+  it('holds the rate over any interval, apart from one burst and one spend', () => {
     const helpings = fc.array(fc.record({ amount: fc.integer({ min: 1, max: 5_000 }), idle: fc.nat(300) }), {
       minLength: 1,
       maxLength: 60,

@@ -22,7 +22,7 @@ describe('requests', () => {
     expect(requests.live).toEqual([second]);
   });
 
-  it('are given up when their peer is silent, and each answer of it renews their time', () => {
+  it('time out when their peer is silent, and each of its responses extends their deadline', () => {
     const requests = table();
     const first = requests.add(ask(a, 1));
     const second = requests.add(ask(a, 11));
@@ -32,7 +32,7 @@ describe('requests', () => {
     expect(requests.expire(900)).toEqual([second]);
   });
 
-  it('are given up at the cap, however much else their peer answers', () => {
+  it('time out at the cap, however many other responses their peer sends', () => {
     const requests = table();
     const slow = requests.add(ask(a, 1));
     for (let now = 300; now < 2_000; now += 300) requests.answered(requests.add(ask(a, 11, now)), now + 10);
@@ -40,7 +40,7 @@ describe('requests', () => {
     expect(requests.expire(2_000)).toEqual([slow]);
   });
 
-  it('are late when they were given up, count for nothing, and are known until the cap', () => {
+  it('become late after a timeout, stop counting as in flight, and can be found until the cap', () => {
     const requests = table();
     const request = requests.add(ask(a, 1));
     requests.expire(500);
@@ -58,7 +58,7 @@ describe('requests', () => {
     expect(requests.find(other.id)).toBeUndefined();
   });
 
-  it('are kept late within a bound', () => {
+  it('are kept as late only up to a limit', () => {
     const requests = table();
     for (let i = 0; i < 200; i++) requests.add(ask(a, 1));
     expect(requests.expire(500)).toHaveLength(200);
@@ -67,7 +67,7 @@ describe('requests', () => {
     expect(requests.find(1)).toBeUndefined();
   });
 
-  it('are forgotten with a peer that has left', () => {
+  it('are dropped when their peer leaves', () => {
     const requests = table();
     const first = requests.add(ask(a, 1));
     requests.giveUp(a);
@@ -78,7 +78,7 @@ describe('requests', () => {
     expect(requests.live).toEqual([other]);
   });
 
-  it('are worth hedging once, after twice the heartbeat or four times what answers take', () => {
+  it('are hedged once, after two heartbeats or four times the usual latency', () => {
     const requests = table();
     const first = requests.add(ask(a, 1));
     expect(requests.worthHedging(99)).toEqual([]);

@@ -18,8 +18,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ moveTo: fc.integer({ min: -10, max: 10 }) }) },
 );
 
-describe('the assembler', () => {
-  it('loses, doubles and reorders nothing, and keeps within its budget', () => {
+describe('RunAssembler', () => {
+  it('loses, duplicates and reorders nothing, and stays within its budget', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 150 }), fc.array(step, { maxLength: 60 }), (budget, steps) => {
         const runs = new RunAssembler<number>(1, budget, sizeOf);
@@ -67,7 +67,7 @@ describe('the assembler', () => {
     );
   });
 
-  it('gets everything in the end, whatever comes first', () => {
+  it('eventually yields everything, whatever the arrival order', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 40 }), fc.infiniteStream(fc.nat(99)), (budget, chance) => {
         const runs = new RunAssembler<number>(1, budget, sizeOf);
@@ -81,7 +81,7 @@ describe('the assembler', () => {
     );
   });
 
-  it('drops what is farthest when what is nearer comes', () => {
+  it('drops the farthest run to make space for a nearer one', () => {
     const runs = new RunAssembler<number>(1, 10, () => 1);
     expect(runs.offer(run(21, 10))).toBe(10);
     expect(runs.offer(run(41, 5))).toBe(0);
@@ -89,7 +89,7 @@ describe('the assembler', () => {
     expect(runs.spans).toEqual([{ first: 11, last: 15 }]);
   });
 
-  it('lets go of a run that turns out to be none', () => {
+  it('discards an invalid run', () => {
     const runs = new RunAssembler<number>(1, 100, sizeOf);
     runs.offer(run(1, 3));
     expect(runs.peek()?.items).toEqual([1, 2, 3]);

@@ -12,7 +12,7 @@ const positions = (spans: readonly Span[]) =>
   );
 
 describe('spans', () => {
-  it('have the holes that others leave: disjoint, ascending, and all of them', () => {
+  it('have disjoint, ascending holes that cover exactly what other spans leave out', () => {
     fc.assert(
       fc.property(span, fc.array(span), (whole, covered) => {
         const holes = holesOf(whole, covered);
@@ -28,7 +28,7 @@ describe('spans', () => {
     );
   });
 
-  it('have in common what both hold', () => {
+  it('intersect in the positions that both contain', () => {
     fc.assert(
       fc.property(span, span, (a, b) => {
         const both = intersect(a, b);

@@ -69,8 +69,8 @@ function reached(root: PartName, parts: Parts): { names: PartName[]; read: numbe
   return { names, read };
 }
 
-describe('a walk over items that are split', () => {
-  it('asks for many parts at a time, and gives few long items at once, whatever their lengths', () => {
+describe('a walk over split items', () => {
+  it('requests parts in batches and yields few large items at once, whatever their lengths', () => {
     const lengths = fc.array(fc.oneof(fc.nat(300), fc.integer({ min: 4_000, max: 400_000 })), {
       maxLength: 80,
     });
@@ -108,7 +108,7 @@ describe('a walk over items that are split', () => {
 });
 
 describe('a checkpoint', () => {
-  it('is the same whatever the steps, and whatever the items come in', () => {
+  it('does not depend on step sizes or item batching', () => {
     const whole = cutAll({ machine: items, sessions }, SMALL, () => 1e9);
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 20_000 }), { minLength: 1, maxLength: 20 }), (steps) => {
@@ -121,7 +121,7 @@ describe('a checkpoint', () => {
     );
   });
 
-  it('is cut in steps that do not do much more than they are told to, long items included', () => {
+  it('is built in steps that barely exceed their budget, even with large items', () => {
     const asked: number[] = [];
     const long = Array.from({ length: 40 }, (_, i) => item(i, 0, 40_000));
     const source = {
@@ -148,7 +148,7 @@ describe('a checkpoint', () => {
     expect(Math.max(...asked)).toBe(1);
   });
 
-  it('is cut once: whoever goes on gets nothing more', () => {
+  it('yields no more parts once it is finished', () => {
     const sections = new Map([['machine', itemSource(items.slice(0, 3))]]);
     const cutter = new CheckpointCutter({ header: header(), sections, hasher: nodeHasher });
     expect(cutter.step(1e9)).toHaveLength(2);
@@ -157,7 +157,7 @@ describe('a checkpoint', () => {
     expect(result).not.toBeNull();
   });
 
-  it('gives children before parents, and the root last', () => {
+  it('yields children before parents, and the root last', () => {
     const { checkpoint, parts, order } = cutAll({ machine: items, sessions });
     expect(order.at(-1)).toBe(checkpoint.name);
     // What is missing is named, and not looked into.
@@ -175,7 +175,7 @@ describe('a checkpoint', () => {
     expect(checkpoint.bytes).toBe(bytesOf(parts));
   });
 
-  it('verifies, and says which part does not', () => {
+  it('passes verification, or names the part that fails it', () => {
     const { checkpoint, parts } = cutAll({ machine: items.slice(0, 700), sessions });
     const { result, items: all } = drive(
       verifyCheckpoint(checkpoint.name, nodeHasher),
@@ -199,7 +199,7 @@ describe('a checkpoint', () => {
     }
   });
 
-  it('is refused where its numbers do not add up, or where it is cut elsewhere', () => {
+  it('is rejected if its totals or chunk boundaries are wrong', () => {
     const { checkpoint, parts } = cutAll({ machine: items });
     const [section] = checkpoint.root.sections;
     if (section === undefined) throw new Error('no section');
@@ -219,7 +219,7 @@ describe('a checkpoint', () => {
     );
   });
 
-  it('is reached by reading some hundredths of it', () => {
+  it('can be enumerated by reading a few percent of it', () => {
     const long: SnapshotItem[] = [...items.slice(0, 1000), item(2000, 0, 600_000), ...items.slice(2001)];
     // Each fills a leaf to its last byte.
     const filling = Array.from({ length: 100 }, (_, i) => item(i, 0, 4_092));
@@ -232,7 +232,7 @@ describe('a checkpoint', () => {
   });
 });
 
-describe('a plan of parts', () => {
+describe('a part plan', () => {
   const old = cutAll({ machine: items, sessions });
   const next = cutAll({ machine: items.with(1500, item(1500, 1)).toSpliced(100, 1), sessions });
 
@@ -250,7 +250,7 @@ describe('a plan of parts', () => {
     expect(bytesOf(fetched)).toBeLessThan(plan.bytes.total / 5);
   });
 
-  it('takes what is missing in the order in which it is read, in whatever order it comes', () => {
+  it('takes missing parts in read order, whatever order they arrive in', () => {
     const plan = new PartPlan({ root: old.checkpoint.name, hasher: nodeHasher, whole: () => false });
     const read: PartName[] = [];
     for (let [name] = plan.take(1); name !== undefined; [name] = plan.take(1)) {
@@ -270,7 +270,7 @@ describe('a plan of parts', () => {
     }
   });
 
-  it('says how long the parts are that it takes: exactly but for nodes that name others', () => {
+  it('gives the exact size of each part it takes, except for nodes with children', () => {
     const long = [item(1, 0, 1_000), item(2, 0, 2_000), item(3, 0, 90_000)];
     const { checkpoint, parts } = cutAll({ machine: long }, SMALL);
     const plan = new PartPlan({ root: checkpoint.name, hasher: nodeHasher, whole: () => false });
@@ -306,7 +306,7 @@ describe('a plan of parts', () => {
     );
   });
 
-  it('refuses what is wrong or was not asked for, and takes again what did not come', () => {
+  it('rejects invalid or unrequested parts, and retakes those given back', () => {
     const plan = new PartPlan({ root: old.checkpoint.name, hasher: nodeHasher, whole: () => false });
     const get = (name: PartName): Uint8Array => old.parts.get(name) as Uint8Array;
     const [root] = plan.take(10) as [PartName];
@@ -329,7 +329,7 @@ describe('a plan of parts', () => {
   });
 });
 
-it.each(['the root', 'a part'])('%s that is named right, and cannot be read, is damaged', (which) => {
+it.each(['the root', 'a part'])('%s with a valid hash that cannot be decoded is damaged', (which) => {
   const bytes = Uint8Array.of(99);
   const name = nameOfPart(bytes, nodeHasher);
   const root = encodeRoot({ ...header(), sections: [{ name: 'machine', top: name, items: 1, bytes: 1 }] });
@@ -342,7 +342,7 @@ it.each(['the root', 'a part'])('%s that is named right, and cannot be read, is 
 });
 
 describe('a root', () => {
-  it('is read as it was written, and from nothing else', () => {
+  it('round-trips, and rejects other bytes', () => {
     const { root } = cutAll({ machine: items, sessions, empty: [] }).checkpoint;
     const bytes = encodeRoot(root);
     expect(decodeRoot(bytes)).toEqual(root);
@@ -363,7 +363,7 @@ describe('a root', () => {
     }
   });
 
-  it('names everything that a checkpoint is of', () => {
+  it('covers all metadata of the checkpoint', () => {
     const { root } = cutAll({ machine: items }).checkpoint;
     const variants = [
       root,
@@ -377,7 +377,7 @@ describe('a root', () => {
     expect(new Set(variants.map((each) => Buffer.from(encodeRoot(each)).toString('hex'))).size).toBe(7);
   });
 
-  it('has bounds', () => {
+  it('enforces its size limits', () => {
     const { root } = cutAll({ machine: items }).checkpoint;
     const [section] = root.sections as [(typeof root.sections)[0]];
     expect(() => encodeRoot({ ...root, configuration: new Uint8Array(MAX_ROOT_BYTES) })).toThrow(RangeError);
@@ -387,7 +387,7 @@ describe('a root', () => {
     expect(() => decodeRoot(new Uint8Array(MAX_ROOT_BYTES + 1))).toThrow(/bytes/);
   });
 
-  it('is of a format that every replica can read from the marker', () => {
+  it('has a format that every replica can read from the marker', () => {
     expect(decodeFormat(encodeFormat(SMALL))).toEqual(SMALL);
     for (const wrong of [
       { version: 2 },

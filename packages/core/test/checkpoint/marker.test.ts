@@ -17,7 +17,7 @@ const roots = fc
 const indices = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }) as fc.Arbitrary<never>;
 
 describe('markers and outcomes', () => {
-  it('come out as they went in', () => {
+  it('round-trip', () => {
     const marker = { format: DEFAULT_CHECKPOINT_FORMAT };
     expect(decodeMarker(encodeMarker(marker))).toEqual(marker);
     const outcomes = fc.oneof(
@@ -31,7 +31,7 @@ describe('markers and outcomes', () => {
     );
   });
 
-  it('are refused with a byte missing, a byte more, or of a layout that is not known', () => {
+  it('are rejected with a missing byte, an extra byte or an unknown layout', () => {
     const all: [Uint8Array, (bytes: Uint8Array) => unknown][] = [
       [encodeMarker({ format: DEFAULT_CHECKPOINT_FORMAT }), decodeMarker],
       [

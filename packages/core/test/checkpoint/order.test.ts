@@ -9,7 +9,7 @@ import { cutTree, drive, item, SMALL } from './parties.ts';
 const short = fc.uint8Array({ max: 3 });
 
 describe('items', () => {
-  it('of a leaf are in the order of their keys, or it is refused', () => {
+  it('must be in key order within a leaf', () => {
     const of = fc.array(fc.record({ key: short, value: short }), { minLength: 1, maxLength: 6 });
     fc.assert(
       fc.property(of, (items) => {
@@ -25,7 +25,7 @@ describe('items', () => {
     );
   });
 
-  it('are made of a leaf when they are asked for, by what all leaves have in common', () => {
+  it('are decoded lazily, by a getter that all leaves share', () => {
     const writer = new ByteWriter().u8(PartKind.leaf);
     writeEntry(writer, item(1));
     const leaf = decodePart(writer.finish());
@@ -35,7 +35,7 @@ describe('items', () => {
     expect(leaf.entries).toEqual([item(1)]);
   });
 
-  it('of leaves that follow each other are in order, too, whatever their names are', () => {
+  it('must be in key order across leaves, even if all hashes are valid', () => {
     const items = Array.from({ length: 9 }, (_, i) => item(i));
     const { tree, parts } = cutTree(items, SMALL);
     const top = decodePart(parts.get(tree.top as never) as Uint8Array);

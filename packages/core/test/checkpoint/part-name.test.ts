@@ -17,7 +17,7 @@ function counted() {
 }
 
 describe('the name of a part', () => {
-  it('is found out once for the same bytes in memory, and each time for others that are equal', () => {
+  it('is computed once per array, and again for an equal copy', () => {
     const { hasher, count } = counted();
     const bytes = noise(2_000, 1);
     const name = nameOfPart(bytes, nodeHasher);
@@ -32,7 +32,7 @@ describe('the name of a part', () => {
     expect(isNameOf(name, read.subarray(), hasher)).toBe(false);
   });
 
-  it('is no other than that one, however often it is asked', () => {
+  it('never matches another name, even when cached', () => {
     const { hasher } = counted();
     const bytes = noise(100, 2);
     const other = nameOfPart(noise(100, 3), nodeHasher);
@@ -41,7 +41,7 @@ describe('the name of a part', () => {
     expect(isNameOf(other, bytes, hasher)).toBe(false);
   });
 
-  it('is known of what was cut here', () => {
+  it('is cached for locally built parts', () => {
     const { hasher, count } = counted();
     const { parts } = cutTree([item(1), item(2, 0, 50_000)]);
     for (const [name, bytes] of parts as ReadonlyMap<PartName, Uint8Array>) {

@@ -14,13 +14,13 @@ function cost(items: readonly SnapshotItem[]): number {
   return newBytes(before.parts, cutTree(items).parts) / total;
 }
 
-describe('what two states have in common', () => {
-  it('is all but a hundredth, and a little, when a hundredth changes at one place', () => {
+describe('the data shared by two states', () => {
+  it('is nearly 99 % when 1 % changes in one place', () => {
     expect(cost(base.map((each, i) => (i >= 9000 && i < 9300 ? item(i, 1) : each)))).toBeLessThan(0.02);
     expect(cost(base.filter((_, i) => i < 9000 || i >= 9300))).toBeLessThan(0.02);
   });
 
-  it('is 70 % and more when every hundredth changes, comes or goes', () => {
+  it('is at least 70 % when every hundredth item is changed, added or removed', () => {
     expect(cost(base.map((each, i) => (i % 100 === 7 ? item(i, 1) : each)))).toBeLessThan(0.3);
     expect(cost(base.map((each, i) => (i % 100 === 7 ? item(i, 1, 60 + (i % 80)) : each)))).toBeLessThan(0.3);
     expect(cost(base.filter((_, i) => i % 100 !== 7))).toBeLessThan(0.3);
@@ -30,7 +30,7 @@ describe('what two states have in common', () => {
     expect(cost(more)).toBeLessThan(0.3);
   });
 
-  it('is all but a path and some neighbours when one item changes', () => {
+  it('is everything except one path and a few neighbours when one item changes', () => {
     // Of each of the three levels the node that holds it, and those up to where the borders fall together again.
     const bytes = (items: readonly SnapshotItem[]): number => newBytes(before.parts, cutTree(items).parts);
     for (let i = 0; i < ITEMS; i += often(9001, 3001)) {

@@ -56,7 +56,7 @@ function rewritten(bytes: Uint8Array): Uint8Array {
 }
 
 describe('the tree of a checkpoint', () => {
-  it('is the same whatever memory its parts are put into, if they are taken before it is used again', () => {
+  it('is the same with reused memory, if parts are consumed before the reuse', () => {
     fc.assert(
       fc.property(states, (items) => {
         const { tree, parts } = cutTree(items, SMALL);
@@ -80,7 +80,7 @@ describe('the tree of a checkpoint', () => {
     );
   });
 
-  it('holds the items that were cut, every part within its bounds', () => {
+  it('holds the input items, with every part within its size limits', () => {
     fc.assert(
       fc.property(states, (items) => {
         const cut = cutTree(items, SMALL);
@@ -95,7 +95,7 @@ describe('the tree of a checkpoint', () => {
     );
   });
 
-  it('has names that stand for exactly one encoding', () => {
+  it('has exactly one encoding per name', () => {
     fc.assert(
       fc.property(
         states,
@@ -120,7 +120,7 @@ describe('the tree of a checkpoint', () => {
     );
   });
 
-  it('gives other names for other items', () => {
+  it('has different names for different items', () => {
     const items = Array.from({ length: 200 }, (_, i) => item(i));
     const tops = new Set([cutTree(items).tree.top]);
     for (let i = 0; i < 200; i += 20) {
@@ -130,7 +130,7 @@ describe('the tree of a checkpoint', () => {
     expect(tops.size).toBe(21);
   });
 
-  it('is nothing for no items, a leaf for one, and an item with nothing in it counts', () => {
+  it('is empty for no items and a single leaf for one, and counts an empty item', () => {
     expect(cutTree([])).toEqual({ tree: { top: null, items: 0, bytes: 0 }, parts: new Map() });
     const nothing = { key: new Uint8Array(0), value: new Uint8Array(0) };
     const cut = cutTree([nothing]);
@@ -138,7 +138,7 @@ describe('the tree of a checkpoint', () => {
     expect(itemsOf(cut)).toEqual([nothing]);
   });
 
-  it('refuses items out of order, and twice the same key', () => {
+  it('rejects unsorted items and duplicate keys', () => {
     for (const [a, b] of [
       [2, 1],
       [1, 1],
@@ -150,7 +150,7 @@ describe('the tree of a checkpoint', () => {
     expect(show(itemsOf(cutTree(items)))).toEqual(show(items));
   });
 
-  it('splits what exceeds a part, at exactly the bound', () => {
+  it('splits an item that exceeds a part, exactly at the limit', () => {
     // A key of 4 bytes and a value of two bytes of length: 7 bytes besides the value, and 1 for the leaf.
     const key = textCodec.encode('edge');
     const fits: SnapshotItem = { key, value: noise(FORMAT.maxBytes - 8, 1) };
@@ -160,7 +160,7 @@ describe('the tree of a checkpoint', () => {
     for (const each of [fits, exceeds]) expect(show(itemsOf(cutTree([each])))).toEqual(show([each]));
   });
 
-  it('splits items of megabytes, whose keys may be as long, and shares what of them stays', () => {
+  it('splits keys and values of several megabytes, and shares their unchanged segments', () => {
     const value = noise(3_000_000, 5);
     const long: SnapshotItem[] = [
       { key: noise(700_000, 3).fill(1, 0, 1), value: noise(10, 1) },
@@ -175,7 +175,7 @@ describe('the tree of a checkpoint', () => {
     expect(newBytes(before.parts, after.parts)).toBeLessThanOrEqual((SEGMENT_BOUNDS + 3) * FORMAT.maxBytes);
   });
 
-  it('keeps an item in one segment as long as that can hold it', () => {
+  it('keeps an item in one segment if it fits', () => {
     // Its key's length is in front of it, and the kind of the part.
     const most = SEGMENT_BOUNDS * FORMAT.maxBytes - 5;
     for (const [length, parts] of [
@@ -189,7 +189,7 @@ describe('the tree of a checkpoint', () => {
     }
   });
 
-  it('holds no more than the open nodes: parts come while items do', () => {
+  it('holds only the open nodes, and emits parts while items are added', () => {
     const lengths: number[] = [];
     let out = 0;
     const builder = new TreeBuilder(FORMAT, nodeHasher, ({ bytes }) => {

@@ -30,8 +30,8 @@ function claims(link: HandLink, channel = 1): void {
   link.say(channel, acceptor(party('n2')).receive(link.heard(channel) as Open).reply as Challenge);
 }
 
-describe('a stranger at an address that is dialled, under the name of a member', () => {
-  test('keeps that member waiting for a moment only when it comes', async () => {
+describe('an impostor at a dialled address that claims the id of a member', () => {
+  test('delays that member only briefly when it dials in', async () => {
     const board = new Board(party('n1'));
     board.group.dial('old:1');
     const stranger = await board.dialled('old:1');
@@ -44,7 +44,7 @@ describe('a stranger at an address that is dialled, under the name of a member',
     expect(stranger.heard(1)).toMatchObject({ kind: 'refuse', code: 'ALREADY_BONDED' });
   });
 
-  test('keeps that member waiting for a moment only when it is dialled', async () => {
+  test('delays that member only briefly when it is dialled', async () => {
     const board = new Board(party('n1'));
     board.group.dial('old:1');
     claims(await board.dialled('old:1'));
@@ -62,7 +62,7 @@ describe('a stranger at an address that is dialled, under the name of a member',
     expect(board.peers).toEqual(['n2']);
   });
 
-  test('does not end the dialling of that address while the member is bonded by another way', async () => {
+  test('does not stop redials of that address while the member is bonded through another', async () => {
     const board = new Board(party('n1'));
     comes(board);
     board.group.dial('n3:9000');
@@ -80,8 +80,8 @@ describe('a stranger at an address that is dialled, under the name of a member',
   });
 });
 
-describe('another process with the directory of a member that is bonded', () => {
-  test('is told with a proof that both run, once the first one has answered a question asked since', async () => {
+describe('a second process with the data directory of a bonded member', () => {
+  test('gets an authenticated notice that both run, once the first has answered a later ping', async () => {
     const board = new Board(party('n1'));
     const first = comes(board);
     expect(comes(board, 'n2', '2').heard(1)).toMatchObject({ kind: 'refuse', code: 'ALREADY_BONDED' });
@@ -97,7 +97,7 @@ describe('another process with the directory of a member that is bonded', () => 
     expect(comes(board, 'n2', '3').heard(1)).toMatchObject({ kind: 'refuse' });
   });
 
-  test('is no more than refused for what may have been on its way from a process that is gone', async () => {
+  test('is merely refused if the only traffic may be from a process that has died', async () => {
     const board = new Board(party('n1'), { pingMs: 2000 });
     const first = comes(board);
     board.clock.pass(5000);
@@ -114,7 +114,7 @@ describe('another process with the directory of a member that is bonded', () => 
     expect(board.events).toEqual(['bonded 1', 'unbonded 1', 'bonded 2']);
   });
 
-  test('is told so where it is dialled, too', async () => {
+  test('gets that notice when it is dialled, too', async () => {
     const board = new Board(party('n1'));
     const first = comes(board);
     board.group.dial('copy:1');
@@ -136,7 +136,7 @@ describe('another process with the directory of a member that is bonded', () => 
 });
 
 describe('two nodes that dial each other at once', () => {
-  test('keep the dial of the lesser one, however late the other one is', async () => {
+  test('keep the dial of the node with the lower key, however late the other is', async () => {
     const board = new Board(party('n1'));
     board.group.dial('n2:9000');
     const out = await board.dialled('n2:9000');
@@ -150,7 +150,7 @@ describe('two nodes that dial each other at once', () => {
 });
 
 describe('a bond', () => {
-  test('says that a lane is writable when what it refused fits, however little waited', async () => {
+  test('emits writable when the rejected message fits, however little was queued', async () => {
     const board = new Board(party('n1'), { bulkQueueBytes: 1000, maxMessageBytes: 4000 });
     const link = comes(board);
     link.events?.frame('control', Uint8Array.of(3, 1));
@@ -170,7 +170,7 @@ describe('a bond', () => {
 });
 
 describe('a link with a member', () => {
-  test('answers no handshakes while its queue is full: a member that asks and does not read costs no memory', () => {
+  test('answers no handshakes while its queue is full, so a peer that does not read costs no memory', () => {
     const board = new Board(party('n1'));
     const link = comes(board);
     for (let channel = 2; channel < 20; channel++)

@@ -20,7 +20,7 @@ function refusal(work: () => unknown): BondRefused {
 }
 
 describe('a handshake', () => {
-  test('proves both sides to each other', () => {
+  test('authenticates both sides', () => {
     const a = party('n1', { protocol: { min: 1, max: 4 } });
     const b = party('n2', { protocol: { min: 2, max: 9 } });
     const proven = shake(opener(a), acceptor(b));
@@ -35,7 +35,7 @@ describe('a handshake', () => {
     expect(again.opener.secret).not.toEqual(proven.opener.secret);
   });
 
-  test('takes any key in common, of up to eight on each side', () => {
+  test('accepts any shared key, of up to eight on each side', () => {
     const many = [1, 2, 3, 4, 5, 6, 7, 8];
     shake(opener(party('n1', { keys: many })), acceptor(party('n2', { keys: [9, 10, 8] })));
     shake(opener(party('n1', { keys: [9, 8] })), acceptor(party('n2', { keys: many })));
@@ -101,7 +101,7 @@ describe('a handshake', () => {
     expect(two.message).toMatch(/11111111.*22222222|22222222.*11111111/);
   });
 
-  test('tells strangers neither the network nor the groups of a node', () => {
+  test('reveals neither the network nor the groups to unauthenticated peers', () => {
     const secretive = acceptor(party('n2', { network: 'secret-net' }));
     expect(refusal(() => secretive.receive(opener(party('n1')).start())).told).not.toMatch(/secret-net/);
   });
@@ -144,7 +144,7 @@ describe('a handshake', () => {
     expect(refusal(() => a.receive({ kind: 'bonded', proof })).code).toBe('BAD_PROOF');
   });
 
-  test('refuses a proof of which anything that was said has changed', () => {
+  test('refuses a proof if any part of the transcript has changed', () => {
     const change = (swap: (c: Challenge) => Challenge): string => {
       const a = opener(party('n1'));
       const b = acceptor(party('n2'));
@@ -161,7 +161,7 @@ describe('a handshake', () => {
     expect(refusal(() => b.receive({ ...prove, previous })).code).toBe('BAD_PROOF');
   });
 
-  test('refuses what comes out of order, and everything after a refusal', () => {
+  test('refuses out-of-order messages, and everything after a refusal', () => {
     const a = opener(party('n1'));
     const start = a.start();
     expect(refusal(() => a.receive(start)).code).toBe('BAD_HANDSHAKE');
@@ -176,7 +176,7 @@ describe('a handshake', () => {
     expect(refusal(() => twice.receive(start)).code).toBe('BAD_HANDSHAKE');
   });
 
-  test('fits its bounds with everything as long as it can be', () => {
+  test('stays within its size limits with every field at its maximum', () => {
     const digits = [...'123456789'];
     const long = 'n'.repeat(64);
     const big = (): ReturnType<typeof party> => {

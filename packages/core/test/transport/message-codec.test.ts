@@ -72,7 +72,7 @@ function readable(input: Uint8Array): boolean {
 }
 
 describe('messages of the handshake', () => {
-  test('are read as they were written', () => {
+  test('round-trip', () => {
     fc.assert(
       fc.property(message, (each) => {
         expect(decodeHandshake(encodeHandshake(each))).toEqual(each);
@@ -83,7 +83,7 @@ describe('messages of the handshake', () => {
     );
   });
 
-  test('are refused when they are cut, longer, or of another version', () => {
+  test('are refused if truncated, extended or of another version', () => {
     fc.assert(
       fc.property(message, fc.nat(), (each, at) => {
         const whole = encodeHandshake(each);
@@ -96,7 +96,7 @@ describe('messages of the handshake', () => {
     );
   });
 
-  test('are refused or read when any byte is damaged, and nothing else happens', () => {
+  test('are either refused or decoded if any byte is corrupt', () => {
     fc.assert(
       fc.property(message, fc.nat(), fc.integer({ min: 1, max: 255 }), (each, at, flip) => {
         const damaged = encodeHandshake(each).slice();
@@ -125,7 +125,7 @@ describe('messages of the handshake', () => {
     expect(read).toMatchObject({ detail: 'a?[31mb?c?' });
   });
 
-  test('cut a detail that is too long, between characters', () => {
+  test('truncate a long detail at a character boundary', () => {
     const detail = 'ü'.repeat(5000);
     const read = decodeHandshake(
       encodeHandshake({ kind: 'refuse', code: 'BAD_PROOF', quiet: false, detail }),
@@ -134,7 +134,7 @@ describe('messages of the handshake', () => {
   });
 });
 
-test('a message that was read keeps no hold of the Buffer that it came in', () => {
+test('a decoded message does not retain its input Buffer', () => {
   const sent: HandshakeMessage = {
     kind: 'prove',
     previous: new Uint8Array(16).fill(1),

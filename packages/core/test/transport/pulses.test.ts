@@ -46,7 +46,7 @@ function bench(bonds = 3) {
 }
 
 describe('the pulses of a link', () => {
-  test('name all bonds at rest in one frame, and are confirmed for each of them', () => {
+  test('list all quiescent bonds in one frame, and are confirmed for each', () => {
     const { clock, frames, carry, pulse, objected } = bench(3);
     for (const channel of [1, 2, 3]) {
       pulse('a', channel).beat(EVERY, LONG);
@@ -66,7 +66,7 @@ describe('the pulses of a link', () => {
     }
   });
 
-  test('that are objected to end for that bond alone, and are heard there by nobody', () => {
+  test('stop for an objected bond only, and do not count as received for it', () => {
     const { clock, carry, pulse, objected } = bench(2);
     for (const channel of [1, 2]) pulse('a', channel).beat(EVERY, LONG);
     pulse('b', 1).confirm(LONG);
@@ -99,7 +99,7 @@ describe('the pulses of a link', () => {
     expect(frames.pulses).toBe(3);
   });
 
-  test('are not answered by an answer to an earlier one, which did not name the bond', () => {
+  test('are not confirmed by the answer to an earlier pulse that did not list the bond', () => {
     const { clock, wires, carry, pulse } = bench(2);
     pulse('a', 1).beat(EVERY, LONG);
     for (const channel of [1, 2]) pulse('b', channel).confirm(LONG);
@@ -115,7 +115,7 @@ describe('the pulses of a link', () => {
     expect(pulse('a', 2).answeredAt).toBe(2 * EVERY);
   });
 
-  test('that began anew are not answered by what was said before', () => {
+  test('that have restarted are not confirmed by earlier answers', () => {
     const { clock, wires, carry, pulse } = bench(1);
     pulse('a', 1).beat(EVERY, LONG);
     pulse('b', 1).confirm(LONG);
@@ -130,7 +130,7 @@ describe('the pulses of a link', () => {
     expect(pulse('a', 1).answeredAt).toBe(2 * EVERY);
   });
 
-  test('are as frequent as the most impatient bond asks', () => {
+  test('use the shortest interval that any bond requests', () => {
     const { clock, frames, pulse } = bench(2);
     pulse('a', 1).beat(400, LONG);
     pulse('a', 2).beat(EVERY, LONG);
@@ -171,7 +171,7 @@ describe('the pulses of a link', () => {
     expect(sentAt).toEqual(expected);
   });
 
-  test('name a bond that has ended no more', () => {
+  test('stop listing a bond that has ended', () => {
     const { clock, a, ends, frames, pulse } = bench(1);
     const gone = pulse('a', 1);
     gone.beat(EVERY, LONG);
@@ -194,7 +194,7 @@ describe('the pulses of a link', () => {
     expect(() => a.answered(Uint8Array.from(bytes))).toThrow(DecodeError);
   });
 
-  test('of a later version are passed over, and an answer to none that was sent is refused', () => {
+  test('of a newer version are ignored, and an answer to an unsent pulse is refused', () => {
     const { a, wires } = bench();
     a.received(Uint8Array.of(2, 9, 9, 9));
     a.answered(Uint8Array.of(2, 9, 9, 9));
@@ -216,14 +216,14 @@ describe('a pulse on a link', () => {
     return link;
   }
 
-  test('of a stranger ends it', () => {
+  test('from an unauthenticated peer ends the link', () => {
     const board = new Board(party('n1'));
     const link = board.accept();
     link.events?.frame('control', PULSE);
     expect(link.end).toBe('BAD_HANDSHAKE');
   });
 
-  test('is answered, for bonds that agreed to it and for others, and not where too much waits', () => {
+  test('is answered whether or not its bonds agreed to pulses, unless the queue is full', () => {
     const board = new Board(party('n1'), { controlQueueBytes: 1_000 });
     const link = comes(board);
     const [bond] = board.group.bonds;
@@ -239,7 +239,7 @@ describe('a pulse on a link', () => {
     expect(link.sent.filter(isAnswer)).toHaveLength(before);
   });
 
-  test('that is objected to is told to its group; on the bulk lane, one ends the link', async () => {
+  test('reports an objection to its group, and ends the link if it arrives on the bulk lane', async () => {
     const board = new Board(party('n1'));
     const link = comes(board);
     const [bond] = board.group.bonds;

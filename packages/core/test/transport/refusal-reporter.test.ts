@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { type Refusal, silentLogger } from '../../src/index.ts';
 import { RefusalReporter } from '../../src/transport/bonding/refusal-reporter.ts';
 
-it('the same reason is a warning once a minute, from whichever port it comes, and groups hear of each', () => {
+it('warns of the same reason once a minute, from any port, and reports every refusal to the groups', () => {
   const time = { ms: 0 };
   const warnings: string[] = [];
   const heard: string[] = [];
