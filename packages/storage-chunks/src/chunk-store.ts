@@ -24,7 +24,7 @@ import { Journal } from './journal.ts';
 import { Leases } from './leases.ts';
 import type { PartIndex, Row } from './part-index.ts';
 
-/** Parts that are looked at in one turn of the event loop, at most. */
+/** The maximum number of parts checked in one turn of the event loop. */
 const SLICE = 5000;
 
 const DESCRIPTOR: PluginDescriptor = Object.freeze({
@@ -34,18 +34,18 @@ const DESCRIPTOR: PluginDescriptor = Object.freeze({
   contractVersion: 1,
 });
 
-/** What an open store is made of. */
+/** The components of an open store. */
 export interface ChunkStoreParts {
   readonly env: Environment;
   readonly lock: DiskLock;
   readonly index: PartIndex;
   readonly files: PackFiles;
   readonly manifests: readonly Manifest[];
-  /** Indices of manifests that are on the disk and cannot be read. */
+  /** The log indices of manifests that exist on disk but cannot be read. */
   readonly unreadable: readonly Index[];
 }
 
-/** Parts in packs, and manifests in files of their own. */
+/** A snapshot store that keeps parts in pack files, and each manifest in its own file. */
 export class ChunkStore implements SnapshotStore {
   readonly descriptor = DESCRIPTOR;
   readonly durable = true;
@@ -54,9 +54,9 @@ export class ChunkStore implements SnapshotStore {
   readonly #leases: Leases;
   readonly #collector: Collector;
   #manifests: readonly Manifest[];
-  /** While there are any, nothing is collected: what they need is not known. */
+  /** Unreadable manifests suspend garbage collection, because the parts that they reference are unknown. */
   #unreadable: readonly Index[];
-  /** Its file is there, and lasts once the folder was synced. Nothing is collected until then. */
+  /** A manifest whose file exists but whose directory entry is not synced yet. It suspends garbage collection. */
   #unsettled: Manifest | null = null;
   #closed = false;
 
@@ -81,7 +81,7 @@ export class ChunkStore implements SnapshotStore {
       leases: this.#leases,
       roots,
     });
-    // Something may be left of what a process did not finish.
+    // An earlier process may have left garbage from unfinished work.
     this.#collector.wake();
   }
 
@@ -101,7 +101,7 @@ export class ChunkStore implements SnapshotStore {
   }
 
   put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
-    // The caller's map is the caller's.
+    // Copy the map, because the caller may change it.
     this.#journal.put(new Map(parts), done);
   }
 
@@ -135,7 +135,7 @@ export class ChunkStore implements SnapshotStore {
 
   *#commit(manifest: Manifest): Steps<void> {
     const { disk, hasher } = this.#parts.env;
-    // A round under way does not know of these parts.
+    // A collection round in progress has not marked this checkpoint's parts.
     this.#collector.interrupt();
     yield* this.#settle();
     yield* this.#checkWhole(manifest);
@@ -143,11 +143,11 @@ export class ChunkStore implements SnapshotStore {
     yield* putFile(disk, path, UNFINISHED_MANIFEST, encodeManifest(manifest, hasher));
     this.#unsettled = manifest;
     yield* this.#settle();
-    // Nor does one that began meanwhile: whoever put them may hold its lease no longer than this.
+    // Neither has a round that started meanwhile, and the caller may release its lease as soon as this commit completes.
     this.#collector.interrupt();
   }
 
-  /** Makes the last manifest that was put last, and known. Tried again before the next change, if there was no room. */
+  /** Makes the last written manifest durable and visible. If the disk is full, this is retried before the next change. */
   *#settle(): Steps<void> {
     const manifest = this.#unsettled;
     if (manifest === null) return;
@@ -163,7 +163,8 @@ export class ChunkStore implements SnapshotStore {
     yield* this.#settle();
     if (!this.#manifests.some((manifest) => sameCursor(manifest.anchor, anchor))) return;
     const kept = this.#manifests.filter((manifest) => !sameCursor(manifest.anchor, anchor));
-    // Nobody can name those that were not read. They are of no use once a younger one is not, and another is agreed on.
+    // Callers cannot drop unreadable manifests. They become obsolete once a newer checkpoint is dropped and an agreed one
+    // remains.
     const outlived = kept.some(({ agreed }) => agreed)
       ? this.#unreadable.filter((index) => index < anchor.index)
       : [];
@@ -174,12 +175,12 @@ export class ChunkStore implements SnapshotStore {
     this.#collector.wake();
   }
 
-  /** Every part that a root reaches is there. Only what is new since an earlier checkpoint is looked at. */
+  /** Checks that every part reachable from the root is stored. Skips subtrees that an earlier commit has checked. */
   *#checkWhole({ anchor, root }: Manifest): Steps<void> {
     const { env, index, files } = this.#parts;
     const { generation } = index;
     const stint = new Stint(env.clock, env.scheduler, { ms: TURN_MS, most: SLICE });
-    // As rows: there are hundreds of thousands. None can be another part's before the end, as nothing is put meanwhile.
+    // Keep rows rather than names: there can be hundreds of thousands. No row is reused meanwhile, because no put can run.
     const named: Row[] = [];
     try {
       const search = reach(root, env.hasher, (name) => index.isWhole(name, generation));
@@ -197,7 +198,7 @@ export class ChunkStore implements SnapshotStore {
           const answers: readonly (Uint8Array | null)[] = yield* files.read(get);
           const missing = get[answers.indexOf(null)];
           if (missing !== undefined) throw notWhole(anchor, missing, 'is damaged');
-          // What was read has been verified in this turn already.
+          // Verifying the parts just read has already used up this turn.
           yield* stint.rest();
           step = search.next(answers);
         }

@@ -8,49 +8,49 @@ import type { Journal } from './journal.ts';
 import type { Leases } from './leases.ts';
 import type { PartIndex, Row } from './part-index.ts';
 
-/** Places that are looked at in one turn of the event loop, at most. */
+/** The maximum number of index rows examined in one turn of the event loop. */
 const SLICE = 5000;
-/** Places that are forgotten as one job of the journal. */
+/** The number of index rows removed in one journal job. */
 const FORGOTTEN = 512;
 const DAY_MS = 86_400_000;
-/** When it is tried again what found no room. */
+/** The delay before retrying a round that ran out of disk space. */
 const FULL_MS = 10_000;
-/** Bytes that are copied as one job of the journal: puts wait for so long. */
+/** The bytes copied in one journal job. Puts wait while a job runs. */
 const COPY_BYTES = 256 * 1024;
 
-/** What the collector is made with. */
+/** The collector's dependencies. */
 export interface CollectorParts {
   readonly env: Environment;
   readonly index: PartIndex;
   readonly files: PackFiles;
   readonly journal: Journal;
   readonly leases: Leases;
-  /** Roots of the manifests, or null while they are not all known. */
+  /** Returns the roots of all manifests, or null while some are unknown. */
   readonly roots: () => readonly PartName[] | null;
 }
 
-/** What is in a pack. */
+/** The live and dead parts of a pack. */
 interface Content {
   readonly unneeded: Row[];
   readonly needed: Row[];
-  /** Bytes that what is needed would take if it were written at once. */
+  /** The size that the live parts would have in a single batch. */
   neededBytes: number;
 }
 
 /**
- * Finds out, from time to time, which parts nobody needs any more, and gives their space back: a pack with nothing that
- * is needed is removed, and of one that is needed for less than half, the rest is copied first. At a bounded rate, a
- * little in each turn. Whenever somebody may need more than was known, a round is given up and another begun later.
+ * A mark-and-sweep garbage collector for parts. It removes packs that are less than half live, after copying their live parts. It
+ * works at a limited rate, a little in each turn. If more parts may have become live during a round, it abandons the round and
+ * starts another later.
  */
 export class Collector {
   readonly #parts: CollectorParts;
   #round = 0;
-  /** Goes up when more may be needed than a round has found out. */
+  /** Incremented whenever parts that the current round has not marked may have become live. */
   #changes = 0;
-  /** Until then nothing is looked for. */
+  /** No round starts before this time. */
   readonly #notBefore: number;
   #wanted = false;
-  /** A job of this round found no room. */
+  /** True if a job of this round ran out of disk space. */
   #lacksRoom = false;
   #running = false;
   #stopped = false;
@@ -62,13 +62,13 @@ export class Collector {
     this.#notBefore = clock.now() + options.graceMs;
   }
 
-  /** Something may be needed no more. */
+  /** Schedules a round, because some parts may have become garbage. */
   wake(): void {
     this.#wanted = true;
     this.#schedule(this.#parts.env.options.collectAfterMs);
   }
 
-  /** More is needed than before: what a round has found out so far does not count. */
+  /** Abandons the current round and schedules another, because more parts may have become live. */
   interrupt(): void {
     this.#changes += 1;
     this.wake();
@@ -79,7 +79,7 @@ export class Collector {
     this.#timer?.cancel();
   }
 
-  /** Begins a round then, or earlier, if that was planned. */
+  /** Schedules a round in `afterMs`, unless an earlier one is already scheduled. */
   #schedule(afterMs: number): void {
     const { clock } = this.#parts.env;
     const due = Math.max(clock.now() + afterMs, this.#notBefore);
@@ -104,7 +104,7 @@ export class Collector {
     this.#lacksRoom = false;
     if (lackedRoom) this.#schedule(Math.max(collectAfterMs, FULL_MS));
     if (this.#wanted) this.#schedule(collectAfterMs);
-    // Looked at once a day, a lease may be without an end, and timers need not take what is longer.
+    // Wait at most a day: a lease may never expire, and timers need not support longer delays.
     else if (nextEnd !== null) {
       this.#schedule(Math.min(DAY_MS, Math.max(collectAfterMs, nextEnd - env.clock.now())));
     }
@@ -123,7 +123,7 @@ export class Collector {
     const emptied = new Set(
       [...contents.keys()].filter((pack) => isHalfEmpty(pack, contents.get(pack) as Content)),
     );
-    // All of them before the first is copied, or what is copied would go into one that is to be emptied next.
+    // Seal them all before copying, or parts could be copied into a pack that is about to be emptied.
     for (const pack of emptied) files.seal(pack);
     for (const [pack, content] of contents) {
       if (isStale()) return;
@@ -132,14 +132,14 @@ export class Collector {
     }
   }
 
-  /** Marks what is needed. False if that could not be found out. */
+  /** Marks the live parts. Returns false if they could not all be determined. */
   *#mark(isStale: () => boolean): Steps<boolean> {
     const { roots, leases } = this.#parts;
     const kept = roots();
     if (kept === null) return false;
     for (const root of kept) {
       if (!(yield* this.#markTree(root, isStale))) {
-        // What is below a part that is missing is not known, and may still be good.
+        // The children of a missing part are unknown, and may still be needed.
         this.#parts.env.logger.warn('nothing is collected while a checkpoint lacks a part', { root });
         return false;
       }
@@ -148,7 +148,7 @@ export class Collector {
     return !isStale();
   }
 
-  /** False if a part is missing. */
+  /** Marks the tree below `root`. Returns false if a part is missing. */
   *#markTree(root: PartName, isStale: () => boolean): Steps<boolean> {
     const { env, index, files } = this.#parts;
     const search = reach(root, env.hasher, (name) => index.isMarked(name, this.#round));
@@ -165,7 +165,7 @@ export class Collector {
           const answers = yield* files.read(step.value.get);
           all &&= !answers.includes(null);
           yield* this.#pace(answers.reduce((sum, bytes) => sum + (bytes?.length ?? 0), 0));
-          // What was read has been verified in this turn already.
+          // Verifying the parts just read has already used up this turn.
           yield* stint.rest();
           step = search.next(answers);
         }
@@ -197,7 +197,7 @@ export class Collector {
         content.neededBytes += bytesInBatch(index.lengthOf(row));
       } else {
         content?.unneeded.push(row);
-        // A commit in between must not take it for granted.
+        // A commit during this round must not assume that this part's subtree is complete.
         index.setWhole(row, 0);
       }
       if (stint.did(1)) yield* stint.rest();
@@ -205,7 +205,7 @@ export class Collector {
     return contents;
   }
 
-  /** Copies what is needed of a pack, then removes it. */
+  /** Copies the live parts of a pack, then removes the pack. */
   *#empty(pack: Pack, content: Content, since: number, isStale: () => boolean): Steps<void> {
     const { index, env } = this.#parts;
     const { needed } = content;
@@ -220,7 +220,7 @@ export class Collector {
       if (!(yield* this.#inJournal(() => this.#copy(pack, some), isStale))) return;
       yield* this.#pace(COPY_BYTES);
     }
-    // Copied by now, unless it was damaged; what was put again meanwhile is needed, and the pack stays for it.
+    // The live parts have been copied, unless they were damaged. A part that was put again meanwhile is live, and keeps the pack.
     yield* this.#forget(pack, [...needed, ...content.unneeded], since, isStale);
     yield* this.#inJournal(() => this.#remove(pack), isStale);
     if (pack.removed) env.meter.count('chunks.collected_bytes', bytes);
@@ -230,13 +230,13 @@ export class Collector {
   // biome-ignore lint/correctness/useYield: a job of the journal, and it need not wait
   *#forgetNow(pack: Pack, rows: readonly Row[], since: number): Steps<void> {
     const { index } = this.#parts;
-    // A row may be another part's by now: then that one is looked at.
+    // A row may have been reused meanwhile. The check then applies to its new part.
     for (const row of rows) {
       if (index.packOf(row) === pack && !this.#isNeeded(row, since)) index.forget(row);
     }
   }
 
-  /** Parts that nobody needs stay on the disk, with the others of their pack, and are as if they were not there. */
+  /** Removes dead parts from the index. Their bytes stay in the pack, but the store treats them as missing. */
   *#forget(pack: Pack, rows: readonly Row[], since: number, isStale: () => boolean): Steps<void> {
     for (let at = 0; at < rows.length; at += FORGOTTEN) {
       const some = rows.slice(at, at + FORGOTTEN);
@@ -256,7 +256,7 @@ export class Collector {
   }
 
   *#remove(pack: Pack): Steps<void> {
-    // Some may have been put, or put again, since they were looked at: then the pack stays until the next round.
+    // If parts were put into the pack, or put again, since it was examined, it stays until the next round.
     if (pack.parts === 0) yield* this.#parts.files.remove(pack);
   }
 
@@ -265,7 +265,7 @@ export class Collector {
     return new Stint(clock, scheduler, { ms: TURN_MS, most: SLICE });
   }
 
-  /** Does work alone, between those of others. False if it was not done. */
+  /** Runs `work` as an exclusive journal job. Returns false if the work was skipped or failed. */
   #inJournal(work: () => Steps<void>, isStale: () => boolean): Steps<boolean> {
     const { journal } = this.#parts;
     let done = false;
@@ -276,14 +276,14 @@ export class Collector {
     }
     return call((told) => {
       journal.submit(checked, (error) => {
-        // Whoever gives room may be somebody else.
+        // Retry later: something outside this store may free space.
         if (error?.code === 'STORAGE_FULL') this.#lacksRoom = true;
         told(null, done);
       });
     });
   }
 
-  /** Waits so long that the rate is kept. */
+  /** Waits long enough to stay within `collectBytesPerSecond`. */
   #pace(bytes: number): Steps<void> {
     const { clock, options } = this.#parts.env;
     return call((done) => {

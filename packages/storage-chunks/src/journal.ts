@@ -16,7 +16,7 @@ import type { PartIndex } from './part-index.ts';
 interface Put {
   readonly parts: ReadonlyMap<PartName, Uint8Array>;
   readonly done: StoreCallback;
-  /** Why nothing of it is stored, or null. */
+  /** The error for which the whole put is refused, or null. */
   refusal: SmaltiError | null;
 }
 
@@ -25,13 +25,12 @@ interface Job {
   readonly done: StoreCallback;
 }
 
-/** Bytes of parts that are verified in one turn of the event loop, at most. */
+/** The maximum bytes of parts verified in one turn of the event loop. */
 const TURN_BYTES = 256 * 1024;
 
 /**
- * Everything that changes the directory, one after the other. Puts that wait together are written together. After a
- * fault of the disk nothing is written any more. Any step of a job may find no room: it leaves what the same job, or another
- * one, can go on from.
+ * Serializes all changes to the directory, and batches puts that are queued together. After a disk failure it writes nothing
+ * more. A job may run out of space at any step, and must then leave a state from which it or another job can continue.
  */
 export class Journal {
   readonly #env: Environment;
@@ -40,7 +39,7 @@ export class Journal {
   readonly #queue: (Put | Job)[] = [];
   #working = false;
   #fault: SmaltiError | null = null;
-  /** Set until it was told; null as well once the store closes. */
+  /** The fault listener. Null once it has been called or the store is closing. */
   #onFault: ((error: SmaltiError) => void) | null = null;
   #idle: (() => void)[] = [];
 
@@ -50,28 +49,28 @@ export class Journal {
     this.#files = files;
   }
 
-  /** Why nothing can be changed any more, or null. */
+  /** The error with which all changes are refused, or null. */
   get fault(): SmaltiError | null {
     return this.#fault;
   }
 
-  /** The listener is told of a final fault once, after those who wait for something. */
+  /** Sets the listener for a fatal error. It is called once, after the callbacks of all pending operations. */
   onFault(listener: (error: SmaltiError) => void): void {
     this.#onFault = listener;
     if (this.#fault !== null) this.#env.scheduler.endOfTurn(() => this.#tellFault());
   }
 
-  /** Nothing of it is stored if a name is not the hash of its bytes. */
+  /** Stores parts. If any name is not the hash of its bytes, none of the parts is stored. */
   put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
     this.#submit({ parts, done, refusal: null });
   }
 
-  /** `work` runs when what was submitted before is done, and alone. */
+  /** Runs `work` exclusively, after everything submitted earlier has completed. */
   submit(work: () => Steps<void>, done: StoreCallback): void {
     this.#submit({ work, done });
   }
 
-  /** Takes nothing more, and calls back when what was submitted is done. */
+  /** Refuses new work, and calls `done` when all submitted work has completed. */
   close(done: () => void): void {
     this.#fault ??= closed(this.#env.disk.location);
     this.#onFault = null;
@@ -88,7 +87,7 @@ export class Journal {
     this.#queue.push(job);
     if (this.#working) return;
     this.#working = true;
-    // Later in this turn: what comes until then is written together.
+    // Wait until the end of this turn, so that puts submitted meanwhile share a batch.
     this.#env.scheduler.endOfTurn(() => this.#next());
   }
 
@@ -105,7 +104,7 @@ export class Journal {
         this.#fault = told;
         jobs.push(...this.#queue.splice(0));
       }
-      // They may never have waited for anything: then this is still within the call of whoever submitted.
+      // The jobs may have finished synchronously. Defer the callbacks so that they never run inside the submitter's call.
       this.#env.scheduler.endOfTurn(() => {
         for (const job of jobs) job.done(told ?? ('parts' in job ? job.refusal : null));
         this.#tellFault();
@@ -114,7 +113,7 @@ export class Journal {
     });
   }
 
-  /** Without room nothing is wrong: whatever a job was at, it can be tried again. */
+  /** Maps a disk error to a store error. A full disk is not fatal: the job can be retried from any step. */
   #meaningOf(error: DiskError | SmaltiError | null): SmaltiError | null {
     const { location } = this.#env.disk;
     if (isFull(error)) return full(location, error);
@@ -128,7 +127,7 @@ export class Journal {
     listener(this.#fault);
   }
 
-  /** The next job, or the next puts, up to a batch of bytes. */
+  /** Takes the next job, or the next consecutive puts up to `batchBytes`. */
   #take(): (Put | Job)[] {
     const jobs = this.#queue.splice(0, 1);
     const [first] = jobs;
@@ -155,7 +154,7 @@ export class Journal {
     if (parts.length > 0) yield* this.#files.write(parts);
   }
 
-  /** False if a name is not the hash of its bytes. Hashing a batch takes milliseconds: a little in each turn. */
+  /** Returns false if a name is not the hash of its bytes. Hashing a batch takes milliseconds, so it is spread over several turns. */
   *#verify(put: Put): Steps<boolean> {
     const { clock, scheduler, hasher } = this.#env;
     const stint = new Stint(clock, scheduler, { ms: TURN_MS, most: TURN_BYTES });

@@ -3,19 +3,19 @@ import type { PartIndex } from './part-index.ts';
 
 interface Held {
   readonly root: PartName | null;
-  /** The count of puts when it was taken. */
+  /** The value of the index's logical clock when the lease was taken. */
   readonly since: number;
   until: number;
 }
 
-/** Who needs parts that no manifest reaches. */
+/** The leases that protect parts which no manifest references. */
 export class Leases {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #index: PartIndex;
   readonly #onChange: (taken: boolean) => void;
   readonly #held = new Set<Held>();
 
-  /** `onChange` is called when a lease for a root was taken, and when one was released. */
+  /** `onChange` is called with true when a lease is taken, and with false when one is released. */
   constructor(clock: Pick<Clock, 'now'>, index: PartIndex, onChange: (taken: boolean) => void) {
     this.#clock = clock;
     this.#index = index;
@@ -39,22 +39,22 @@ export class Leases {
     };
   }
 
-  /** Roots whose trees are needed. */
+  /** The roots of all leased trees. */
   get roots(): readonly PartName[] {
     this.#dropEnded();
     return [...this.#held].flatMap(({ root }) => root ?? []);
   }
 
-  /** What was put from this count on is needed. Infinity if nothing is for that. */
+  /** Parts put at or after this logical time are protected by a lease without a root. Infinity if there is no such lease. */
   get since(): number {
     this.#dropEnded();
-    // Asked for each part of the store in turn: nothing is made of it.
+    // This runs for every part in the store, so it avoids building arrays.
     let least = Number.POSITIVE_INFINITY;
     for (const { root, since } of this.#held) if (root === null) least = Math.min(least, since);
     return least;
   }
 
-  /** When the first of them ends, or null if there is none. */
+  /** The time at which the next lease expires, or null if there are no leases. */
   get nextEnd(): number | null {
     this.#dropEnded();
     return this.#held.size === 0 ? null : Math.min(...[...this.#held].map(({ until }) => until));

@@ -29,11 +29,11 @@ import { type ChunksOptions, checkOptions } from './options.ts';
 import { PartIndex } from './part-index.ts';
 import { recover } from './recovery.ts';
 
-/** What a store is opened with. */
+/** The arguments of {@link openChunks}. */
 export interface OpenChunks {
-  /** Opened on a directory that is the store's alone; it exists. */
+  /** A disk opened on an existing directory that only this store uses. */
   readonly disk: Disk;
-  /** Whose checkpoints they are, or are to be. */
+  /** The node and group that own the directory, or will own it if it is new. */
   readonly owner: ChunksOwner;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -44,17 +44,23 @@ export interface OpenChunks {
 }
 
 /**
- * Opens the checkpoints of a group on a node: reads and verifies all of them, and makes the store in an empty
- * directory. Called once for each start. The lock of the directory is held until the store is closed or the process
- * ends. Damaged parts do not keep it from opening: they are as if they were missing, and so is a checkpoint whose manifest
- * is damaged or cannot be read.
+ * Opens the checkpoint store of one group on a node and verifies all of it, or creates the store if the directory is empty. Call
+ * it once each time the node starts. The directory stays locked until the store is closed or the process exits.
  *
- * Errors: `STORAGE_FOREIGN` the directory of others, or not one of ours; `STORAGE_LOCKED` another process has it;
- * `STORAGE_VERSION` another format; `STORAGE_ACCESS` it cannot be read or written; `STORAGE_CORRUPT` it does not say
- * whose it is; `STORAGE_FULL` no room to begin (retryable); `STORAGE_FAILED` the device; `BAD_OPTION`.
+ * Damaged parts do not prevent opening. They count as missing, as does a checkpoint whose manifest is damaged or unreadable.
+ *
+ * It fails with one of these codes:
+ * - `STORAGE_FOREIGN`: the directory belongs to another owner or another program.
+ * - `STORAGE_LOCKED`: another process is using the directory.
+ * - `STORAGE_VERSION`: the format version is not supported.
+ * - `STORAGE_ACCESS`: the directory cannot be read or written.
+ * - `STORAGE_CORRUPT`: the identity file is missing or damaged.
+ * - `STORAGE_FULL`: there is not enough space to start. This is retryable.
+ * - `STORAGE_FAILED`: the device failed.
+ * - `BAD_OPTION`: an option is invalid.
  */
 export function openChunks(given: OpenChunks): Promise<SnapshotStore>;
-/** As above, with a callback: for simulations, where promises are not settled. */
+/** Opens the store with a callback. Simulations use this form because they run synchronously and cannot await promises. */
 export function openChunks(given: OpenChunks, done: StoreCallback<SnapshotStore | null>): void;
 export function openChunks(
   given: OpenChunks,
@@ -64,10 +70,11 @@ export function openChunks(
 }
 
 /**
- * Whose checkpoints are in a directory; null if there are none. For tools that look at directories of others: nothing is locked or
- * changed.
+ * Returns the owner of the checkpoints in a directory, or null if it has none. It takes no lock and changes nothing, so tools can
+ * use it on the directory of any node.
  *
- * Errors: `STORAGE_VERSION` another format; `STORAGE_CORRUPT` it does not say whose it is; `STORAGE_ACCESS`, `STORAGE_FAILED`.
+ * It fails with `STORAGE_VERSION` for an unsupported format, `STORAGE_CORRUPT` if the identity file is damaged, `STORAGE_ACCESS`
+ * or `STORAGE_FAILED`.
  */
 export function findChunksOwner(
   given: Pick<OpenChunks, 'disk' | 'scheduler' | 'hasher'>,

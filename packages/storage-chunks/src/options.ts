@@ -1,23 +1,23 @@
 import { SmaltiError } from '@smalti/core';
 
-/** What can be tuned. */
+/** Tuning options for the checkpoint store. */
 export interface ChunksOptions {
-  /** Bytes of a pack, about: a new one is begun beyond. 64 KiB to 256 MiB. Default 16 MiB. */
+  /** The size at which a new pack is started: 64 KiB to 256 MiB. The default is 16 MiB. */
   readonly packBytes?: number;
-  /** Bytes that are written with one sync, about, at most. 4 KiB to 16 MiB. Default 4 MiB. */
+  /** The approximate maximum written with one fsync: 4 KiB to 16 MiB. The default is 4 MiB. */
   readonly batchBytes?: number;
-  /** Milliseconds from the moment at which parts may be needed no more until they are looked for. Default 1000. */
+  /** The delay between parts possibly becoming garbage and the next garbage collection. The default is 1,000 ms. */
   readonly collectAfterMs?: number;
   /**
-   * Milliseconds after opening in which nothing is collected, so that a checkpoint that was being fetched when the
-   * process ended can be gone on with. 0 to a day. Default 60,000.
+   * The time after opening during which no garbage is collected, so that a checkpoint download interrupted by a restart can
+   * resume. The range is 0 to one day, and the default is 60,000 ms.
    */
   readonly graceMs?: number;
-  /** Bytes a second that are read and copied to collect what is needed no more, about. Default 8 MiB. */
+  /** The approximate rate at which garbage collection reads and copies parts. The default is 8 MiB per second. */
   readonly collectBytesPerSecond?: number;
 }
 
-/** Options with nothing left open. */
+/** Validated options, with the defaults filled in. */
 export type CheckedOptions = Required<ChunksOptions>;
 
 /** @throws SmaltiError `BAD_OPTION`. */

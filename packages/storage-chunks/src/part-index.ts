@@ -4,36 +4,36 @@ import { PartTable, type Row } from './part-table.ts';
 
 export type { Row } from './part-table.ts';
 
-/** Where a part is. */
+/** The location of a part. */
 export interface Place {
   readonly pack: Pack;
   readonly at: number;
   readonly length: number;
 }
 
-/** What is known of a part. */
+/** The columns of a part's row. */
 const PACK = 0;
 const AT = 1;
 const LENGTH = 2;
-/** When it was put last: see {@link PartIndex.clock}. */
+/** The logical time of the part's latest put: see {@link PartIndex.clock}. */
 const TOUCHED = 3;
-/** The round of collecting that has found it to be needed. */
+/** The last collection round that marked the part as live. */
 const MARK = 4;
-/** The generation of the index in which everything below it was there. */
+/** The index generation in which the part's subtree was found complete. */
 const WHOLE = 5;
 const COLUMNS = 6;
 
-/** The pack of rows that are nobody's. */
+/** The pack number of unused rows. */
 const NO_PACK = 0xffff_ffff;
 
-/** All parts of the store that are durable. */
+/** The index of all durable parts in the store. */
 export class PartIndex {
   readonly #table = new PartTable(COLUMNS);
-  /** Those that parts are in, by their numbers. */
+  /** The packs that hold indexed parts, by number. */
   readonly #packs = new Map<number, Pack>();
-  /** Counts puts: what was put after a moment has a higher number. Below 2^32, which is a petabyte of puts. */
+  /** A logical clock that orders puts. It must stay below 2^32, which allows for a petabyte of puts. */
   clock = 1;
-  /** Goes up when a part is lost: what is below others is then not known any more. */
+  /** Incremented when a part is lost, which invalidates every record that a subtree is complete. */
   generation = 1;
 
   has(name: PartName): boolean {
@@ -51,7 +51,7 @@ export class PartIndex {
     return { pack, at: this.#table.get(row, AT), length: this.lengthOf(row) };
   }
 
-  /** The part is on the disk, there. */
+  /** Records the location of a durable part. */
   set(name: PartName, pack: Pack, at: number, length: number): void {
     const found = this.find(name);
     if (found !== null) this.#leave(found);
@@ -64,17 +64,17 @@ export class PartIndex {
     this.#table.set(row, TOUCHED, this.clock);
   }
 
-  /** It was put again. False if it is not there. */
+  /** Records that a part was put again. Returns false if it is not stored. */
   touch(name: PartName): boolean {
     const row = this.find(name);
     if (row === null) return false;
     this.#table.set(row, TOUCHED, this.clock);
-    // What was below it may be gone, if nobody needed it for a while.
+    // Its children may have been collected while it was unreferenced.
     this.#table.set(row, WHOLE, 0);
     return true;
   }
 
-  /** The part is damaged. Does nothing if it is elsewhere by now. */
+  /** Removes a damaged part. Does nothing if the part has moved meanwhile. */
   lose(name: PartName, pack: Pack, at: number): void {
     const row = this.find(name);
     if (row === null || this.packOf(row) !== pack || this.#table.get(row, AT) !== at) return;
@@ -82,26 +82,26 @@ export class PartIndex {
     this.generation += 1;
   }
 
-  /** True if everything below the part was there in that generation. */
+  /** Returns true if the part's subtree was found complete in `generation`. */
   isWhole(name: PartName, generation: number): boolean {
     const row = this.find(name);
     return row !== null && this.#table.get(row, WHOLE) === generation;
   }
 
-  /** True if that round of collecting has found the part to be needed. */
+  /** Returns true if collection round `round` has marked the part as live. */
   isMarked(name: PartName, round: number): boolean {
     const row = this.find(name);
     return row !== null && this.markOf(row) === round;
   }
 
-  /** That round of collecting has found the part to be needed. False if it is not there. */
+  /** Marks a part as live in collection round `round`. Returns false if it is not stored. */
   mark(name: PartName, round: number): boolean {
     const row = this.find(name);
     if (row !== null) this.#table.set(row, MARK, round);
     return row !== null;
   }
 
-  /** What is added or forgotten while it is walked through may be there or not. */
+  /** Iterates over the rows in use. Rows added or removed during the iteration may or may not be included. */
   *rows(): IterableIterator<Row> {
     for (let row = 0; row < this.#table.rows; row++) if (this.packOf(row) !== null) yield row;
   }
@@ -110,7 +110,7 @@ export class PartIndex {
     return this.#table.nameOf(row);
   }
 
-  /** Null if nothing is there any more. */
+  /** Returns the pack that holds a row's part, or null if the row is unused. */
   packOf(row: Row): Pack | null {
     return this.#packs.get(this.#table.get(row, PACK)) ?? null;
   }
@@ -127,12 +127,12 @@ export class PartIndex {
     return this.#table.get(row, MARK);
   }
 
-  /** Everything below the part was there in that generation; 0 if a commit must not take that for granted. */
+  /** Records that the part's subtree is complete in `generation`. Pass 0 to make the next commit check it again. */
   setWhole(row: Row, generation: number): void {
     this.#table.set(row, WHOLE, generation);
   }
 
-  /** Nobody needs the part, and nothing that is needed names it. */
+  /** Removes a part from the index. Unless it is damaged, it must be dead, and no live part may reference it. */
   forget(row: Row): void {
     this.#leave(row);
     this.#table.set(row, PACK, NO_PACK);

@@ -1,6 +1,6 @@
 import { type PartName, toHex } from '@smalti/core';
 
-/** Bits of a name that choose its shard: the first ones. */
+/** The number of leading bits of a name that select its shard. */
 const SHARD_BITS = 8;
 const NAME_DIGITS = 64;
 const WORD_DIGITS = 8;
@@ -8,34 +8,35 @@ const NAME_WORDS = NAME_DIGITS / WORD_DIGITS;
 const SLAB_BITS = 9;
 const SLAB_ROWS = 1 << SLAB_BITS;
 const FIRST_SLOTS = 8;
-/** What shards have as long as nothing is in them. Nothing is ever written to it. */
+/** The slots shared by all empty shards. This array is never written. */
 const NO_SLOTS = new Uint32Array(1);
 
-/** Where what is known of a part stands. Good until the part is removed; then another one gets it. */
+/** A handle for a part's data. It is valid until the part is removed, and is then reused. */
 export type Row = number;
 
 /**
- * Names of parts, and a few numbers from 0 to 2^32 - 1 with each. A large state has millions of parts, and an object and
- * a string for each would take four times as much memory: here it is a row in a slab of numbers, and about eight bytes for
- * finding it. Rows never move, so that nothing is copied when there are more of them. They are found by open addressing,
- * in many small tables: one that grows puts all that is in it elsewhere at once. Memory is for as many parts as there
- * were at once.
+ * A compact hash table from part names to a few unsigned 32-bit integers. A large state has millions of parts, and an object and
+ * a string for each would take four times the memory. Here a part takes one row in a slab of integers, plus about eight bytes for
+ * lookup.
+ *
+ * Rows never move, so growth copies none of them. Lookup uses open addressing in many small shards, because a shard that grows is
+ * rehashed all at once. Memory use is determined by the peak number of parts.
  */
 export class PartTable {
   readonly #words: number;
   readonly #slabs: Uint32Array[] = [];
-  /** Of each slot one more than the row, or 0. */
+  /** Each slot holds its row number plus one, or 0 if it is empty. */
   readonly #shards: Uint32Array[] = Array.from({ length: 1 << SHARD_BITS }, () => NO_SLOTS);
   readonly #sizes = new Uint32Array(1 << SHARD_BITS);
   readonly #free: Row[] = [];
   #rows = 0;
 
-  /** @param columns Numbers with each part. */
+  /** @param columns the number of integers stored with each part. */
   constructor(columns: number) {
     this.#words = NAME_WORDS + columns;
   }
 
-  /** All rows are below; some may be nobody's. */
+  /** An exclusive upper bound on row numbers. Some rows below it may be unused. */
   get rows(): number {
     return this.#rows;
   }
@@ -51,7 +52,7 @@ export class PartTable {
     }
   }
 
-  /** Adds a name that is not there. All of its numbers are 0. */
+  /** Adds a name that is not in the table yet, with all columns set to 0. */
   add(name: PartName): Row {
     const row = this.#free.pop() ?? this.#newRow();
     const slab = this.#slabs[row >>> SLAB_BITS] as Uint32Array;
@@ -72,14 +73,14 @@ export class PartTable {
     return row;
   }
 
-  /** Removes what is there. Its numbers stay until the row is another's. */
+  /** Removes a row that is in use. Its columns keep their values until the row is reused. */
   remove(row: Row): void {
     const shard = shardOf(this.#word(row, 0));
     const slots = this.#shards[shard] as Uint32Array;
     const mask = slots.length - 1;
     let hole = this.#home(row, mask);
     while (slots[hole] !== row + 1) hole = (hole + 1) & mask;
-    // What comes after it, and would not be found behind a gap, moves up.
+    // Backward-shift deletion: move up the later entries that the hole would make unreachable.
     for (let slot = (hole + 1) & mask; slots[slot] !== 0; slot = (slot + 1) & mask) {
       const held = slots[slot] as number;
       const way = (slot - this.#home(held - 1, mask)) & mask;
@@ -131,7 +132,7 @@ export class PartTable {
     slots[slot] = row + 1;
   }
 
-  /** The slot where it is looked for first. */
+  /** Returns the slot at which probing for the row starts. */
   #home(row: Row, mask: number): number {
     return this.#word(row, 0) & mask;
   }
@@ -141,12 +142,12 @@ function shardOf(head: number): number {
   return head >>> (32 - SHARD_BITS);
 }
 
-/** Of lower-case hex digits; -1 for other characters. */
+/** The value of each lower-case hex digit by character code, and -1 for other characters. */
 const VALUES = Int8Array.from({ length: 128 }, (_, code) =>
   '0123456789abcdef'.indexOf(String.fromCharCode(code)),
 );
 
-/** Eight digits of a name as a number, or -1 if they are none. */
+/** Parses one group of eight hex digits of a name. Returns -1 if they are invalid. */
 function wordOf(name: PartName, word: number): number {
   const from = WORD_DIGITS * word;
   let value = 0;

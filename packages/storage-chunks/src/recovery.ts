@@ -14,10 +14,10 @@ import {
 } from './format/manifest-file.ts';
 import type { PartIndex } from './part-index.ts';
 
-/** Bytes that are looked at together for the head of a batch. */
+/** The number of bytes read at a time when scanning for a batch header. */
 const WINDOW = 64 * 1024;
 
-/** The batch with the highest number, which alone may not be on the disk although it can be read. */
+/** The batch with the highest number. It is the only one that can be readable without being durable. */
 interface Newest {
   sequence: number;
   parts: readonly NamedPart[];
@@ -26,19 +26,18 @@ interface Newest {
 /** The manifests of a directory. */
 export interface FoundManifests {
   readonly manifests: readonly Manifest[];
-  /** Indices of those that the disk does not give back. They stay where they are: a later start may read them. */
+  /** The log indices of unreadable manifests. Their files are kept, because a later start may be able to read them. */
   readonly unreadable: readonly Index[];
 }
 
 /**
- * Reads all packs and manifests of a directory. Parts that are damaged are left out, as if they had never been put; a
- * manifest that is damaged or cannot be read is left out, too. What a process that was killed, or that saw a sync fail, may have left in
- * the page cache alone is written once more: the newest batch, and the manifests.
+ * Reads all packs and manifests of a directory. Damaged parts, and damaged or unreadable manifests, are treated as missing. The
+ * newest batch and the manifests are rewritten, because after a kill or a failed fsync they may exist only in the page cache.
  */
 export function* recover(env: Environment, index: PartIndex, files: PackFiles): Steps<FoundManifests> {
   const names = yield* list(env.disk);
   const newest: Newest = { sequence: 0, parts: [] };
-  // In the order in which they were written: of two copies of a part the later one counts.
+  // Read the packs in the order they were written, so that the later of two copies of a part wins.
   const numbers = names.flatMap((name) => packNumber(name) ?? []).sort((a, b) => a - b);
   for (const number of numbers) yield* readPack(env, index, files, number, newest);
   files.goOnAfter(newest.sequence);
@@ -77,14 +76,14 @@ function* readPack(
       at = pack.end;
     }
   } catch (error) {
-    // A stretch that cannot be read is damage like another; what was found before it stays.
+    // Treat an unreadable range as damage, and keep the parts found before it.
     if (!(error instanceof DiskError)) throw error;
     env.logger.warn('a pack of parts cannot be read to its end', { file: packPath(number), error });
     pack.end = roundUp(length);
   }
 }
 
-/** The next head of a batch from there on: behind a damaged one there may be others. */
+/** Finds the next valid batch header at or after `from`. Valid batches may follow a damaged one. */
 function* findHead(
   env: Environment,
   { file, number }: Pack,
@@ -101,7 +100,7 @@ function* findHead(
   return null;
 }
 
-/** All parts, if the sum over them holds, and otherwise those that are what their names say. */
+/** Returns all parts if the batch's CRC matches, and otherwise only those whose hash matches their name. */
 function goodParts({ hasher, logger, meter }: Environment, body: Uint8Array, head: BatchHead) {
   const parts = readBody(body);
   if (body.length === head.bodyBytes && hasher.crc32(body) === head.bodyCrc) return parts;

@@ -5,14 +5,14 @@ import { checkpoint, OWNER, SMALL, World } from './world.ts';
 
 const CHECKPOINTS = [checkpoint(1), checkpoint(2), checkpoint(3)];
 
-/** What has completed, in order. */
+/** The operations that have completed. */
 interface Story {
   readonly committed: Set<number>;
-  /** What was dropped, or is being dropped. */
+  /** The checkpoints that have been dropped or are being dropped. */
   readonly dropped: Set<number>;
 }
 
-/** A life with everything in it, submitted step by step; `ended` is called when it is over. */
+/** Runs every kind of operation on a store, one after another, and then calls `ended`. */
 function live(world: World, story: Story, ended: () => void): void {
   openChunks({ ...world.node.ports, owner: OWNER, options: SMALL }, (error, store) => {
     if (error !== null || store === null) throw error;
@@ -48,7 +48,7 @@ function live(world: World, story: Story, ended: () => void): void {
   });
 }
 
-/** Lives until an operation of the disk has come so far, and crashes there. False if there is no such operation. */
+/** Runs the workload and crashes at the given stage of a disk operation. Returns false if there is no such operation. */
 function liveUntil(
   world: World,
   story: Story,
@@ -79,7 +79,7 @@ function expectSound(world: World, story: Story): void {
     if (!found.includes(each.manifest.anchor.index)) continue;
     expect(world.missing(store, each)).toEqual([]);
   }
-  // It goes on from there, whatever was left half done.
+  // The store must keep working, whatever was left half done.
   world.collect();
   for (const each of CHECKPOINTS)
     if (found.includes(each.manifest.anchor.index)) expect(world.missing(store, each)).toEqual([]);
@@ -110,7 +110,7 @@ describe('a crash at any operation of the disk', () => {
           crashes += 1;
           world.node.restart();
           expectSound(world, story);
-          // Once more, after a loss of power: what was read after the first must not have been in the cache alone.
+          // Check again after a power loss: the data read after the first crash must not have been only in the page cache.
           world.node.crash({ keep: 'nothing' });
           world.node.restart();
           const store = world.open();
@@ -122,7 +122,7 @@ describe('a crash at any operation of the disk', () => {
   }
 
   it('and one while it is opened again leaves what a process that was killed had made known', () => {
-    // What a process has seen as committed it may build on, so it must outlast a later loss of power.
+    // A process may rely on any checkpoint that it has seen as committed, so that checkpoint must survive a later power loss.
     for (let operation = 1; ; operation++) {
       const world = new World();
       const story: Story = { committed: new Set(), dropped: new Set() };
@@ -179,7 +179,7 @@ describe('a sync that fails', () => {
           expect(world.missing(store, each)).toEqual([]);
       }
     }
-    // The identity, a batch and a manifest for each checkpoint, at least.
+    // At least the identity file is synced, and a batch and a manifest for each checkpoint.
     expect(after).toBeGreaterThanOrEqual(7);
   });
 });

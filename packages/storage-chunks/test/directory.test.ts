@@ -124,7 +124,7 @@ describe('rot', () => {
       const store = world.open();
       expect(store.manifests()).toEqual([kept.manifest]);
       const missing = world.missing(store, kept);
-      // A byte of a part; or of the head of a batch, which is as long as several parts.
+      // The damaged byte is in one part, or in the header of a batch of several parts.
       expect(missing.length).toBeLessThan(kept.parts.size / 2);
       for (const name of missing) lost.add(name);
       for (const name of missing) expect(store.has(name)).toBe(false);
@@ -173,7 +173,7 @@ describe('rot', () => {
     const second = world.open();
     world.keep(second, dropped);
     world.keep(second, { ...kept, manifest: { ...kept.manifest, agreed: true } });
-    // Not agreed on so far.
+    // This checkpoint is not agreed yet.
     world.keep(second, checkpoint(4));
     world.call((done) => second.drop(dropped.manifest.anchor, done));
     expect(world.node.disk.paths().filter((path) => path.startsWith('manifest'))).toEqual([
@@ -189,7 +189,7 @@ describe('rot', () => {
     const world = new World();
     const { sim, node } = world;
     const { clock } = node.ports;
-    // Each little piece of work takes so long that others have their turn after it, and the disk takes no time.
+    // Each unit of work uses up a whole time slice, and the disk takes no time.
     let looks = 0;
     const slow: Clock = {
       now: () => clock.now() + 3 * ++looks,
@@ -202,7 +202,7 @@ describe('rot', () => {
     const { manifest, parts } = checkpoint(1);
     const [name, bytes] = [...parts].at(-3) as [PartName, Uint8Array];
     const said: string[] = [];
-    // A little later each time, until the part is found to be damaged after it was looked for.
+    // Damage the part a little later each time, until the damage is detected after the commit has looked the part up.
     while (said.length < 20 && !said.at(-1)?.includes('is damaged')) {
       const steps = said.length;
       world.call((done) => store.put(parts, done));
@@ -255,13 +255,13 @@ describe('collecting', () => {
       world.collect();
       used.push(world.node.disk.used);
       expect(world.missing(store, next)).toEqual([]);
-      // It comes to rest: nothing is copied for ever.
+      // The collector becomes idle and does not copy forever.
       const { operations } = world.node.disk;
       world.collect();
       expect(world.node.disk.operations).toBe(operations);
     }
     const one = [...checkpoint(1, 600).parts.values()].reduce((sum, { length }) => sum + length, 0);
-    // Packs are half full at least; and blocks are allocated ahead in each, 256 KiB.
+    // Packs are at least half full, and each has up to 256 KiB preallocated.
     expect(Math.max(...used)).toBeLessThan(3 * one + 4 * 256 * 1024);
     expect(store.manifests().length).toBe(1);
   });
@@ -298,7 +298,7 @@ describe('collecting', () => {
 
   it.each(['before', 'after'])('that began %s a commit forgets nothing of what was committed', (when) => {
     const world = new World();
-    // Slow enough that what is kept is still looked at when the commit is done, and its lease given back.
+    // Collect so slowly that marking is still running when the commit completes and its lease is released.
     const store = world.open({ ...SMALL, collectBytesPerSecond: 4096 });
     world.keep(store, checkpoint(1));
     world.collect();
@@ -312,7 +312,7 @@ describe('collecting', () => {
         committed = true;
         lease.release();
       });
-    // The lease was taken: a round begins within this.
+    // Taking the lease starts a round within this time.
     const beginMs = 20;
     if (when === 'before') {
       world.collect(beginMs);
@@ -335,7 +335,7 @@ describe('collecting', () => {
       const world = new World();
       const first = world.open();
       const half = checkpoint(1);
-      // Of a plan's parts the root comes first, and the last ones are those that are missing.
+      // A plan's parts start with the root, and the last ones are left missing.
       const parts = [...half.parts].reverse().slice(0, half.parts.size - 3);
       first.lease(null, Number.POSITIVE_INFINITY);
       world.call((done) => first.put(new Map(parts), done));

@@ -4,7 +4,7 @@ import { often } from '@smalti/vitest-config/thorough';
 import { describe, expect, it } from 'vitest';
 import { type Checkpoint, checkpoint, World } from './world.ts';
 
-/** A store that is told again and again what it has no room for, as its group does. */
+/** Retries every operation that fails with a full disk, as a group does. */
 class Patient {
   readonly world = new World();
   readonly faults: string[] = [];
@@ -71,7 +71,7 @@ describe('a full disk', () => {
         const { world } = patient;
         const [first, second, third] = [checkpoint(1, 200), checkpoint(2, 200), checkpoint(3, 200)];
         patient.keep(first);
-        // What finds no room to write finds none to cut off either.
+        // Truncation happens only after a write has run out of space, so fail a write first.
         if (kind === 'truncate') world.node.disk.fail({ kind: 'write', code: 'full', after });
         world.node.disk.fail({ kind, code: 'full', after: kind === 'truncate' ? 0 : after, times: 2 });
         patient.keep(second);
@@ -100,7 +100,7 @@ describe('a full disk', () => {
     world.node.disk.fail({ kind: 'syncDirectory', code: 'full' });
     expect(() => world.call((done) => patient.store.commit(next.manifest, done))).toThrow('no space');
     expect(patient.store.manifests()).toEqual([]);
-    // Whoever gave it up does not try it again.
+    // The caller gives up and does not retry.
     lease.release();
     world.collect();
     patient.reopen('kill');

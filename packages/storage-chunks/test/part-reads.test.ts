@@ -5,7 +5,7 @@ import { PackFiles } from '../src/files/pack-files.ts';
 import { PartIndex } from '../src/part-index.ts';
 import { checkpoint, SMALL, World } from './world.ts';
 
-/** A disk whose packs do some things in another way. */
+/** Wraps a disk, and overrides some methods of its pack files. */
 function withPacks(disk: Disk, change: (file: DiskFile) => Partial<DiskFile>): Disk {
   const changed = (file: DiskFile): DiskFile => {
     const own = change(file);
@@ -41,7 +41,7 @@ function counting(disk: Disk, reads: { count: number; bytes: number }): Disk {
   }));
 }
 
-/** Asks for all of them in one turn. */
+/** Requests all the parts in one turn. */
 function all(world: World, store: SnapshotStore, names: readonly PartName[]): (Uint8Array | null)[] {
   return world.call<(Uint8Array | null)[]>((done) => {
     const found: (Uint8Array | null)[] = [];

@@ -6,14 +6,14 @@ import { PartTable, type Row } from '../src/part-table.ts';
 const digits = (length: number, of: string) =>
   fc.array(fc.constantFrom(...of), { minLength: length, maxLength: length }).map((all) => all.join(''));
 
-/** Few of them begin differently: they share shards and slots, and rows are put behind each other. */
+/** Names with few distinct prefixes, so that they collide in shards and slots. */
 const crowded = fc
   .tuple(fc.constantFrom('00000000', '00000008', '0000000f', '00ffffff', 'ffffffff'), digits(2, '0f'))
   .map(([head, tail]) => toPartName(head + tail.padStart(56, '7')));
 const spread = digits(64, '0123456789abcdef').map(toPartName);
 const name = fc.oneof(crowded, crowded, spread);
 
-/** A name for each number, none like another, spread over all shards. */
+/** Returns a distinct name for each number, spread over all shards. */
 const named = (i: number): PartName =>
   toPartName((Math.imul(0x9e3779b1, i + 1) >>> 0).toString(16).padStart(8, '0').padEnd(64, '5'));
 

@@ -3,9 +3,9 @@ import { nodeHasher } from '@smalti/platform-node';
 import { describe, expect, it } from 'vitest';
 import { checkpoint, SMALL, World } from './world.ts';
 
-/** What a hash costs here: a slow machine. */
+/** The simulated cost of one hash, as on a slow machine. */
 const HASH_MS = 1;
-/** So much of a turn is for work that is done a little at a time, and what is under way then is finished. */
+/** The longest permitted turn: one time slice, plus the hash that is in progress when it ends. */
 const TURN_MS = 2 + HASH_MS;
 
 function slowWorld() {
@@ -31,7 +31,7 @@ function slowWorld() {
     } satisfies Clock,
   };
   const store = world.open({ ...SMALL, batchBytes: 1024 * 1024 }, slow);
-  /** The longest event until then, or until nothing is left to do, and all of them, in milliseconds. */
+  /** Runs until `isOver` or idle. Returns the duration of the longest turn and the total, in milliseconds. */
   const turns = (isOver: () => boolean): { most: number; all: number } => {
     const began = spentMs;
     let most = 0;
@@ -59,12 +59,12 @@ describe('the event loop is held for milliseconds, however slow the machine is',
 
   it('while parts are put', () => {
     const { store, during } = slowWorld();
-    // As they are when they come from elsewhere: what was cut here has its names already.
+    // Copy the parts, as if received from a peer: locally chunked parts count as verified already.
     const parts = new Map([...first.parts].map(([name, bytes]) => [name, bytes.slice()]));
     const { most, all } = during((done) => store.put(parts, done));
     expect(all).toBeGreaterThan(300);
     expect(most).toBeLessThanOrEqual(TURN_MS);
-    // And they are not hashed again when they are put once more.
+    // They are not hashed again on a second put.
     expect(during((done) => store.put(parts, done)).all).toBe(0);
   });
 

@@ -34,7 +34,7 @@ export interface Checkpoint {
   readonly parts: ReadonlyMap<PartName, Uint8Array>;
 }
 
-/** The state at an index: so many items, of which one in ten is of that index alone. */
+/** Builds the checkpoint at `index` with `count` items, one in ten of which is unique to that index. */
 export function checkpoint(index: number, count = 30): Checkpoint {
   const items = Array.from({ length: count }, (_, i) => ({
     key: textCodec.encode(`key ${String(i).padStart(6, '0')}`),
@@ -60,7 +60,7 @@ export function checkpoint(index: number, count = 30): Checkpoint {
   return { manifest: { anchor, root: name, format: 1, bytes, agreed: false }, parts };
 }
 
-/** A node with a store on it, where time is an event queue. */
+/** A simulated node with a store, on virtual time. */
 export class World {
   readonly sim = new Simulation({ seed: 1 });
   readonly node: SimNode = this.sim.node('n1');
@@ -82,14 +82,14 @@ export class World {
     lease.release();
   }
 
-  /** Names of what cannot be read of a checkpoint. */
+  /** Returns the names of the checkpoint's parts that cannot be read. */
   missing(store: SnapshotStore, { parts }: Checkpoint): PartName[] {
     return [...parts.keys()].filter(
       (name) => this.call<Uint8Array | null>((done) => store.get(name, done)) === null,
     );
   }
 
-  /** Lets what nobody needs be collected. */
+  /** Runs the simulation long enough for garbage collection. */
   collect(ms = 60_000): void {
     this.sim.runSync(this.node.clock.now() + ms);
   }

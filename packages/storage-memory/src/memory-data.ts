@@ -1,15 +1,15 @@
 import type { GroupId, LogState, StoreIdentity } from '@smalti/core';
 
 /**
- * What a memory store keeps: the counterpart of a directory. Give it to the next store of the same node to test a
- * restart; without it a node has lost its disk.
+ * The contents of a memory store, which take the place of a directory. To test a restart, pass them to the node's next store. A
+ * store created without them behaves like a node that has lost its disk.
  */
 export interface MemoryData {
   readonly identity: StoreIdentity;
-  /** What completed, by group. */
+  /** The completed changes of each group. */
   readonly groups: Map<GroupId, LogState>;
-  /** What the node keeps of itself. */
+  /** The node's own metadata. */
   record?: Uint8Array;
-  /** True while a store uses it. */
+  /** True while a store is using this data. */
   inUse: boolean;
 }

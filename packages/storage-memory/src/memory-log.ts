@@ -13,15 +13,15 @@ import {
   type TermStart,
 } from '@smalti/core';
 
-/** What a log needs of its store. */
+/** The services that a log receives from its store. */
 export interface LogHost {
-  /** Lets a change complete, in order, in a later turn. */
+  /** Queues a change. Changes complete in order, in a later turn. */
   submit(owner: object, keep: () => SmaltiError | null, done: StoreCallback): void;
-  /** Calls back in a later turn. */
+  /** Runs `work` in a later turn. */
   answer(work: () => void): void;
   /** The error of a store that failed or was closed, or null. */
   fault(): SmaltiError | null;
-  /** `STORAGE_FULL` if so many more bytes find no room, or null. */
+  /** Returns a `STORAGE_FULL` error if `bytes` more bytes do not fit, and otherwise null. */
   lacking(bytes: number): SmaltiError | null;
   closed(log: MemoryLog): void;
 }
@@ -30,9 +30,9 @@ export interface LogHost {
 export class MemoryLog implements GroupLog {
   readonly group: GroupId;
   readonly #host: LogHost;
-  /** What completed: it outlives the store. */
+  /** The state after all completed changes. It outlives the store. */
   readonly #kept: LogState;
-  /** What was submitted. */
+  /** The state after all submitted changes. */
   #visible: LogState;
   #closed = false;
 
@@ -74,7 +74,7 @@ export class MemoryLog implements GroupLog {
   write(write: LogWrite, done: StoreCallback): void {
     if (this.#refuse(done)) return;
     this.#visible.check(write);
-    // The caller's list is the caller's; what was submitted is what lasts.
+    // Copy the array, because the caller may change it before the write completes.
     const entries = [...(write.entries ?? [])];
     const change: LogWrite = { ...write, entries };
     const bytes = entries.reduce((sum, { frame }) => sum + frame.length, 0);
@@ -116,11 +116,11 @@ export class MemoryLog implements GroupLog {
       this.#host.closed(this);
       return null;
     };
-    // Of an owner of its own: a full store refuses writes, and closes all the same.
+    // Use a separate owner, so that closing still succeeds when a full store refuses this log's writes.
     this.#host.submit({}, keep, done);
   }
 
-  /** What the store calls when it refused what had not completed: the getters are back at what had. */
+  /** Reverts the getters to the completed state. The store calls this after refusing pending changes. */
   rollBack(): void {
     this.#visible = this.#kept.clone();
   }

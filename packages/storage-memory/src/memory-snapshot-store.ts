@@ -18,22 +18,22 @@ import {
 } from '@smalti/core';
 import { WriteQueue } from './write-queue.ts';
 
-/** What a snapshot store in memory keeps: the counterpart of a directory. */
+/** The contents of a memory snapshot store, which take the place of a directory. */
 export interface MemorySnapshots {
   readonly parts: Map<PartName, Uint8Array>;
   manifests: readonly Manifest[];
 }
 
-/** What it is made with. */
+/** The options of a {@link MemorySnapshotStore}. */
 export interface MemorySnapshotStoreOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly hasher: Hasher;
-  /** What an earlier store kept. Default: nothing. */
+  /** The contents of an earlier store. By default the store starts empty. */
   readonly data?: MemorySnapshots;
-  /** Bytes of parts that find room. Default: no bound. */
+  /** The maximum total size of all parts, in bytes. The default is unlimited. */
   readonly capacity?: number;
-  /** True where the next store always gets the `data` of this one, whatever ends the process: as in a simulation. Default false. */
+  /** Set this if the next store always receives this store's `data`, even after a crash, as in a simulation. The default is false. */
   readonly durable?: boolean;
 }
 
@@ -44,15 +44,15 @@ const DESCRIPTOR: PluginDescriptor = Object.freeze({
   contractVersion: 1,
 });
 
-/** Milliseconds until parts that nobody needs are looked for. */
+/** The delay before unreferenced parts are garbage-collected. */
 const COLLECT_AFTER_MS = 1000;
-/** Leases may be without an end, and timers are not. */
+/** The longest timer that is set. A lease may never expire, but a timer needs a finite delay. */
 const DAY_MS = 86_400_000;
 
 interface Lease {
   readonly root: PartName | null;
   until: number;
-  /** What was put while it lasted, for one without a root. */
+  /** For a lease without a root, the parts that were put while it was held. */
   readonly put: Set<PartName>;
 }
 
@@ -60,9 +60,9 @@ interface Lease {
 export class MemorySnapshotStore implements SnapshotStore {
   readonly descriptor = DESCRIPTOR;
   readonly durable: boolean;
-  /** What completed. Hand it to the next store, after `close` or `crash`. */
+  /** The completed changes. Pass them to the next store after `close` or `crash`. */
   readonly data: MemorySnapshots;
-  /** Bytes of parts that find room. A test may change it at any time. */
+  /** The maximum total size of all parts, in bytes. A test may change it at any time. */
   capacity: number;
   readonly #options: MemorySnapshotStoreOptions;
   readonly #queue: WriteQueue;
@@ -70,7 +70,7 @@ export class MemorySnapshotStore implements SnapshotStore {
   #fault: SmaltiError | null = null;
   #crashed = false;
   #timer: { cancel(): void } | null = null;
-  /** Set until it was told; null as well once the store closes. */
+  /** The fault listener. Null once it has been called or the store is closing. */
   #onFault: ((error: SmaltiError) => void) | null = null;
 
   constructor(options: MemorySnapshotStoreOptions) {
@@ -79,7 +79,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     this.data = options.data ?? { parts: new Map(), manifests: [] };
     this.capacity = options.capacity ?? Number.POSITIVE_INFINITY;
     this.#queue = new WriteQueue(options.scheduler, () => {});
-    // Something may be left of what an earlier one did not finish.
+    // An earlier store may have left garbage from unfinished work.
     this.#collectLater(COLLECT_AFTER_MS);
   }
 
@@ -169,7 +169,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     this.#queue.submit({ owner: this, keep: () => null, done });
   }
 
-  /** Ends the store as a crash of its process would, for tests: what has not completed is lost, and nothing calls back. */
+  /** Simulates a process crash, for tests. Pending changes are lost, and no more callbacks run. */
   crash(): void {
     this.#crashed = true;
     this.#queue.takeAll();
@@ -177,7 +177,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     this.#fault = new SmaltiError('STORAGE_CLOSED', 'the store has crashed');
   }
 
-  /** Lets the store fail for good, as a disk would, for tests. */
+  /** Simulates a permanent disk failure, for tests. */
   fail(): void {
     const error = new SmaltiError('STORAGE_FAILED', 'a fault was planted');
     this.#fault = error;
@@ -223,7 +223,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     return null;
   }
 
-  /** All parts that a root reaches; or, if every one has to be there, the name of one that is missing. */
+  /** Returns all parts reachable from `root`. If `whole` is set and a part is missing, returns that part's name instead. */
   #reached(root: PartName, whole: boolean): ReadonlySet<PartName> | PartName {
     const { parts } = this.data;
     const reached = new Set<PartName>();

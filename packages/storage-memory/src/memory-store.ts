@@ -18,16 +18,16 @@ import type { MemoryData } from './memory-data.ts';
 import { type LogHost, MemoryLog } from './memory-log.ts';
 import { WriteQueue } from './write-queue.ts';
 
-/** What a memory store is made with. */
+/** The options of {@link memoryStore}. */
 export interface MemoryStoreOptions {
-  /** Whose store it is. */
+  /** The node that owns the store. */
   readonly node: PeerId;
-  /** Where a new incarnation comes from. */
+  /** The source of randomness for a new incarnation. */
   readonly random: Random;
   readonly scheduler: Scheduler;
-  /** What an earlier store of this node kept. Default: nothing, so that an incarnation is minted. */
+  /** The contents of an earlier store of this node. By default the store starts empty, with a new incarnation. */
   readonly data?: MemoryData;
-  /** Bytes of frames that find room, all groups together. Default: no bound. */
+  /** The maximum total size of the frames of all groups, in bytes. The default is unlimited. */
   readonly capacity?: number;
 }
 
@@ -39,24 +39,23 @@ const DESCRIPTOR: PluginDescriptor = Object.freeze({
 });
 
 /**
- * Makes a log store that lives in memory, for tests and for groups that need not outlive their processes. It keeps
- * every promise of the contract but durability, and says so (`durable: false`): its {@link MemoryStore.data} lives as
- * long as somebody holds it.
+ * Creates an in-memory log store, for tests and for groups that need not outlive their processes. It meets the whole contract
+ * except durability, and declares `durable: false`. Its {@link MemoryStore.data} lasts as long as it is referenced.
  *
- * @throws SmaltiError `STORAGE_FOREIGN` if the data is another node's, `STORAGE_LOCKED` if another store uses it.
+ * @throws SmaltiError `STORAGE_FOREIGN` if the data belongs to another node, `STORAGE_LOCKED` if another store is using it.
  */
 export function memoryStore(options: MemoryStoreOptions): MemoryStore {
   return new MemoryStore(options);
 }
 
-/** A {@link LogStore} in memory, with what tests need besides. */
+/** An in-memory {@link LogStore}, with fault injection for tests. */
 export class MemoryStore implements LogStore {
   readonly descriptor = DESCRIPTOR;
   readonly durable = false;
   readonly record: NodeRecord;
-  /** What completed. Hand it to the next store of this node, after `close` or `crash`. */
+  /** The completed changes. Pass them to this node's next store after `close` or `crash`. */
   readonly data: MemoryData;
-  /** Bytes of frames that find room. A test may change it at any time. */
+  /** The maximum total size of all frames, in bytes. A test may change it at any time. */
   capacity: number;
   readonly #scheduler: Scheduler;
   readonly #queue: WriteQueue;
@@ -126,8 +125,8 @@ export class MemoryStore implements LogStore {
   }
 
   /**
-   * Ends the store as a crash of its process would, for tests: no callback comes any more, and of what was submitted
-   * and has not completed the first `kept` changes happened to make it (default: none).
+   * Simulates a process crash, for tests. No more callbacks run. The first `kept` pending changes survive (none by default), and
+   * the rest are lost.
    */
   crash(kept = 0): void {
     this.#crashed = true;
@@ -136,7 +135,7 @@ export class MemoryStore implements LogStore {
     this.data.inUse = false;
   }
 
-  /** Lets the store fail for good, as a disk would, for tests: what is under way fails, and every later call. */
+  /** Simulates a permanent disk failure, for tests. All pending and later calls fail. */
   fail(message = 'a fault was planted'): void {
     const error = new SmaltiError('STORAGE_FAILED', `${this.identity.node}: ${message}`, {
       outcome: 'unknown',

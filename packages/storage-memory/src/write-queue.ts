@@ -2,16 +2,16 @@ import type { Scheduler, SmaltiError, StoreCallback } from '@smalti/core';
 
 /** A change that was submitted to one log and has not completed. */
 export interface Submitted {
-  /** Which log it is of. */
+  /** The log that the change belongs to. */
   readonly owner: object;
-  /** Makes it last. Null on success; `STORAGE_FULL` refuses it and what its owner submitted after it. */
+  /** Applies the change and returns null. Returning `STORAGE_FULL` refuses it and all later changes of the same owner. */
   readonly keep: () => SmaltiError | null;
   readonly done: StoreCallback;
 }
 
 /**
- * The order in which changes complete: as they were submitted, each turn's in a later one. That is the moment at
- * which a crash no longer takes them away.
+ * Completes changes in submission order, in a later turn than the one that submitted them. A completed change survives a
+ * simulated crash.
  */
 export class WriteQueue {
   readonly #scheduler: Scheduler;
@@ -19,7 +19,7 @@ export class WriteQueue {
   #queue: Submitted[] = [];
   #scheduled = false;
 
-  /** `refused` is called before the callbacks of what a full store refuses of one owner. */
+  /** `refused` is called when a full store refuses an owner's changes, before their callbacks run. */
   constructor(scheduler: Scheduler, refused: (owner: object) => void) {
     this.#scheduler = scheduler;
     this.#refused = refused;
@@ -30,7 +30,7 @@ export class WriteQueue {
     this.#schedule();
   }
 
-  /** Takes everything that has not completed; nothing of it calls back by itself any more. */
+  /** Removes and returns all pending changes, without calling their callbacks. */
   takeAll(): Submitted[] {
     return this.#queue.splice(0);
   }
@@ -45,7 +45,7 @@ export class WriteQueue {
     });
   }
 
-  /** Completes what was there when the turn began: callbacks submit more, which waits for the next. */
+  /** Completes the first `count` changes. Changes that their callbacks submit wait for the next turn. */
   #complete(count: number): void {
     for (let left = count; left > 0 && this.#queue.length > 0; left--) {
       const change = this.#queue[0] as Submitted;

@@ -3,11 +3,11 @@ import { crc32 } from 'node:zlib';
 import { type Entry, invariant, readFrames, SmaltiError } from '@smalti/core';
 import { checkWal } from './wal-check.ts';
 
-/** In the header of the database: that it is one of ours ("SMLT"), and how it is laid out. */
+/** The application id ("SMLT") and schema version in the database header. */
 const APPLICATION = 0x534d4c54;
 const VERSION = 1;
 
-/** `sum` is a checksum of the whole row: SQLite sees damage in the structure of a page, and not in what it holds. */
+/** `sum` is a checksum of the whole row, because SQLite detects damage to a page's structure but not to its contents. */
 const TABLES = `
   CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL, sum INTEGER NOT NULL) WITHOUT ROWID;
   CREATE TABLE entries (
@@ -18,16 +18,16 @@ const TABLES = `
 const SCHEMA = `BEGIN; ${TABLES} PRAGMA application_id = ${APPLICATION}; PRAGMA user_version = ${VERSION}; COMMIT;`;
 const TEMPORARY_SCHEMA = TABLES.replaceAll('CREATE TABLE', 'CREATE TEMP TABLE');
 
-/** Pages that wait in the write-ahead log, more or less: 1 MiB. The room that they need in the database should never be large. */
+/** The approximate size at which the write-ahead log is checkpointed: 1 MiB. It is small so that a checkpoint needs little space. */
 const WAL_PAGES = 256;
 
-/** SQLite has no longer values. */
+/** The largest blob that is written, which stays within SQLite's limit on the length of a value. */
 const MOST_BYTES = 500_000_000;
 
-/** Something that is kept under a name. */
+/** A named metadata value. */
 export type Fact = string | Uint8Array;
 
-/** The tables of a database, which is this process's alone until it is closed. Entries are known by the number of their log. */
+/** The tables of a database, which this process has to itself until it closes them. Entries are keyed by log number and index. */
 export class LogTables {
   readonly #database: DatabaseSync;
   readonly #statements: ReturnType<typeof prepare>;
@@ -64,7 +64,7 @@ export class LogTables {
     }
   }
 
-  /** Does all of the work durably, or nothing. */
+  /** Runs `work` in one atomic, durable transaction. */
   transaction(work: () => void): void {
     this.#database.exec('BEGIN IMMEDIATE');
     try {
@@ -76,7 +76,7 @@ export class LogTables {
     }
   }
 
-  /** All values that were kept, by their names. */
+  /** Returns all metadata values by name. */
   facts(): ReadonlyMap<string, Fact> {
     const facts = new Map<string, Fact>();
     for (const { name, value, sum } of this.#statements.facts.iterate()) {
@@ -91,12 +91,12 @@ export class LogTables {
     this.#statements.keepFact.run(name, value, sumOfFact(name, value));
   }
 
-  /** How many entries there are, of all logs. */
+  /** Returns the total number of entries in all logs. */
   countEntries(): number {
     return Number(this.#ask('SELECT count(*) FROM entries'));
   }
 
-  /** Gives entries `first` to `last`, inclusive, one after the other. */
+  /** Yields entries `first` to `last`, inclusive. */
   *read(log: number, first: number, last: number): Iterable<Entry> {
     for (const { place, frame, sum } of this.#statements.read.iterate(log, first, last)) {
       const bytes = frame as Uint8Array;
@@ -115,12 +115,12 @@ export class LogTables {
     this.#statements.remove.run(log, first, last);
   }
 
-  /** Brings what is in the write-ahead log into the database. The log is then written from its beginning. */
+  /** Merges the write-ahead log into the database. The log is then reused from its start. */
   checkpoint(): void {
     this.#database.exec('PRAGMA wal_checkpoint(RESTART)');
   }
 
-  /** Takes so many bytes, and gives them back: they stay in the file, for whatever comes. */
+  /** Inserts and deletes a blob of `bytes` bytes, which leaves free pages in the file for later writes. */
   makeRoom(bytes: number): void {
     const { takeRoom, giveRoom } = this.#statements;
     this.transaction(() => takeRoom.run(Math.min(bytes, MOST_BYTES)));
@@ -131,14 +131,14 @@ export class LogTables {
     this.#database.close();
   }
 
-  /** After some errors SQLite has done so by itself, and there is nothing to roll back. */
+  /** Rolls back, ignoring failure: after some errors SQLite has already rolled back. */
   #rollBack(): void {
     try {
       this.#database.exec('ROLLBACK');
     } catch {}
   }
 
-  /** True if nothing was ever kept there. @throws SmaltiError if it is another program's, or that of a newer version. */
+  /** Returns true if the database is empty. @throws SmaltiError if it belongs to another program or has another format version. */
   #isNew(file: string): boolean {
     const [application, version, tables] = [
       this.#ask('PRAGMA application_id'),
@@ -155,7 +155,7 @@ export class LogTables {
     throw new SmaltiError('STORAGE_VERSION', text, { details: { file, version } });
   }
 
-  /** The value that a query gives. */
+  /** Runs a query that returns a single value. */
   #ask(query: string): unknown {
     return Object.values(this.#database.prepare(query).get() ?? {})[0];
   }

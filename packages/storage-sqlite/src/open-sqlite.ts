@@ -5,11 +5,14 @@ import { storeOver } from '@smalti/core/storage';
 import { makePrivateFile } from './private-file.ts';
 import { ThreadedMedium } from './threaded-medium.ts';
 
-/** What a store is opened with. */
+/** The arguments of {@link openSqlite}. */
 export interface OpenSqlite {
-  /** The path of the database. It is made if it is not there, with the folders above it. Beside it come files with longer names. */
+  /**
+   * The path of the database. The file and its parent directories are created if needed. Files with suffixes are created next to
+   * it.
+   */
   readonly file: string;
-  /** Whose it is, or is to be. */
+  /** The node that owns the database, or will own it if it is new. */
   readonly node: PeerId;
   readonly scheduler: Scheduler;
   readonly random: Random;
@@ -18,12 +21,20 @@ export interface OpenSqlite {
 const PLUGIN = { name: '@smalti/storage-sqlite', version: '0.1.0' } as const;
 
 /**
- * Opens the log storage of a node in an SQLite database: verifies all of it, and makes it if it is not there. Called once for
- * each start of a node. The file is locked until the store is closed or the process ends. A refused database is left unchanged.
+ * Opens a node's log store in an SQLite database and verifies all of it, or creates the database if it does not exist. Call it
+ * once each time the node starts. The file stays locked until the store is closed or the process exits. A refused database is
+ * left unchanged.
  *
- * Errors: `STORAGE_FOREIGN` another node's file, or not one of ours; `STORAGE_LOCKED` another store has it; `STORAGE_VERSION`
- * another format; `STORAGE_ACCESS` it cannot be read or written; `STORAGE_CORRUPT` damage; `STORAGE_FULL` no room to begin
- * (retryable); `STORAGE_FAILED` the device; `BAD_OPTION`; `PLUGIN_MISMATCH` this Node.js has no node:sqlite.
+ * It fails with one of these codes:
+ * - `STORAGE_FOREIGN`: the file belongs to another node or another program.
+ * - `STORAGE_LOCKED`: another store is using the file.
+ * - `STORAGE_VERSION`: the format version is not supported.
+ * - `STORAGE_ACCESS`: the file cannot be read or written.
+ * - `STORAGE_CORRUPT`: the database is damaged.
+ * - `STORAGE_FULL`: there is not enough space to start. This is retryable.
+ * - `STORAGE_FAILED`: the device failed.
+ * - `BAD_OPTION`: `file` is not a file path.
+ * - `PLUGIN_MISMATCH`: this version of Node.js has no `node:sqlite`.
  */
 export async function openSqlite({ file, ...given }: OpenSqlite): Promise<LogStore> {
   if (!isBuiltin('node:sqlite')) {

@@ -5,13 +5,13 @@ import { SmaltiError } from '@smalti/core';
 import { storageErrorOf } from '@smalti/core/storage';
 import { isFull, meaningOf } from './sqlite-errors.ts';
 
-/** What a node keeps is for its own user alone. */
+/** A node's files are accessible only to their owner. */
 const PRIVATE_FILE = 0o600;
 const PRIVATE_FOLDER = 0o700;
 
 /**
- * Makes an empty file if there is none, with the folders above it. One that is there is not opened: to close it again would take
- * the lock from a store of this process.
+ * Creates an empty file and its parent directories, unless the file exists. An existing file is not opened, because closing it
+ * would release the POSIX lock that another store in this process may hold.
  *
  * @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`.
  */
@@ -34,7 +34,7 @@ export function removeFile(file: string): void {
   rmSync(file, { force: true, recursive: true, maxRetries: 10 });
 }
 
-/** Each new name is synced in the folder that it is in; that of the file is synced by SQLite. */
+/** Creates a directory and syncs each new directory entry. SQLite syncs the entry of the database file. */
 async function makeFolder(location: string): Promise<void> {
   const first = await mkdir(location, { recursive: true, mode: PRIVATE_FOLDER });
   if (first === undefined || process.platform === 'win32') return;

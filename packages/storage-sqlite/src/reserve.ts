@@ -1,12 +1,12 @@
 import { statSync, writeFileSync } from 'node:fs';
 import { removeFile } from './private-file.ts';
 
-/** Enough for some hundred votes, and to bring what waits in the write-ahead log into the database. */
+/** Enough for a few hundred votes, and for merging the write-ahead log into the database. */
 const BYTES = 2 * 1024 * 1024;
 
 /**
- * Room that is set apart in a file beside the database, for what has to be written though the disk is full: votes, without
- * which nobody leads, and the removal of entries, which makes room.
+ * Disk space reserved in a file next to the database, for writes that must succeed on a full disk: votes, without which no leader
+ * can be elected, and the removal of entries, which frees space.
  */
 export class Reserve {
   readonly #file: string;
@@ -15,7 +15,7 @@ export class Reserve {
     this.#file = file;
   }
 
-  /** Sets it apart, unless it is there. @throws Error `ENOSPC`. */
+  /** Reserves the space, unless it is already reserved. @throws Error `ENOSPC`. */
   take(): void {
     if (this.#bytes() === BYTES) return;
     try {
@@ -26,7 +26,7 @@ export class Reserve {
     }
   }
 
-  /** Gives it back to the disk. False if there was none. */
+  /** Releases the reserved space. Returns false if there was none. */
   give(): boolean {
     const wasThere = this.#bytes() > 0;
     removeFile(this.#file);

@@ -1,9 +1,9 @@
 import { DiskError, InvariantError, SmaltiError } from '@smalti/core';
 
-/** Result codes of SQLite, without what extends them. */
+/** SQLite's primary result codes. */
 const Code = { busy: 5, readOnly: 8, corrupt: 11, full: 13, cannotOpen: 14, noDatabase: 26 } as const;
 
-/** The result code of an error, if SQLite gave one. */
+/** Returns the primary SQLite result code of an error, or 0 if it has none. */
 function codeOf(error: unknown): number {
   return ((error as { readonly errcode?: number }).errcode ?? 0) & 0xff;
 }
@@ -19,12 +19,12 @@ export function lacksWalIndex(error: unknown): boolean {
   return WAL_INDEX_CODES.has((error as { readonly errcode?: number }).errcode);
 }
 
-/** True if nothing is wrong but that there is no room. */
+/** Returns true if the error only means that the disk is full. */
 export function isFull(error: unknown): boolean {
   return error instanceof DiskError && error.code === 'full';
 }
 
-/** What an error of SQLite or of Node.js says to `storeOver`. What it does not know is final. */
+/** Translates an SQLite or Node.js error for `storeOver`, which treats unrecognized errors as fatal. */
 export function meaningOf(error: unknown, file: string): unknown {
   const { message, code } = error as NodeJS.ErrnoException;
   if (code === 'ENOSPC' || code === 'EDQUOT') return new DiskError('full', file, message, error);

@@ -28,18 +28,18 @@ import { Reserve } from './reserve.ts';
 import { isFull, lacksWalIndex, meaningOf } from './sqlite-errors.ts';
 import { checkWal } from './wal-check.ts';
 
-/** What is kept of a log besides its entries, as JSON and under the name of its group. */
+/** A log's metadata, stored as JSON under its group id. */
 interface SavedHead extends Omit<LogHead, 'group' | 'configuration'> {
-  /** The number by which its entries know it. */
+  /** The number that identifies this log in the `entries` table. */
   readonly log: number;
-  /** Hex of the frame. */
+  /** The frame of the configuration entry, in hex. */
   readonly configuration: string | null;
 }
 
-/** Behind every entry that there may be. */
+/** An index beyond any possible entry. */
 const END = Number.MAX_SAFE_INTEGER;
 
-/** The logs of a node in an SQLite database. What it does it does at once, so it belongs in a thread of its own. */
+/** Stores a node's logs in an SQLite database. Its methods block, so it should run in a worker thread. */
 export class SqliteMedium implements LogMedium {
   readonly location: string;
   readonly #node: PeerId;
@@ -80,7 +80,7 @@ export class SqliteMedium implements LogMedium {
     } catch (error) {
       if (!isFull(error)) throw error;
       if (changes.every(({ kind }) => kind !== 'append')) this.#reserve.give();
-      // What waits in the write-ahead log may find room in the database, and leaves its own to others then.
+      // A checkpoint may fit into the database's free pages, which makes the write-ahead log's space reusable.
       this.#ifThereIsRoom(() => this.#tables.checkpoint());
       this.#do(() => this.#keep(changes));
     }
@@ -198,7 +198,7 @@ export class SqliteMedium implements LogMedium {
     return this.#heads.get(group) ?? { log: ++this.#logs, ...fresh };
   }
 
-  /** Does what can be left for later. */
+  /** Runs work that can be postponed, and ignores a full disk. */
   #ifThereIsRoom(work: () => void): void {
     try {
       this.#do(work);

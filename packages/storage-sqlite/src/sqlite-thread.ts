@@ -4,7 +4,7 @@ import { storageErrorOf } from '@smalti/core/storage';
 import { SqliteMedium } from './sqlite-medium.ts';
 import type { Answer, Question } from './thread-protocol.ts';
 
-/** The thread that has the database: started by `ThreadedMedium` with the path of the file and the node's name. */
+/** The worker thread that owns the database. `ThreadedMedium` starts it with the file's path and the node's id. */
 const { file, node } = workerData as { readonly file: string; readonly node: PeerId };
 const medium = new SqliteMedium(file, node);
 

@@ -1,12 +1,12 @@
 import type { ErrorCode, ErrorFacts, GroupId, Index } from '@smalti/core';
 import type { LogChange } from '@smalti/core/storage';
 
-/** A change on its way to the thread: entries are their frames, one after the other. */
+/** A change as it is sent to the worker thread. Entries are sent as concatenated frames. */
 export type SentChange =
   | Exclude<LogChange, { readonly kind: 'append' }>
   | { readonly kind: 'append'; readonly group: GroupId; readonly entries: Uint8Array<ArrayBuffer> };
 
-/** What the thread is asked: a call of `LogMedium`. The next one comes after the answer. */
+/** A `LogMedium` call sent to the worker thread. Only one is in flight at a time. */
 export type Question =
   | { readonly kind: 'load' }
   | { readonly kind: 'commit'; readonly changes: readonly SentChange[] }
@@ -15,7 +15,7 @@ export type Question =
   | { readonly kind: 'close' };
 
 export interface Answer {
-  /** What a SmaltiError is made of, which is no such error any more when it has come from another thread. */
+  /** The fields of a SmaltiError, which would lose its class when passed between threads. */
   readonly refusal: { readonly code: ErrorCode; readonly message: string; readonly facts: ErrorFacts } | null;
   readonly value: unknown;
 }

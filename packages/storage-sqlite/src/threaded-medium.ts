@@ -11,7 +11,7 @@ import {
 import type { KeptLogs, LogChange, LogMedium } from '@smalti/core/storage';
 import type { Answer, Question, SentChange } from './thread-protocol.ts';
 
-/** The files of this package lie beside each other, as sources and as they are built. */
+/** The worker's entry point, which is next to this file in both the sources and the build. */
 const THREAD = new URL(
   import.meta.url.endsWith('.ts') ? './sqlite-thread.ts' : './sqlite-thread.js',
   import.meta.url,
@@ -22,7 +22,7 @@ interface Waiting {
   reject(error: Error): void;
 }
 
-/** The database in a thread of its own: whatever the disk does, the event loop of the node goes on. */
+/** Runs the database in a worker thread, so that disk I/O never blocks the node's event loop. */
 export class ThreadedMedium implements LogMedium {
   readonly location: string;
   readonly #thread: Worker;
@@ -31,7 +31,7 @@ export class ThreadedMedium implements LogMedium {
 
   constructor(file: string, node: PeerId) {
     this.location = file;
-    // Older versions of Node.js warn that the interface of node:sqlite may change. That is our matter, and not the user's.
+    // Older Node.js versions warn that node:sqlite is experimental. Users cannot act on that warning, so hide it.
     const execArgv = ['--disable-warning=ExperimentalWarning'];
     this.#thread = new Worker(THREAD, { workerData: { file, node }, execArgv, name: 'smalti sqlite' });
     this.#thread.on('message', (answer: Answer) => this.#hear(answer));
@@ -47,7 +47,7 @@ export class ThreadedMedium implements LogMedium {
   commit(changes: readonly LogChange[]): Promise<void> {
     const sent = changes.map(
       (change): SentChange =>
-        // A copy: what lies in a larger buffer would take all of that along.
+        // Copy the frames: transferring a view would transfer the whole underlying buffer.
         change.kind === 'append' ? { ...change, entries: joinFrames(change.entries).slice() } : change,
     );
     const frames = sent.flatMap((change) => (change.kind === 'append' ? [change.entries.buffer] : []));
@@ -73,7 +73,7 @@ export class ThreadedMedium implements LogMedium {
         return;
       }
       this.#waiting = { resolve: resolve as Waiting['resolve'], reject };
-      // A process goes on as long as it waits for its disk, and not longer.
+      // The worker keeps the process alive only while a request is in flight.
       this.#thread.ref();
       this.#thread.postMessage(question, [...owned]);
     });

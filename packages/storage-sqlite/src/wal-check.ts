@@ -2,24 +2,24 @@ import { readFileSync } from 'node:fs';
 import { DecodeError } from '@smalti/core';
 
 /*
- * The write-ahead log of SQLite (https://sqlite.org/walformat.html), big-endian: a header of 32 bytes with the size of pages at 8,
- * two salts at 16 and a checksum at 24; then frames, each a header of 24 bytes and a page. A frame has at 4 the size of the
- * database if a transaction ends with it, else 0; at 8 the salts of the header, and at 16 a checksum of all that comes before
- * and of its page. What an earlier round of the file has left behind has other salts.
+ * SQLite's write-ahead log (https://sqlite.org/walformat.html) is big-endian. Its 32-byte header has the page size at offset 8,
+ * two salts at 16 and a checksum at 24. Frames follow, each a 24-byte header and a page. At offset 4, a frame has the database
+ * size if it ends a transaction, and otherwise 0. At 8 it repeats the header's salts, and at 16 it has a cumulative checksum that
+ * includes its page. Frames left from an earlier use of the file have different salts.
  */
 const HEADER_BYTES = 32;
 const FRAME_HEADER_BYTES = 24;
 
 /**
- * Sees that nothing is missing in a write-ahead log. SQLite takes the first frame that does not hold for the end, as a crash
- * leaves one behind, and drops everything after it without a word. But a transaction is synced before the next one begins: if
- * there is a trace of a later one, the frame was on the disk once.
+ * Checks that a write-ahead log has lost no synced transaction. SQLite treats the first invalid frame as a torn write from a
+ * crash, and silently drops everything after it. But each transaction is synced before the next begins, so any trace of a later
+ * transaction proves that the invalid frame was once durable.
  *
- * @throws DecodeError if it was.
+ * @throws DecodeError if a synced transaction is damaged.
  */
 export function checkWal(file: string): void {
   const wal = readWal(file);
-  // It was made, and nothing was synced there yet.
+  // The file was created, but nothing has been synced to it yet.
   if (wal.byteLength < HEADER_BYTES || wal.getUint32(0) === 0) return;
   const sums = new Checksum(wal);
   if (!sums.add(0, 24).isAt(24)) throw new DecodeError(`the header of ${file} does not hold`, 0);
@@ -67,7 +67,7 @@ class Checksum {
     this.#isLittleEndian = (wal.getUint32(0) & 1) === 0;
   }
 
-  /** Adds so many bytes from there on: a multiple of eight. */
+  /** Adds `bytes` bytes starting at `from`. The length must be a multiple of eight. */
   add(from: number, bytes: number): this {
     for (let at = from; at < from + bytes; at += 8) {
       this.#first = (this.#first + this.#wal.getUint32(at, this.#isLittleEndian) + this.#second) >>> 0;
@@ -76,7 +76,7 @@ class Checksum {
     return this;
   }
 
-  /** True if it is what is written there. */
+  /** Returns true if the checksum equals the one stored at offset `at`. */
   isAt(at: number): boolean {
     return this.#wal.getUint32(at) === this.#first && this.#wal.getUint32(at + 4) === this.#second;
   }

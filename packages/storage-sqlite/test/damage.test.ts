@@ -19,8 +19,8 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 /**
- * Writes one entry after the other. Leaves two databases: `closed.db`, and `killed.db` as a process does that is killed, with most
- * of it in its write-ahead log. Gives what that one was after each write.
+ * Writes entries one at a time, and leaves two databases: `closed.db`, and `killed.db` as a killed process would leave it, with
+ * most data in the write-ahead log. Returns the contents of that log after each write.
  */
 async function writeAll(): Promise<readonly Uint8Array[]> {
   const file = join(folder, 'closed.db');
@@ -41,7 +41,7 @@ async function writeAll(): Promise<readonly Uint8Array[]> {
   return wals;
 }
 
-/** Opens a database, and reads all that it has. */
+/** Opens a database and reads all its entries. */
 async function read(file: string): Promise<readonly Entry[]> {
   const medium = new SqliteMedium(file, NODE);
   try {
@@ -71,7 +71,7 @@ function flip(bytes: Uint8Array, at: number): Uint8Array {
   return flipped;
 }
 
-/** Where two of them begin and end to differ. */
+/** Returns the range in which two byte arrays differ. */
 function difference(before: Uint8Array, after: Uint8Array): { first: number; end: number } {
   const differs = (at: number): boolean => before[at] !== after[at];
   const places = [...after.keys()];

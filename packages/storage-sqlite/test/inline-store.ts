@@ -9,13 +9,13 @@ import { storeOver } from '@smalti/core/storage';
 import { nodePlatform } from '@smalti/platform-node';
 import { SqliteMedium } from '../src/sqlite-medium.ts';
 
-/** Stores whose database is in the thread of the test: it can be filled, broken, and copied as a crash would leave it. */
+/** Creates stores that run their database in the test's thread, where it can be filled, broken, or copied to imitate a crash. */
 export const inlineStore: LogStoreFactory = {
   abilities: ['reopen', 'crash', 'full', 'failure', 'lock', 'foreign'],
   create: async () => new InlineHarness(),
 };
 
-/** Copies know nothing of what was synced. So it need not be a disk, and syncs take no time. */
+/** Copying files ignores what was synced, so a RAM disk is sufficient and makes syncs free. */
 const MEMORY = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
 
 class InlineHarness implements LogStoreHarness {
@@ -51,7 +51,7 @@ class InlineHarness implements LogStoreHarness {
     for (let i = 0; i < steps; i++) await nextTurn();
   }
 
-  /** What the process has written is there, and the next one finds it elsewhere. The old store tells nobody any more. */
+  /** Copies the files to a new location for the next store to open. The old store calls no more callbacks. */
   async crash(): Promise<void> {
     const before = this.#file;
     this.#lives += 1;

@@ -10,7 +10,7 @@ const PROGRAM = join(import.meta.dirname, 'program.ts');
 const folder = mkdtempSync(join(tmpdir(), 'smalti-sqlite-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-/** What a program says, and what Node.js has to say about it. */
+/** Runs the test program, and returns its output, including any warnings from Node.js. */
 function run(node: string, ...flags: string[]): { stdout: string; stderr: string } {
   const { stdout, stderr } = spawnSync(node, [...flags, PROGRAM, join(folder, 'log.db')], {
     encoding: 'utf8',

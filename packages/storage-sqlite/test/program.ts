@@ -1,4 +1,4 @@
-// Writes and reads as a program does that has nothing else to do, and ends by itself.
+// A minimal program that writes, reads and must then exit on its own.
 import { commands, logOf, open, told } from './writing.ts';
 
 try {

@@ -1,6 +1,6 @@
 /**
- * Appends a second on the real disk: node bench/append.ts [folder]. Each writer submits a batch, writes until it is
- * durable, and submits the next, as a leader does.
+ * Measures appends per second on a real disk: node bench/append.ts [folder]. Like a leader, each writer submits a batch, waits
+ * until it is durable, and submits the next.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,7 @@ import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openWal } from '@smalti/storage-wal';
 
 const SECONDS = 1;
-/** The modes take turns, so that what else the machine does meets both. */
+/** The modes alternate in rounds, so that other load on the machine affects both equally. */
 const ROUNDS = 8;
 const PAYLOAD = new Uint8Array(128).fill(7);
 const platform = nodePlatform();

@@ -5,7 +5,7 @@ const REPAIR =
   'joins again as a new incarnation, and gets the log from the others. If not, begin anew with a backup of the group. An ' +
   'older copy of the directory is no remedy: it has forgotten what this node acknowledged since';
 
-/** Damage in a file of the store. Code `STORAGE_CORRUPT`: final. `offset` is in bytes. */
+/** Creates the fatal error `STORAGE_CORRUPT` for damage in one of the store's files. `offset` is in bytes. */
 export function corrupt(
   location: string,
   file: string,
@@ -17,19 +17,19 @@ export function corrupt(
   return new SmaltiError('STORAGE_CORRUPT', `${location}/${file}, byte ${offset}: ${what}. ${REPAIR}`, facts);
 }
 
-/** True if the disk has no room: nothing else is wrong with it. */
+/** Returns true if the error only means that the disk is full. */
 export function isFull(error: unknown): error is DiskError {
   return error instanceof DiskError && error.code === 'full';
 }
 
-/** No room, on the disk or for one more open file. Code `STORAGE_FULL`: the write was not done, and can be tried again when there is room. */
+/** Creates the error `STORAGE_FULL`: the disk is full, or too many files are open. The write was not applied and can be retried. */
 export function full(location: string, cause: DiskError): SmaltiError {
   const message = `no space is left at ${location} (${cause.message}): the write was refused, and writes go on when there is room`;
   const facts = { retryable: true, details: { location }, cause };
   return new SmaltiError('STORAGE_FULL', message, { ...facts, outcome: 'not-applied' });
 }
 
-/** The disk failed. Code `STORAGE_FAILED`: final. */
+/** Creates the fatal error `STORAGE_FAILED` for a disk failure. */
 export function failed(location: string, cause: DiskError): SmaltiError {
   const message =
     `${location}: ${cause.path}: ${cause.message}. What is on the disk is not known any more, so this node has to ` +
@@ -41,12 +41,12 @@ export function failed(location: string, cause: DiskError): SmaltiError {
   });
 }
 
-/** The store or the log was closed. Code `STORAGE_CLOSED`. */
+/** Creates the error `STORAGE_CLOSED` for a call on a closed store or log. */
 export function closed(location: string): SmaltiError {
   return new SmaltiError('STORAGE_CLOSED', `the log at ${location} is closed`, { outcome: 'not-applied' });
 }
 
-/** Nothing is known there. Code `STORAGE_RANGE`: nothing was changed. */
+/** Creates the error `STORAGE_RANGE` for an attempt to prune past the last entry. Nothing was changed. */
 export function outOfRange(index: number, last: number): SmaltiError {
   const message = `the log cannot be pruned up to ${index}: its last entry is ${last}`;
   return new SmaltiError('STORAGE_RANGE', message, { details: { index, last } });

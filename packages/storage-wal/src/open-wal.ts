@@ -24,11 +24,11 @@ import { checkOptions, type WalOptions } from './options.ts';
 import { makeFiles, recover } from './recovery/recover.ts';
 import { WalStore } from './wal-store.ts';
 
-/** What a store is opened with. */
+/** The arguments of {@link openWal}. */
 export interface OpenWal {
-  /** Opened on a directory that is the store's alone; it exists. */
+  /** A disk opened on an existing directory that only this store uses. */
   readonly disk: Disk;
-  /** Whose directory it is, or is to be. */
+  /** The node that owns the directory, or will own it if it is new. */
   readonly node: PeerId;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -38,25 +38,32 @@ export interface OpenWal {
   readonly meter?: Meter;
   readonly options?: WalOptions;
   /**
-   * Looks at the groups of a directory that was verified, before anything in it is changed. What it throws refuses the
-   * directory. Not called for an empty one.
+   * Called with the groups of a verified directory, before anything in it is changed. Throw to refuse the directory. Not called
+   * for an empty directory.
    */
   readonly accept?: (groups: readonly GroupId[]) => void;
-  /** Told, while the log is read, how many of its bytes are, and how many there are. */
+  /** Called while the log is being read, with the bytes read so far and the total. */
   readonly progress?: (done: number, all: number) => void;
 }
 
 /**
- * Opens the log storage of a node: reads and verifies all of it, and makes it in an empty directory. Called once for
- * each start of a node. The lock of the directory is held until the store is closed or the process ends.
+ * Opens a node's log store and verifies all of it, or creates the store if the directory is empty. Call it once each time the
+ * node starts. The directory stays locked until the store is closed or the process exits.
  *
- * Errors: `STORAGE_FOREIGN` another node's directory, or not one of ours; `STORAGE_LOCKED` another process has it;
- * `STORAGE_VERSION` another format; `STORAGE_ACCESS` it cannot be read or written; `STORAGE_CORRUPT` damage that may
- * not be cut away, with file and byte; `STORAGE_FULL` no room to begin (retryable); `STORAGE_FAILED` the device;
- * `BAD_OPTION`. In all but the last three cases nothing of the directory was changed.
+ * It fails with one of these codes:
+ * - `STORAGE_FOREIGN`: the directory belongs to another node or another program.
+ * - `STORAGE_LOCKED`: another process is using the directory.
+ * - `STORAGE_VERSION`: the format version is not supported.
+ * - `STORAGE_ACCESS`: the directory cannot be read or written.
+ * - `STORAGE_CORRUPT`: there is damage that cannot safely be truncated. The error names the file and byte offset.
+ * - `STORAGE_FULL`: there is not enough space to start. This is retryable.
+ * - `STORAGE_FAILED`: the device failed.
+ * - `BAD_OPTION`: an option is invalid.
+ *
+ * Only `STORAGE_FULL` and `STORAGE_FAILED` can occur after the directory has been changed.
  */
 export function openWal(given: OpenWal): Promise<LogStore>;
-/** As above, with a callback: for simulations, where promises are not settled. */
+/** Opens the store with a callback. Simulations use this form because they run synchronously and cannot await promises. */
 export function openWal(given: OpenWal, done: StoreCallback<LogStore | null>): void;
 export function openWal(
   given: OpenWal,
@@ -67,9 +74,11 @@ export function openWal(
 }
 
 /**
- * Whose log is in a directory; null if there is none. For tools that look at directories of others: nothing is locked or changed.
+ * Returns the owner of the log in a directory, or null if there is no log. It takes no lock and changes nothing, so tools can use
+ * it on the directory of any node.
  *
- * Errors: `STORAGE_VERSION` another format; `STORAGE_CORRUPT` it does not say whose it is; `STORAGE_ACCESS`, `STORAGE_FAILED`.
+ * It fails with `STORAGE_VERSION` for an unsupported format, `STORAGE_CORRUPT` if the identity file is missing or damaged,
+ * `STORAGE_ACCESS` or `STORAGE_FAILED`.
  */
 export function findWalOwner(
   given: Pick<OpenWal, 'disk' | 'scheduler' | 'hasher'>,

@@ -1,17 +1,17 @@
 import { SmaltiError } from '@smalti/core';
 
-/** What can be tuned. */
+/** Tuning options for the write-ahead log. */
 export interface WalOptions {
   /**
-   * Bytes of a segment: what is allocated at a time. 8 KiB to 256 MiB. The default is 16 MiB; two segments exist
-   * at least. A write that is larger gets a segment of its own.
+   * The size of a segment, which is the unit of preallocation: 8 KiB to 256 MiB, 16 MiB by default. At least two segments exist
+   * at any time. A larger write gets a segment of its own.
    */
   readonly segmentBytes?: number;
-  /** Bytes of one batch, at most, unless a single write is larger. The default is 8 MiB. */
+  /** The maximum size of a batch, which only a single larger write may exceed. The default is 8 MiB. */
   readonly maxBatchBytes?: number;
 }
 
-/** Options with nothing left open. */
+/** Validated options, with the defaults filled in. */
 export type CheckedOptions = Required<WalOptions>;
 
 const MIN_SEGMENT = 8 * 1024;

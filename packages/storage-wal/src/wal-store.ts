@@ -26,7 +26,7 @@ const DESCRIPTOR: PluginDescriptor = Object.freeze({
   contractVersion: CONTRACTS['log-store'],
 });
 
-/** A node's log storage in one directory. Made by `openWal`. */
+/** A node's log store in one directory. Created by `openWal`. */
 export class WalStore implements LogStore {
   readonly descriptor = DESCRIPTOR;
   readonly identity: StoreIdentity;
@@ -37,7 +37,7 @@ export class WalStore implements LogStore {
   readonly #journal: Journal;
   readonly #reader: FrameReader;
   readonly #open = new Set<GroupId>();
-  /** Groups that are being made. */
+  /** The number of groups that are being created. */
   #making = 0;
   #closing: StoreCallback[] | null = null;
   #closed = false;
@@ -78,7 +78,7 @@ export class WalStore implements LogStore {
     const told = (error: SmaltiError | null): void => {
       this.#making -= making;
       if (error !== null) this.#open.delete(group);
-      // On an error there is no log; the contract's callback has no other way to say so.
+      // On an error there is no log, but the callback's type cannot express that.
       done(error, error === null ? log : (undefined as unknown as GroupLog));
     };
     if (tooMany) {
@@ -114,7 +114,7 @@ export class WalStore implements LogStore {
     const waiting = [done];
     this.#closing = waiting;
     run(this.#shutDown(), (error) => {
-      // What was promised is on the disk; a file that could not be closed changes nothing of it.
+      // All acknowledged writes are already durable, so a failure to close a file loses nothing.
       if (error !== null) this.#recovered.env.logger.warn('the log was not closed cleanly', { error });
       this.#closed = true;
       scheduler.endOfTurn(() => {

@@ -54,13 +54,13 @@ describe('a planted bug', () => {
   });
 });
 
-/** Runs the cases about crashes; what it finds is typed, and is a loss. */
+/** Runs the crash cases, and expects them to detect data loss with a typed error. */
 async function expectFound(cases: ReturnType<typeof logStoreSuite>): Promise<void> {
   const failures = await failuresOf(cases.filter(({ requires }) => requires.includes('crash')));
   expect(failures.length).toBeGreaterThan(0);
 }
 
-/** Writes batches, and does not wait until they are synced. */
+/** Returns a disk that writes batches without syncing them. */
 function withoutSync(disk: Disk): Disk {
   return {
     location: disk.location,

@@ -9,7 +9,7 @@ function groupNumber(number: number): GroupId {
   return toGroupId(number.toString(16).padStart(64, '0'));
 }
 
-/** Steps until nothing happens any more; fails if that never comes. */
+/** Steps the simulation until it is idle, and fails if it never becomes idle. */
 function settle(world: World, limit: number): void {
   const before = world.node.disk.operations;
   while (world.sim.step())
@@ -24,7 +24,7 @@ describe('a start', () => {
     for (let i = 0; i < 24; i++) logs.push(world.openLog(store, groupNumber(i)));
     for (const log of logs) world.write(log, { hardState: hard(1, VOTE) });
     const end = world.node.disk.onOperation((operation, stage) => {
-      // The slot is in the page cache, and was not synced.
+      // The slot is in the page cache but has not been synced.
       if (operation.kind === 'write' && operation.path === 'hard-state' && stage === 'applied')
         world.node.kill();
     });
@@ -111,7 +111,7 @@ describe('a store', () => {
     for (let i = 0; i < 20; i++)
       world.write(world.openLog(store, groupNumber(i)), { hardState: hard(4, VOTE) });
     const log = world.openLog(store);
-    // There is room for one of them in each segment.
+    // Each segment holds only one of these entries.
     for (let i = 1; i <= 100; i++) {
       log.write({ entries: entries(i, i, 1, 3000) }, () => {});
       settle(world, 1000);

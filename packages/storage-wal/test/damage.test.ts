@@ -16,12 +16,12 @@ import {
 } from './world.ts';
 
 const SECTOR = 512;
-/** What a sector begins with: each byte of that means something else. */
+/** The leading bytes of a sector, each of which has a different meaning. */
 const HEAD = 24;
 
 /**
- * How far the next byte that is damaged is from that one. All of them take minutes: before the last batch any one is refused
- * in the same way, well behind it none is looked at, and within a sector they are alike.
+ * Returns the distance to the next byte to corrupt. Trying every byte takes minutes, and most are equivalent: damage before the
+ * last batch is always refused in the same way, bytes well after it are ignored, and payload bytes within a sector are alike.
  */
 function strideAt(path: string, offset: number, last: { path: string; from: number; to: number }): number {
   const near = path === last.path && offset >= last.from - SECTOR && offset < last.to + 2 * SECTOR;
@@ -55,7 +55,7 @@ function scripted(): { world: World; before: string[]; all: string[] } {
   return { world, before, all };
 }
 
-/** The last segment that is begun, and where its last batch lies. */
+/** Returns the last segment in use, and the byte range of its last batch. */
 function lastBatch(world: World): { path: string; from: number; to: number } {
   const paths = world.node.disk.paths().filter((path) => path.startsWith('wal-'));
   const path = paths.findLast((name) => world.node.disk.contents(name).some((byte) => byte !== 0)) ?? '';
@@ -75,7 +75,7 @@ interface Found {
   readonly other: HardState;
 }
 
-/** What is in a store that could be opened. */
+/** Returns the contents of an opened store, or the error that prevented opening it. */
 function look(opened: Opened): Found | SmaltiError {
   if ('error' in opened) return opened.error;
   const { store, sim } = opened;
@@ -113,7 +113,7 @@ describe('a damaged directory', () => {
     for (const path of world.node.disk.paths()) {
       const { length } = world.node.disk.contents(path);
       for (let offset = 0; offset < length; offset += strideAt(path, offset, last)) {
-        // The two slots of the second file are mostly room for more groups.
+        // The two slots of the hard-state file are mostly unused space.
         if (path === 'hard-state' && offset % (length / 2) >= 400) continue;
         const isLast = path === last.path && offset >= last.from && offset < last.to + SECTOR;
         if (isLast) doubtful += 1;
@@ -127,12 +127,12 @@ describe('a damaged directory', () => {
           expect(inLast, `${path} ${offset} is refused`).toBe(false);
           continue;
         }
-        // Whatever was damaged: no vote is taken back.
+        // No damage may revoke a vote.
         expect([found.hardState.term, found.hardState.vote]).toEqual([2, OTHER_VOTE]);
         expect([found.other.term, found.other.vote]).toEqual([5, VOTE]);
         if (found.hardState.doubt) {
           outcomes.doubt += 1;
-          // Behind the last batch, a damaged sector looks like all that is left of one more.
+          // A damaged sector after the last batch looks like the remains of another batch.
           expect(isLast).toBe(true);
           expect(found.entries).toEqual(offset < last.to ? before : all);
         } else {
@@ -162,8 +162,8 @@ describe('a damaged directory', () => {
       if (isError(found)) throw found;
       const whole = bytes.subarray(cut, last.to).every((byte) => byte === 0);
       expect(found.entries).toEqual(whole ? all : before);
-      // Within the last sector nothing tells a torn write from damage; within the first, nothing tells how long the
-      // batch is, and whose.
+      // In the last sector, a torn write cannot be distinguished from damage. In the first sector, the batch's length and groups
+      // are unknown.
       const inFirst = cut > last.from && cut < last.from + SECTOR;
       expect(found.hardState.doubt).toBe(!whole && (inFirst || cut > last.to - SECTOR));
       expect(found.other.doubt).toBe(inFirst);
@@ -282,7 +282,7 @@ describe('a damaged directory', () => {
       world.node.restart();
       world.node.disk.fail({ kind: 'read', path: 'hard-state', after, times });
       if (times === 2) {
-        // Nothing is known to be damaged, and the next time it may give them back.
+        // Nothing is known to be damaged, and the next read may succeed.
         expect(world.waitError(world.opening()).code).toBe('STORAGE_FAILED');
         expect(world.openLog(world.open()).hardState.term).toBe(2);
         continue;
@@ -297,7 +297,7 @@ describe('a damaged directory', () => {
     const [{ disk }, { disk: other }] = [VOTE, OTHER_VOTE].map((vote) => {
       const world = new World();
       world.write(world.openLog(world.open()), { hardState: hard(3, vote) });
-      // A start writes the second file.
+      // Starting rewrites the hard-state file.
       world.reopen('kill');
       world.node.kill();
       return world.node;

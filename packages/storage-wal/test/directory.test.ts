@@ -149,7 +149,8 @@ describe('a full disk', () => {
     world.sim.runSync(world.sim.now + 100);
     const { disk } = world.node;
     disk.copyOnWrite = true;
-    // Room for so many blocks: none, the batch alone, the second file as well but not the next segment, and so on.
+    // Allow more blocks each time: none, enough for the batch, enough for the hard-state file too but not the next segment, and
+    // so on.
     for (let blocks = 0; blocks < 5; blocks++) {
       disk.capacity = disk.used + blocks * 4096;
       for (let term = 10 * blocks + 2; term < 10 * blocks + 8; term++) {
@@ -209,7 +210,7 @@ describe('a full disk', () => {
       world.sim.runSync(world.sim.now + 100);
       const path = 'wal-0000000002.log';
       for (const each of [kind, 'unlink'] as const) world.node.disk.fail({ kind: each, code: 'full', path });
-      // Longer than the segment that is made ahead.
+      // This entry is larger than the preallocated segment.
       const long = { entries: entries(3, 3, 1, 20_000) };
       expect(world.waitError<void>((done) => log.write(long, done)).code).toBe('STORAGE_FULL');
       expect(world.node.disk.paths()).toContain(path);
@@ -232,12 +233,12 @@ describe('a full disk', () => {
   });
 
   it('may show in the middle of a write, and the power go while the log goes on elsewhere: it opens (H23)', () => {
-    // What is left of the write differs.
+    // Each seed keeps a different part of the write.
     for (let seed = 1; seed <= 4; seed++) {
       const world = new World(seed);
       const { node, sim } = world;
       const log = world.openLog(world.open());
-      // So many that the head of the next segment is longer than a sector, and may be there in part.
+      // Use enough configurations that the next segment's header spans several sectors and can be torn.
       const kept = Array.from({ length: 20 }, (_, i) => configuration(i + 1));
       world.write(log, { entries: kept });
       const first = 'wal-0000000001.log';

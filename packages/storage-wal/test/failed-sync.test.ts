@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { entries, hard, OTHER_VOTE, show, Told, VOTE, World } from './world.ts';
 
-/** A process whose disk failed to sync a batch: the batch is in the page cache, and no later sync covers it. */
+/** Returns a world in which the sync of a batch failed. The batch is in the page cache, and no later sync will write it. */
 function afterFailedSync(): World {
   const world = new World();
   const log = world.openLog(world.open());
@@ -31,7 +31,7 @@ it('term and vote that a failed sync left in the page cache are kept too (H5)', 
   const world = new World();
   const log = world.openLog(world.open());
   world.write(log, { hardState: hard(1, VOTE) });
-  // The batch, and then the second file.
+  // The batch is synced first, and then the hard-state file.
   world.node.disk.fail({ kind: 'sync', path: 'hard-state' });
   const told = new Told<void>();
   log.write({ hardState: hard(2, OTHER_VOTE) }, told.done);

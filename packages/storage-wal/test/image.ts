@@ -3,10 +3,10 @@ import { type CrashChoice, type SimDisk, Simulation } from '@smalti/simulator';
 import { openWal, type WalOptions } from '../src/index.ts';
 import { NODE, SMALL, Told } from './world.ts';
 
-/** What became of opening a directory. */
+/** The result of opening a directory. */
 export type Opened = { readonly store: LogStore; readonly sim: Simulation } | { readonly error: SmaltiError };
 
-/** Opens a copy of a directory, after something was done to it. The original stays as it is. */
+/** Copies a directory, applies `change` to the copy and opens it. The original is unchanged. */
 export function openCopy(
   original: SimDisk,
   change: (copy: SimDisk) => void,
@@ -21,8 +21,8 @@ export function openCopy(
 }
 
 /**
- * A copy of a directory that was being opened when the power went: before its operation number `stop`, counted from
- * 1. Null if it was open before that.
+ * Returns a copy of a directory that lost power while it was being opened, just before disk operation `stop` (counted from 1).
+ * Returns null if opening finished earlier.
  */
 export function interruptOpening(original: SimDisk, stop: number, choice: CrashChoice): SimDisk | null {
   const { sim, copy } = copyOf(original);

@@ -4,8 +4,7 @@ import { THOROUGH } from '@smalti/vitest-config/thorough';
 import { describe, it } from 'vitest';
 
 const killed = childProcessLogStore({ program: new URL('./wal-process.ts', import.meta.url) });
-// What a process has to do with: it is killed while it writes, and there is another one. The rest is tested in simulations,
-// with many seeds.
+// Run only the cases that need a real process: kills during writes, and locking. Simulations cover the rest with many seeds.
 const ids = ['reopen', 'crash-completed', 'crash-anywhere', 'lock'].map((id) => `log-store/${id}`);
 const cases = logStoreSuite(killed, { seeds: 1 }).filter(({ id, requires }) =>
   THOROUGH ? requires.length > 0 : ids.includes(id),

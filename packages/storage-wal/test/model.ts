@@ -1,14 +1,14 @@
 import type { Cursor, Entry, GroupLog, HardState, Index, LogWrite, StoreCallback } from '@smalti/core';
 import { NO_HARD_STATE, ORIGIN } from '@smalti/core';
 
-/** What is in the log of one group, by the contract. Never changed in place. */
+/** The immutable contents of one group's log, as the contract defines them. */
 export interface Content {
   readonly base: Cursor;
   readonly entries: readonly Entry[];
   readonly hardState: HardState;
 }
 
-/** What is in a store: the content of each of its groups. */
+/** The contents of a store, with one element per group. */
 export type Contents = readonly Content[];
 
 /** A change of one group. */
@@ -51,7 +51,7 @@ export function submit(log: GroupLog, change: Change, done: StoreCallback): void
   else log.resetTo(change.cursor, change.hardState, null, done);
 }
 
-/** A content as text: equal if and only if it is. The stamp of an entry tells writes of the same name apart. */
+/** Renders contents as text that is equal exactly when the contents are. Stamps distinguish entries with the same index and term. */
 export function textOf({ base, entries, hardState }: Content): string {
   const { term, vote, commit, doubt } = hardState;
   const names = entries.map(({ index, term: of, stamp }) => `${index}:${of}#${stamp}`).join(' ');
@@ -62,7 +62,7 @@ export function allText(contents: Contents): string {
   return contents.map(textOf).join('\n');
 }
 
-/** What the getters of a log say, in the same words, with entries that were read. */
+/** Renders a log's getters and the entries read from it, in the format of `textOf`. */
 export function shownBy(log: GroupLog, entries: readonly Entry[]): string {
   return textOf({ base: log.base, entries, hardState: log.hardState });
 }

@@ -3,7 +3,7 @@ import { entries, World } from './world.ts';
 
 const MIB = 1024 * 1024;
 
-/** A store that was just opened, and how much of its next segment is allocated. */
+/** Opens a store, and tracks how much of its next segment is allocated. */
 function opened() {
   const world = new World(1, { segmentBytes: 8 * MIB });
   const next = { mib: 0 };

@@ -15,7 +15,7 @@ import { type Change, type Content, lastOf } from './model.ts';
 const framer = new Framer(toClusterId('c3'.repeat(16)), simHasher);
 const VOTES = [null, ...['n1', 'n2', 'n3'].map((id) => `${id}@${'0f'.repeat(16)}` as MemberKey)];
 
-/** Makes changes, many of them of entries that have the names of others that were cut. */
+/** Generates random changes. Many of them reuse the index and term of truncated entries. */
 export class RandomChanges {
   readonly #random: SimRandom;
   #stamp = 0;
@@ -41,7 +41,7 @@ export class RandomChanges {
     if (kind < 0.62 && last.index > Math.max(commit, content.base.index)) {
       const from = Math.max(commit, content.base.index) + 1;
       const truncateFrom = (from + random.below(last.index - from + 1)) as Index;
-      // Often the same term again: the store has to keep apart what has the same name.
+      // Often reuse the term: the store must distinguish entries with the same index and term.
       const before = content.entries.findLast(({ index }) => index < truncateFrom)?.term ?? content.base.term;
       const next = random.chance(0.5) ? Math.max(1, before) : term + 1;
       const entries = this.#entries(truncateFrom, random.below(6), next);

@@ -23,7 +23,7 @@ import {
 import { RandomChanges } from './random-changes.ts';
 import { Told, World } from './world.ts';
 
-/** How a history goes. */
+/** The parameters of a random history. */
 export interface HistoryOptions {
   readonly groups: number;
   readonly rounds: number;
@@ -38,8 +38,8 @@ interface UnderWay {
 }
 
 /**
- * A store with a few groups through writes, full disks, kills, losses of power and starts that are interrupted, next
- * to a model of what may be there. Throws at the first difference. The same seed gives the same history.
+ * Runs a store with a few groups through writes, full disks, kills, power losses and interrupted starts, and compares it with a
+ * model of the permitted contents. Throws at the first difference. The same seed produces the same history.
  */
 export class RandomHistory {
   readonly #random: SimRandom;
@@ -47,11 +47,11 @@ export class RandomHistory {
   readonly #world: World;
   readonly #groups: number;
   readonly #rounds: number;
-  /** What was told to be durable. */
+  /** The contents that the store has acknowledged as durable. */
   #durable: Contents;
-  /** Submitted since, in order. */
+  /** The changes submitted since then, in order. */
   #underWay: UnderWay[] = [];
-  /** Contents that a write which failed halfway may have left, until a later one succeeds. */
+  /** Contents that a partly failed write may have left on disk. They stay possible until a later write succeeds. */
   #ghosts = new Map<string, Contents>();
   #store: LogStore | null = null;
   #logs: GroupLog[] = [];
@@ -60,7 +60,7 @@ export class RandomHistory {
   #wasFull = false;
   #problem: Error | null = null;
   #readsUnderWay = 0;
-  /** How often each thing happened: a test of the test. */
+  /** Counts each kind of event, to check that the test exercises it. */
   readonly counts: Record<string, number> = {};
 
   constructor(seed: number | string, options: HistoryOptions) {
@@ -156,12 +156,12 @@ export class RandomHistory {
     if (!isEmpty && change.kind !== 'prune') this.#ghosts.clear();
   }
 
-  /** The first refusal of a batch takes all that were submitted after it along, and they are told in order. */
+  /** Handles a refusal. The first one also refuses every later operation, and their callbacks must run in order. */
   #refused(operation: UnderWay): void {
     this.#count('refused');
     if (!this.#refusing.includes(operation)) {
       if (this.#underWay[0] !== operation) this.#fail('refused out of order');
-      // A write that failed halfway can have left all of its batch, and a batch is a beginning of what was refused.
+      // A partly failed write may have left its whole batch on disk, and that batch is some prefix of the refused operations.
       for (const { after } of this.#underWay) this.#ghosts.set(allText(after), after);
       this.#refusing = this.#underWay;
       this.#underWay = [];
@@ -251,7 +251,7 @@ export class RandomHistory {
     this.#count(path === segment ? `failed ${kind}` : 'failed second file');
   }
 
-  /** Ends the process somewhere within what a burst begins. */
+  /** Stops the process at a random disk operation of the next burst. */
   #stopAtOperation(): void {
     const { disk } = this.#world.node;
     const at = disk.operations + 1 + this.#random.below(25);
@@ -292,7 +292,7 @@ export class RandomHistory {
     });
   }
 
-  /** The process ends, and is started again; starts are interrupted now and then. */
+  /** Stops and restarts the process. Some starts are interrupted. */
   #end(stop: () => void): void {
     this.#store = null;
     this.#closing = false;
@@ -304,7 +304,7 @@ export class RandomHistory {
     this.#open();
   }
 
-  /** A doubt is kept twice, and ends when both places say so: it may still be there if its end was under way. */
+  /** The doubt flag is stored twice and is cleared only when both copies are, so it may survive if clearing it was in flight. */
   #stillDoubtful(contents: Contents): Contents {
     return contents.map((content, group) => {
       const isDoubtful =

@@ -13,7 +13,7 @@ describe('a random history', () => {
       }
       for (const [what, count] of Object.entries(history.counts)) counts[what] = (counts[what] ?? 0) + count;
     }
-    // What it is about does happen.
+    // Check that the histories exercised every kind of event.
     for (const what of ['refused', 'close', 'interrupted start', 'reset', 'prune'])
       expect(counts[what], what).toBeGreaterThan(20);
     for (const what of [

@@ -5,7 +5,7 @@ import { SegmentUse } from '../src/group/segment-use.ts';
 import { Replay } from '../src/recovery/replay.ts';
 import { entries, GROUP } from './world.ts';
 
-/** What a start makes of entries that a batch adds to a log with two. */
+/** Replays a batch that adds entries to a log of two entries. */
 function replayed(first: number, truncateFrom = 0): () => number | undefined {
   const replay = new Replay(new SegmentUse());
   const apply = (from: number, to: number, cut: number): void => {

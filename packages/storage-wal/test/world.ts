@@ -30,10 +30,10 @@ export const OTHER_VOTE = `n3@${'1e'.repeat(16)}` as MemberKey;
 
 const framer = new Framer(toClusterId('c3'.repeat(16)), simHasher);
 
-/** Segments small enough that a test sees many of them. */
+/** Segments that are small enough for a test to fill many. */
 export const SMALL: WalOptions = { segmentBytes: 8 * 1024 };
 
-/** Entries `first` to `last` of a term, each with a payload of its own. */
+/** Returns entries `first` to `last` of a term, each with a distinct payload. */
 export function entries(first: number, last: number, term = 1, payloadBytes = 20): Entry[] {
   const drafts = [];
   for (let index = first; index <= last; index++) {
@@ -59,7 +59,7 @@ export function hard(term: number, vote: MemberKey | null = null, commit = 0, do
 
 export { cursor, NO_HARD_STATE };
 
-/** What a call told. */
+/** Records the result of a callback. */
 export class Told<T> {
   error: SmaltiError | null = null;
   value: T | undefined;
@@ -73,7 +73,7 @@ export class Told<T> {
   };
 }
 
-/** A node with a store on it, in a world where time is an event queue. */
+/** A simulated node with a store, on virtual time. */
 export class World {
   readonly sim: Simulation;
   readonly node: SimNode;
@@ -85,7 +85,7 @@ export class World {
     this.options = options;
   }
 
-  /** Runs until the call was told, and gives what it was told. */
+  /** Runs the simulation until the callback is called, and returns its result. */
   wait<T>(submit: (done: StoreCallback<T>) => void): T {
     const told = this.waitTold(submit);
     if (told.error !== null) throw told.error;
@@ -121,7 +121,7 @@ export class World {
     this.wait<void>((done) => log.write(write, done));
   }
 
-  /** Everything that the log holds. */
+  /** Reads entries from the log, by default all of them. */
   read(
     log: GroupLog,
     first: number = log.base.index + 1,
@@ -140,7 +140,7 @@ export class World {
   }
 }
 
-/** `index:term` of entries, and a check that their frames are what was written. */
+/** Returns `index:term` for each entry, and verifies its frame. */
 export function show(list: readonly Entry[]): string[] {
   return list.map((entry) => {
     if (!framer.verify(entry)) throw new Error(`the frame of ${entry.index} is damaged`);

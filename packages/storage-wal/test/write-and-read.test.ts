@@ -189,7 +189,7 @@ describe('a log', () => {
     write();
     world.sim.runUntilSync(() => last === 200, 600_000);
     world.write(log, {});
-    // What the quiet group needs was written again meanwhile.
+    // The quiet group's entries have been copied forward by now.
     expect(world.node.disk.paths()).not.toContain('wal-0000000001.log');
     expect(most).toBe(1);
     expect(show(world.read(world.openLog(world.reopen(), OTHER_GROUP))).length).toBe(8);

@@ -1,10 +1,10 @@
 import type { Clock, Disk, Hasher, Logger, Meter, Scheduler } from '@smalti/core';
 import type { CheckedOptions } from '../options.ts';
 
-/** What work that is done a little at a time takes of one turn of the event loop, in milliseconds. */
+/** The time slice of incremental work in one turn of the event loop, in milliseconds. */
 export const TURN_MS = 2;
 
-/** What every part of the store needs. */
+/** The dependencies shared by all components of the store. */
 export interface Environment {
   readonly disk: Disk;
   readonly clock: Clock;

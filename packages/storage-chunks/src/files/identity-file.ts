@@ -23,15 +23,15 @@ import {
 import { indexOfManifest } from '../format/manifest-file.ts';
 import { packNumber } from './pack.ts';
 
-/** Whose checkpoints they are: those of one group on one node. */
+/** The owner of a checkpoint directory: one group on one node. */
 export interface ChunksOwner {
   readonly node: PeerId;
-  /** Of the node's log: a node that lost its log has nothing to build on here. */
+  /** The incarnation of the node's log. A node that has lost its log must not reuse these checkpoints. */
   readonly incarnation: Incarnation;
   readonly group: GroupId;
 }
 
-/** The version of everything in the directory. */
+/** The format version, which covers every file in the directory. */
 const VERSION = 'smalti chunks 1';
 const FORM = /^node (\S{1,64})\nincarnation ([0-9a-f]{32})\ngroup ([0-9a-f]{64})$/;
 
@@ -43,7 +43,7 @@ export function encodeIdentity(owner: ChunksOwner, hasher: Hasher): Uint8Array {
   return encodeText([VERSION, ...linesOf(owner)], hasher);
 }
 
-/** How the directory at that location is known to be this owner's. */
+/** Returns the checks that recognize the directory at `location` as belonging to `owner`. */
 export function directoryOf(
   owner: ChunksOwner,
   location: string,
@@ -64,7 +64,7 @@ export function directoryOf(
 }
 
 /**
- * Whose checkpoints are in a directory; null if there are none. One small file is read.
+ * Returns the owner of the checkpoints in a directory, or null if it has none. Reads one small file.
  *
  * @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`; DiskError.
  */
@@ -85,7 +85,7 @@ function checkIdentity(lines: readonly string[], owner: ChunksOwner, location: s
   throw new SmaltiError('STORAGE_FOREIGN', message, { details: { location, found: lines, owner } });
 }
 
-/** What the file says behind its version. @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`. */
+/** Returns the lines of the identity file after the version. @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`. */
 function linesIn(bytes: Uint8Array, location: string, hasher: Hasher): readonly string[] {
   const [version, ...lines] = decodeText(bytes, hasher) ?? [];
   if (version === undefined) throw damaged(location, 'damaged');

@@ -1,14 +1,14 @@
 import { ByteWriter } from '@smalti/core';
 
-/** One with more memory than this is not kept, in bytes: a batch has four mebibytes, and a part more. */
+/** The largest writer that is kept for reuse. It fits a batch of 4 MiB plus one more part. */
 const KEPT_BYTES = 5 * 1024 * 1024;
 
-/** All stores of a process share it: there may be thousands, of which few write at a time. */
+/** All stores in a process share one spare writer: there may be thousands of stores, but few write at the same time. */
 let kept: ByteWriter | null = null;
 
 /**
- * A writer for a batch, with the memory of the last one if it is free. New memory for each would be outside the heap, and
- * the garbage collector would run over the whole heap for every 64 MiB or so of it.
+ * Returns a writer for a batch, reusing the last one's buffer if it is free. New buffers would be allocated off-heap, and V8 runs
+ * a full garbage collection for about every 64 MiB of such memory.
  */
 export function takeWriter(): ByteWriter {
   const writer = kept ?? new ByteWriter();
@@ -16,7 +16,7 @@ export function takeWriter(): ByteWriter {
   return writer;
 }
 
-/** Called when nothing of what was written is needed any more; not after an error, which may have left it under way. */
+/** Offers a writer for reuse once its bytes are no longer needed. Do not call it after an error: the write may still be in flight. */
 export function giveWriterBack(writer: ByteWriter): void {
   if (writer.length <= KEPT_BYTES) kept = writer;
 }

@@ -18,21 +18,21 @@ import { giveWriterBack, takeWriter } from './kept-writer.ts';
 import { type Pack, packPath } from './pack.ts';
 import { PartReads } from './part-reads.ts';
 
-/** Blocks are taken so many bytes at a time, for what is shorter. */
+/** For batches smaller than this, disk space is preallocated in steps of this many bytes. */
 const ALLOCATION = 256 * 1024;
 
 /** A part and its name. */
 export type NamedPart = readonly [PartName, Uint8Array];
 
-/** The packs of a store. Writing is for one at a time; reading for all. */
+/** The pack files of a store. Writes must not overlap; reads may be concurrent. */
 export class PackFiles {
   readonly #env: Environment;
   readonly #index: PartIndex;
   readonly #packs = new Set<Pack>();
   readonly #reads: PartReads;
-  /** The one that is written to, or null if a new one has to be begun. */
+  /** The pack being written, or null if a new one must be created. */
   #current: Pack | null = null;
-  /** The name of a pack may not last yet. */
+  /** True if a new pack's directory entry has not been synced yet. */
   #unnamed = false;
   #lastNumber = 0;
   #sequence = 0;
@@ -47,24 +47,27 @@ export class PackFiles {
     return this.#packs;
   }
 
-  /** A pack that recovery has read. The one with the highest number is written to, if there is room in it. */
+  /** Adds a pack found by recovery. Writing continues in the pack with the highest number, if it has space. */
   adopt(pack: Pack): void {
     this.#packs.add(pack);
     this.#lastNumber = Math.max(this.#lastNumber, pack.number);
     if (pack.number === this.#lastNumber) this.#current = pack;
   }
 
-  /** The highest number of a batch that was found. */
+  /** Continues batch numbering after `sequence`, the highest number that recovery found. */
   goOnAfter(sequence: number): void {
     this.#sequence = Math.max(this.#sequence, sequence);
   }
 
-  /** A part that is on the disk, or null: one that is damaged is forgotten. `done` is called later, once. */
+  /**
+   * Reads a part. `done` is called once, asynchronously, with null if the part is missing or damaged. A damaged part is removed
+   * from the index.
+   */
   get(name: PartName, done: (bytes: Uint8Array | null) => void): void {
     this.#reads.get(name, done);
   }
 
-  /** As {@link get}, of several at once. */
+  /** Reads several parts, each as {@link get} does. */
   read(names: readonly PartName[]): Steps<(Uint8Array | null)[]> {
     return call((done) => {
       const answers: (Uint8Array | null)[] = names.map(() => null);
@@ -81,10 +84,10 @@ export class PackFiles {
   }
 
   /**
-   * Writes parts, in as many batches as it takes; each is in the index as soon as it is on the disk. They are at other
-   * places afterwards, if they were there.
+   * Writes parts in as many batches as needed, and indexes each part as soon as it is durable. A part that was already stored
+   * moves to the new location.
    *
-   * @throws DiskError `full`: some may be there, and it can be tried again; else final.
+   * @throws DiskError `full` if space ran out: some parts may be stored, and the call can be retried. Any other error is fatal.
    */
   *write(parts: readonly NamedPart[]): Steps<void> {
     const { batchBytes } = this.#env.options;
@@ -100,12 +103,12 @@ export class PackFiles {
     }
   }
 
-  /** Nothing more is written to a pack. */
+  /** Stops writing to a pack. */
   seal(pack: Pack): void {
     if (this.#current === pack) this.#current = null;
   }
 
-  /** Removes a pack, of which nothing is in the index any more. That its name goes need not be durable. */
+  /** Removes a pack that has no parts left in the index. The removal need not be durable. */
   *remove(pack: Pack): Steps<void> {
     invariant(pack.parts === 0, `${pack.file.path} is removed, and parts are in it`);
     this.seal(pack);
@@ -122,12 +125,12 @@ export class PackFiles {
   *#writeBatch(parts: readonly NamedPart[]): Steps<void> {
     const { hasher, meter } = this.#env;
     const pack = yield* this.#packToWrite();
-    // No two have the same number, though one was refused: it may be there.
+    // Never reuse a number, even that of a failed batch: it may be on disk.
     this.#sequence += 1;
     const head = { sequence: this.#sequence, pack: pack.number };
     const writer = takeWriter();
     const { bytes, placed } = encodeBatch(parts, head, hasher, writer);
-    // What is long takes its blocks by itself: to fill them with zeros before would be to write it twice.
+    // Large batches skip preallocation, because zero-filling would write their bytes twice.
     if (bytes.length < ALLOCATION) yield* this.#allocate(pack, pack.end + bytes.length);
     yield* this.#orCut(pack, writeAndSync(pack.file, pack.end, bytes));
     pack.allocated = Math.max(pack.allocated, pack.end + bytes.length);
@@ -139,7 +142,7 @@ export class PackFiles {
 
   *#packToWrite(): Steps<Pack> {
     const pack = this.#hasRoom(this.#current) ? this.#current : yield* this.#newPack();
-    // Before anything in it is promised.
+    // The pack's directory entry must be durable before any write to it is acknowledged.
     if (this.#unnamed) yield* syncDirectory(this.#env.disk);
     this.#unnamed = false;
     return pack;
@@ -160,7 +163,7 @@ export class PackFiles {
     return pack;
   }
 
-  /** So that a full disk shows before a write, when nothing has happened yet. */
+  /** Preallocates space, so that a full disk is detected before anything is written. */
   *#allocate(pack: Pack, bytes: number): Steps<void> {
     if (bytes <= pack.allocated) return;
     const wanted = Math.ceil(bytes / ALLOCATION) * ALLOCATION;
@@ -168,7 +171,7 @@ export class PackFiles {
     pack.allocated = wanted;
   }
 
-  /** What finds no room can be tried again, once what may be there of it is cut off. */
+  /** Runs `work`. If the disk is full, truncates any partial write so that the work can be retried. */
   *#orCut(pack: Pack, work: Steps<void>): Steps<void> {
     try {
       yield* work;
@@ -179,7 +182,7 @@ export class PackFiles {
         pack.allocated = pack.end;
       } catch (uncut) {
         if (!isFull(uncut)) throw uncut;
-        // Nothing is written over it.
+        // The partial write must not be overwritten, so continue in a new pack.
         this.seal(pack);
       }
       throw error;

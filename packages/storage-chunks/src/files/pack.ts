@@ -1,27 +1,27 @@
 import type { DiskFile } from '@smalti/core';
 
-/** A file of parts that is open. */
+/** An open file of parts. */
 export interface Pack {
   readonly number: number;
   readonly file: DiskFile;
-  /** Where the next batch goes. */
+  /** The offset of the next batch. */
   end: number;
-  /** Up to where the file has real blocks. */
+  /** The length up to which the file has disk blocks allocated. */
   allocated: number;
-  /** Parts that are in the index with a place in it. */
+  /** The number of indexed parts in this pack. */
   parts: number;
-  /** Reads under way: the file is closed after them. */
+  /** The number of reads in flight. The file stays open until they finish. */
   reading: number;
   /** True once it was removed from the store. */
   removed: boolean;
 }
 
-/** The name of a pack. */
+/** Returns the file name of a pack. */
 export function packPath(number: number): string {
   return `pack-${String(number).padStart(10, '0')}`;
 }
 
-/** The number in the name of a pack, or null if it is none. */
+/** Returns the number in a pack's file name, or null for any other name. */
 export function packNumber(name: string): number | null {
   const [, digits] = /^pack-(\d{10})$/.exec(name) ?? [];
   return digits === undefined ? null : Number(digits);

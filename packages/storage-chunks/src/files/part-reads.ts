@@ -4,12 +4,12 @@ import type { PartIndex } from '../part-index.ts';
 import { type Environment, TURN_MS } from './environment.ts';
 import type { Pack } from './pack.ts';
 
-/** Parts that are no farther apart are read together: so many bytes cost less than another read. */
+/** Parts at most this many bytes apart are read together, because reading the gap costs less than another read. */
 const MAX_GAP = 16 * 1024;
-/** Bytes that are read together, but for a single longer part. */
+/** The maximum bytes in one read, unless a single part is larger. */
 const MAX_RUN = 512 * 1024;
 
-/** A part that somebody waits for. */
+/** A pending request for a part. */
 interface Wanted {
   readonly name: PartName;
   readonly pack: Pack;
@@ -18,7 +18,7 @@ interface Wanted {
   readonly done: (bytes: Uint8Array | null) => void;
 }
 
-/** What was read, and from where in the pack. */
+/** The bytes that were read, and their offset in the pack. */
 interface Found {
   readonly bytes: Uint8Array;
   readonly at: number;
@@ -26,8 +26,8 @@ interface Found {
 }
 
 /**
- * Reads of parts. What is asked for in one turn of the event loop, and stands side by side in a pack, is read at once:
- * parts are small, and whoever wants one mostly wants its neighbours. Each is verified by its name.
+ * Reads parts, and verifies each against its name. Requests made in the same turn of the event loop are coalesced if the parts
+ * are close together in a pack: parts are small, and neighbours are usually requested together.
  */
 export class PartReads {
   readonly #env: Environment;
@@ -41,14 +41,14 @@ export class PartReads {
     this.#index = index;
   }
 
-  /** A part that is on the disk, or null: one that is damaged is forgotten. */
+  /** Reads a part. `done` receives null if the part is missing or damaged. A damaged part is removed from the index. */
   get(name: PartName, done: (bytes: Uint8Array | null) => void): void {
     const place = this.#index.get(name);
     if (place === null) {
       this.#missing.push(() => done(null));
     } else {
       const { pack, at, length } = place;
-      // From now on: the file stays open until it was read.
+      // Keep the file open until this read has finished.
       pack.reading += 1;
       this.#wanted.push({ name, pack, at, length, done });
     }
@@ -73,22 +73,22 @@ export class PartReads {
     const used = run.reduce((sum, part) => sum + part.length, 0);
     pack.file.readAt(at, length, (error, bytes) => {
       if (error !== null && run.length > 1) {
-        // A place that cannot be read must not cost those beside it.
+        // Retry each part separately, so that one unreadable sector does not lose the neighbouring parts.
         for (const one of run) this.#read([one]);
         return;
       }
       pack.reading -= run.length;
       if (pack.removed && pack.reading === 0) pack.file.close(() => {});
-      // Views, unless most of what they would keep in memory is of no use.
+      // Return views of the buffer, or copies if views would keep a mostly unused buffer alive.
       const kept = (part: Uint8Array): Uint8Array => (2 * used < length ? part.slice() : part);
       runSteps(this.#tell(run, error === null ? { bytes, at, kept } : null, error), (thrown) => {
-        // What whoever waits for a part throws is a bug of theirs, and not hidden.
+        // An exception from a caller's callback is a bug, and must not be swallowed.
         if (thrown !== null) throw thrown;
       });
     });
   }
 
-  /** Verifies what was read and hands it out: hundreds of parts, of which a little is done in each turn. */
+  /** Verifies and delivers the parts of one read. There can be hundreds, so the work is spread over several turns. */
   *#tell(run: readonly Wanted[], found: Found | null, error: Error | null): Steps<void> {
     const { clock, scheduler } = this.#env;
     const stint = new Stint(clock, scheduler, { ms: TURN_MS, most: MAX_RUN });
@@ -107,7 +107,7 @@ export class PartReads {
 
   #damaged({ name, pack, at, done }: Wanted, error: Error | null): void {
     const { logger, meter, disk } = this.#env;
-    // It may have been copied while it was read; then that place is still to be believed.
+    // The part may have been copied during the read. In that case its new location stays valid.
     this.#index.lose(name, pack, at);
     meter.count('chunks.damaged_parts');
     const where = { file: `${disk.location}/${pack.file.path}`, offset: at, part: name };
@@ -116,7 +116,7 @@ export class PartReads {
   }
 }
 
-/** What is read together, in the order in which it is on the disk. */
+/** Groups requests into runs that can be read together, in disk order. */
 function runsOf(wanted: readonly Wanted[]): readonly (readonly Wanted[])[] {
   const inOrder = [...wanted].sort((a, b) => a.pack.number - b.pack.number || a.at - b.at);
   const runs: Wanted[][] = [];

@@ -11,7 +11,7 @@ import {
   write,
 } from '@smalti/core/steps';
 
-/** Removes a file, unless it is gone already: an earlier try may have had no room for what came after it. */
+/** Removes a file if it exists. An earlier attempt may have removed it and then run out of space at a later step. */
 export function* removeFile(disk: Disk, path: string): Steps<void> {
   try {
     yield* unlink(disk, path);
@@ -21,10 +21,10 @@ export function* removeFile(disk: Disk, path: string): Steps<void> {
 }
 
 /**
- * Puts a small file in the place of another, or of none, so that a crash leaves one of them, whole. Its content is durable
- * when this ends, and which of them is there when the folder was synced. `unfinished` is the name that it has until then.
+ * Creates or replaces a small file atomically, by way of the temporary name `unfinished`. The contents are durable on return, but
+ * the rename is durable only after the caller syncs the directory.
  *
- * @throws DiskError `full`: nothing has changed, and it can be tried again; else final.
+ * @throws DiskError `full` if space ran out: nothing has changed, and the call can be retried. Any other error is fatal.
  */
 export function* putFile(disk: Disk, path: string, unfinished: string, bytes: Uint8Array): Steps<void> {
   const names = yield* list(disk);
@@ -39,7 +39,7 @@ export function* putFile(disk: Disk, path: string, unfinished: string, bytes: Ui
   yield* rename(disk, unfinished, path);
 }
 
-/** As {@link putFile}, and durable, name and content, when this ends. Used while nobody relies on what was there. */
+/** Calls {@link putFile} and syncs the directory. Use it only while nothing relies on the previous file. */
 export function* replaceFile(disk: Disk, path: string, unfinished: string, bytes: Uint8Array): Steps<void> {
   yield* putFile(disk, path, unfinished, bytes);
   yield* syncDirectory(disk);

@@ -1,42 +1,42 @@
 import { ByteReader, ByteWriter, fromHex, type Hasher, type PartName, toHex } from '@smalti/core';
 
-// A pack is a row of batches, each beginning at a multiple of 512 bytes: a head of 32 bytes, then the parts. What is
-// written at once is synced at once, and the batch after it is written when that is done.
+// A pack is a sequence of batches. Each starts at a multiple of 512 bytes, and has a 32-byte header followed by parts. Each batch
+// is written and synced before the next one is written.
 
-/** Where batches can begin. */
+/** The alignment of batches. */
 export const SECTOR_BYTES = 512;
 export const HEAD_BYTES = 32;
-/** Bytes of a part in a batch besides its own: name and length. */
+/** The overhead of a part in a batch: its name and length. */
 const PART_HEAD = 36;
 const MAGIC = 0x6b_63_61_70;
 
-/** The head of a batch. */
+/** The header of a batch. */
 export interface BatchHead {
-  /** Counts the batches of a store, from 1. */
+  /** The batch's number within the store, starting at 1. */
   readonly sequence: number;
-  /** Bytes that follow the head. */
+  /** The number of bytes after the header. */
   readonly bodyBytes: number;
   readonly bodyCrc: number;
 }
 
-/** A part that is to be written, and where it is to be within its batch. */
+/** A part and its offset within its batch. */
 export interface PlacedPart {
   readonly name: PartName;
   readonly bytes: Uint8Array;
   readonly at: number;
 }
 
-/** Bytes of a part in a batch. */
+/** Returns the space that a part of `length` bytes takes in a batch. */
 export function bytesInBatch(length: number): number {
   return PART_HEAD + length;
 }
 
-/** Bytes up to where the next batch can begin. */
+/** Rounds `bytes` up to the next batch boundary. */
 export function roundUp(bytes: number): number {
   return Math.ceil(bytes / SECTOR_BYTES) * SECTOR_BYTES;
 }
 
-/** A batch of parts, in the memory of that writer, and where each is in it. */
+/** Encodes a batch into the buffer of `writer`. Returns the bytes and the offset of each part. */
 export function encodeBatch(
   parts: readonly (readonly [PartName, Uint8Array])[],
   { sequence, pack }: { readonly sequence: number; readonly pack: number },
@@ -52,14 +52,14 @@ export function encodeBatch(
     return { name, bytes, at };
   });
   const bytes = writer.finish();
-  // The head says what follows it, which is long: it is put where room was left, and not the other way round.
+  // The header includes the body's CRC. Write it into the reserved space afterwards, so that the large body is not copied.
   const head = new ByteWriter(HEAD_BYTES).u32(MAGIC).u32(pack).u64(sequence).u32(bodyBytes);
   head.u32(hasher.crc32(bytes.subarray(HEAD_BYTES))).u32(0);
   bytes.set(head.u32(hasher.crc32(head.finish())).finish());
   return { bytes, placed };
 }
 
-/** The head at a place, or null if there is none of that pack. */
+/** Decodes a batch header. Returns null if it is invalid or belongs to another pack. */
 export function decodeHead(bytes: Uint8Array, pack: number, hasher: Hasher): BatchHead | null {
   if (bytes.length < HEAD_BYTES) return null;
   const reader = new ByteReader(bytes.subarray(0, HEAD_BYTES));
@@ -70,7 +70,7 @@ export function decodeHead(bytes: Uint8Array, pack: number, hasher: Hasher): Bat
   return { sequence: reader.u64(), bodyBytes: reader.u32(), bodyCrc: reader.u32() };
 }
 
-/** The parts of a body, as far as it can be read: what it says of them is not verified. */
+/** Decodes as many parts of a batch body as possible, without verifying them. */
 export function readBody(body: Uint8Array): readonly PlacedPart[] {
   const parts: PlacedPart[] = [];
   const reader = new ByteReader(body);

@@ -1,7 +1,7 @@
 import { cursor, type Hasher, type Index, type Manifest, toPartName } from '@smalti/core';
 import { decodeText, encodeText } from '@smalti/core/steps';
 
-/** The name of a manifest while it is written. */
+/** The temporary name of a manifest while it is being written. */
 export const UNFINISHED_MANIFEST = 'manifest.new';
 
 const DIGITS = 16;
@@ -10,7 +10,7 @@ export function manifestPath(index: Index): string {
   return `manifest-${String(index).padStart(DIGITS, '0')}`;
 }
 
-/** The index of the checkpoint whose manifest has that name, or null if it is no manifest's. */
+/** Returns the log index in a manifest's file name, or null for any other name. */
 export function indexOfManifest(name: string): Index | null {
   const [, digits] = /^manifest-(\d{16})$/.exec(name) ?? [];
   return digits === undefined ? null : (Number(digits) as Index);
@@ -35,7 +35,7 @@ export function encodeManifest(
 const FORM =
   /^smalti manifest 1\nindex (\d{1,16})\nterm (\d{1,16})\nroot ([0-9a-f]{64})\nformat (\d{1,9})\nbytes (\d{1,16})\nagreed (yes|no)$/;
 
-/** Null if the bytes are damaged, or of a version that is not known here. */
+/** Decodes a manifest. Returns null if it is damaged or has an unknown version. */
 export function decodeManifest(bytes: Uint8Array, hasher: Hasher): Manifest | null {
   const text = decodeText(bytes, hasher)?.join('\n');
   const [, index, term, root, format, all, agreed] = FORM.exec(text ?? '') ?? [];

@@ -29,13 +29,13 @@ import { segmentNumber } from '../format/segment-name.ts';
 import type { StorePorts } from './environment.ts';
 import { HARD_STATE_FILE } from './hard-state-file.ts';
 
-/** The version of everything in the directory. */
+/** The format version, which covers every file in the directory. */
 const FORMAT_VERSION = 1;
 
 const FORM = /^smalti wal (\d{1,9})(?:\n([\s\S]*))?$/;
 const BODY = /^node (\S+)\nincarnation ([0-9a-f]{32})$/;
 
-/** How the directory of that node's log is known. */
+/** Returns the checks that recognize a directory as the log directory of `node`. */
 export function directoryOf(
   node: PeerId,
   { disk: { location }, hasher }: Pick<StorePorts, 'disk' | 'hasher'>,
@@ -53,7 +53,7 @@ export function directoryOf(
 }
 
 /**
- * Whose log is in a directory; null if there is none, or none that was finished. One small file is read.
+ * Returns the owner of the log in a directory, or null if there is no log or its creation was not finished. Reads one small file.
  *
  * @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`; DiskError.
  */
@@ -66,14 +66,14 @@ export function* ownerIn({ disk, hasher }: Pick<StorePorts, 'disk' | 'hasher'>):
   throw noIdentity(disk.location, ours);
 }
 
-/** @param found a file of a log. */
+/** @param found the name of a log file that exists although the identity file does not. */
 function noIdentity(location: string, found: string): SmaltiError {
   return corrupt(location, IDENTITY_FILE, 0, `the file is missing, and there is a log (${found})`);
 }
 
 /**
- * Makes the identity of a new directory, under the name that says it is not finished. What an earlier, unfinished
- * attempt left goes first; nothing was ever promised on it.
+ * Writes the identity file of a new directory under its temporary name. First removes the files of an earlier, unfinished
+ * attempt, which is safe because that attempt never acknowledged anything.
  */
 export function* beginDirectory(
   ports: StorePorts,
@@ -92,7 +92,7 @@ export function* beginDirectory(
   return identity;
 }
 
-/** Everything else is there and durable: says so, durably. */
+/** Marks the directory as complete by durably renaming the identity file. All other files must already be durable. */
 export function* finishDirectory(ports: StorePorts): Steps<void> {
   yield* syncDirectory(ports.disk);
   yield* rename(ports.disk, UNFINISHED_IDENTITY_FILE, IDENTITY_FILE);
@@ -121,7 +121,7 @@ function decodeIdentity(bytes: Uint8Array, node: PeerId, location: string, hashe
   return identity;
 }
 
-/** Whose directory it is, whoever asks. @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`. */
+/** Decodes the identity file without checking its owner. @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`. */
 function readIdentity(bytes: Uint8Array, location: string, hasher: Hasher): StoreIdentity {
   const [, version, body = ''] = FORM.exec(decodeText(bytes, hasher)?.join('\n') ?? '') ?? [];
   if (version === undefined) {

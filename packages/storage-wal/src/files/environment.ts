@@ -12,7 +12,7 @@ export interface StorePorts {
   readonly meter: Meter;
 }
 
-/** What every part of an open store needs. */
+/** The dependencies shared by all components of an open store. */
 export interface Environment extends StorePorts {
   readonly options: CheckedOptions;
   readonly identity: StoreIdentity;

@@ -6,16 +6,16 @@ import { segmentName } from '../format/segment-name.ts';
 import type { EntryIndex, FramePlace } from '../group/entry-index.ts';
 import type { Segment, SegmentFiles } from './segment-files.ts';
 
-/** Frames that are further apart than this are read by themselves. */
+/** Frames separated by more than this many bytes are fetched with separate reads. */
 const MAX_GAP = 16 * 1024;
 
-/** Frames that one read brings. */
+/** The frames that one disk read fetches. */
 interface Span {
   readonly segment: Segment;
   readonly frames: FramePlace[];
 }
 
-/** Reads frames from segments, and verifies every sector that it takes something from. */
+/** Reads frames from segments, and verifies every sector that contributes to them. */
 export class FrameReader {
   readonly #segments: SegmentFiles;
   readonly #hasher: Hasher;
@@ -28,7 +28,7 @@ export class FrameReader {
   }
 
   /**
-   * Reads `count` entries. Where they are is taken from the index within this call; it may change afterwards.
+   * Reads `count` entries. Their locations are looked up synchronously, so the index may change once this call has returned.
    *
    * @throws SmaltiError `STORAGE_CORRUPT`; DiskError.
    */

@@ -15,48 +15,48 @@ import { corrupt } from '../errors.ts';
 import { groupBytes, readHardState, writeHardState } from '../format/records.ts';
 import type { Environment } from './environment.ts';
 
-/** The name of the second file. */
+/** The name of the file that holds the second copy of each group's hard state. The first copy is in the log. */
 export const HARD_STATE_FILE = 'hard-state';
-/** The most that a group's id, term, vote and flags take. */
+/** The maximum encoded size of a group's id, term, vote and flags. */
 const GROUP_BYTES = 192;
-/** How many groups a new file has room for. */
+/** The number of groups that a new file can hold. */
 export const NEW_ROOM = 2048;
 const MAGIC = 0x616d_5332;
 const HEAD_BYTES = 12;
 
-/** The place behind which a segment was abandoned, or is about to be. */
+/** The position after which the rest of a segment has been abandoned, or is about to be. */
 export interface Cut {
   readonly segment: number;
   readonly sectors: number;
 }
 
-/** How far the log had come. */
+/** The log's durable position when the hard-state file was written. */
 export interface Reached {
-  /** A batch that was durable in the log when this was written. */
+  /** The sequence number of a batch that was already durable. */
   readonly sequence: number;
-  /** The segment that was written then. It is removed only after a later one is named here. */
+  /** The segment that was current. It is removed only after this field names a later one. */
   readonly segment: number;
 }
 
-/** What the second file keeps. */
+/** The contents of the hard-state file. */
 export interface Promises extends Reached {
   /** Counts the writes of this file. */
   readonly version: number;
   readonly groups: ReadonlyMap<GroupId, HardState>;
-  /** Written before a damaged tail is left behind, so that a crash in between is understood. */
+  /** Recorded before a damaged tail is abandoned, so that recovery can recognize a crash in the middle of that step. */
   readonly cut: Cut | null;
 }
 
 /*
- * The file: two slots, each half of it. A file keeps the length that it was made with. Each slot, little-endian:
+ * The file has two slots of equal size, and its length never changes. Each slot, little-endian:
  *   0  u32  magic
- *   4  u32  bytes that follow the head
- *   8  u32  CRC-32 of the bytes before and of those that follow
+ *   4  u32  number of bytes after the header
+ *   8  u32  CRC-32 of the rest of the slot
  *  12       version, sequence, segment, cut, groups
- * Writes alternate between the slots, so that a write that is torn leaves the one before.
+ * Writes alternate between the slots, so that a torn write leaves the previous one intact.
  */
 
-/** The second place of term, vote and doubt. */
+/** The file with the second copy of each group's term, vote and doubt flag. */
 export class HardStateFile {
   readonly #file: DiskFile;
   readonly #hasher: Hasher;
@@ -70,24 +70,24 @@ export class HardStateFile {
     this.#version = version;
   }
 
-  /** Groups that it has room for. */
+  /** The number of groups that the file can hold. */
   get room(): number {
     return Math.floor(this.#slotBytes / GROUP_BYTES);
   }
 
-  /** Makes a new file durable, but not its name. */
+  /** Initializes a new file and syncs its contents. The caller must sync the directory. */
   static *create(file: DiskFile, env: Pick<Environment, 'hasher'>): Steps<HardStateFile> {
     const slotBytes = NEW_ROOM * GROUP_BYTES;
     yield* allocate(file, 2 * slotBytes);
     yield* sync(file);
     const made = new HardStateFile(file, env.hasher, slotBytes, 0);
-    // Both slots, so that neither is empty.
+    // Write both slots, so that neither is empty.
     yield* made.write({ sequence: 0, segment: 0 }, new Map(), null);
     yield* made.write({ sequence: 0, segment: 0 }, new Map(), null);
     return made;
   }
 
-  /** @throws SmaltiError `STORAGE_CORRUPT` if neither slot is whole; DiskError if the disk does not give back the one that may be. */
+  /** @throws SmaltiError `STORAGE_CORRUPT` if both slots are damaged; DiskError if no slot is valid and one could not be read. */
   static *open(file: DiskFile, env: Environment): Steps<{ file: HardStateFile; promises: Promises }> {
     const slotBytes = Math.floor((yield* size(file)) / 2);
     const slots: Promises[] = [];
@@ -97,7 +97,7 @@ export class HardStateFile {
         const slot = readSlot(yield* readUsed(file, at, slotBytes), env.hasher);
         if (slot !== null) slots.push(slot);
       } catch (error) {
-        // One copy that the disk does not give back is like one that is damaged: there is another, and the log.
+        // Treat an unreadable slot like a damaged one: the other slot and the log remain.
         if (!(error instanceof DiskError) || error.code !== 'io') throw error;
         unreadable = error;
         env.logger.warn('a copy of the terms and votes cannot be read', {
@@ -109,7 +109,7 @@ export class HardStateFile {
     }
     const [newest] = slots.sort((a, b) => b.version - a.version);
     if (newest === undefined) {
-      // A disk may give back tomorrow what it does not today: nobody is to remove the directory for that.
+      // A read error may be temporary. Reporting it as corruption would lead the operator to delete the directory.
       if (unreadable !== null) throw unreadable;
       throw corrupt(env.disk.location, HARD_STATE_FILE, 0, 'neither copy of the terms and votes is whole');
     }
@@ -117,16 +117,16 @@ export class HardStateFile {
   }
 
   /**
-   * Makes durable what was read: a process that was killed may have left it in the page cache only. The next write
-   * goes over the other slot, and a loss of power then must not take both. It is written again, because after a sync
-   * that failed the next one succeeds without what the first was to cover.
+   * Makes the slot that was read durable. A killed process may have left it only in the page cache, and the next write overwrites
+   * the other slot, so a power loss could destroy both. The slot is rewritten because, after a failed fsync, the next fsync
+   * succeeds without writing the lost data.
    */
   *settle(): Steps<void> {
     const at = (this.#version % 2) * this.#slotBytes;
     yield* writeAndSync(this.#file, at, (yield* readUsed(this.#file, at, this.#slotBytes)).slice());
   }
 
-  /** Makes the hard states of all groups durable. Called by one writer, never twice at once. */
+  /** Makes the hard states of all groups durable. Calls must not overlap. */
   *write(reached: Reached, groups: ReadonlyMap<GroupId, HardState>, cut: Cut | null): Steps<void> {
     const version = this.#version + 1;
     const bytes = encodeSlot({ version, ...reached, groups, cut }, this.#hasher);
@@ -140,7 +140,7 @@ export class HardStateFile {
   }
 }
 
-/** What is used of a slot, as far as its head can be believed: most of it is room for more groups. */
+/** Reads only the used bytes of a slot, according to its unverified header. Most of a slot is space for more groups. */
 function* readUsed(file: DiskFile, at: number, slotBytes: number): Steps<Uint8Array> {
   const head = yield* read(file, at, Math.min(HEAD_BYTES, slotBytes));
   if (head.length < HEAD_BYTES) return head;

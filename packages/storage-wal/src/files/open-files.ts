@@ -1,7 +1,7 @@
 import type { Disk, DiskCallback, DiskFile, DiskLock, OpenMode } from '@smalti/core';
 import { abandon, type Steps } from '@smalti/core/steps';
 
-/** A disk that remembers what is opened, so that a start which is refused, and may be tried again, leaves nothing open. */
+/** A disk that tracks the files it opens, so that a failed start, which may be retried, leaks none. */
 export class OpenFiles implements Disk {
   readonly location: string;
   readonly #disk: Disk;
@@ -12,12 +12,12 @@ export class OpenFiles implements Disk {
     this.#disk = disk;
   }
 
-  /** The start succeeded: from now on the store knows its files. */
+  /** Stops tracking after a successful start: the store now owns the files. */
   keep(): void {
     this.#files = null;
   }
 
-  /** Closes all that were opened. Those that are closed already say so, which is no matter. */
+  /** Closes every tracked file, and ignores errors from those that are already closed. */
   *closeAll(): Steps<void> {
     const files = this.#files ?? [];
     this.#files = null;

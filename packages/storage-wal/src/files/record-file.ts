@@ -14,27 +14,27 @@ import {
 import { closed, failed, full } from '../errors.ts';
 import type { StorePorts } from './environment.ts';
 
-/** The name of the file with what the node keeps of itself. */
+/** The name of the file that holds the node record. */
 export const RECORD_FILE = 'node-record';
-/** Its name while it is written. */
+/** The temporary name of that file while it is being written. */
 export const UNFINISHED_RECORD_FILE = 'node-record.new';
 
 const MAGIC = 0x7253_6d61;
 const HEAD_BYTES = 8;
 
 /*
- * The file, little-endian: u32 magic, u32 CRC-32 of what follows, and that. It is written under another name and then
- * renamed: whatever a crash leaves is the old file or the new one.
+ * The file format, little-endian: u32 magic, u32 CRC-32 of the body, then the body. The file is written under a temporary name
+ * and then renamed, so a crash leaves either the old file or the new one.
  */
 
-/** What the node keeps of itself, in a file of its own: the log needs none of it. */
+/** The node's own metadata. It has a separate file because the log does not depend on it. */
 export class RecordFile implements NodeRecord {
   readonly #ports: StorePorts;
   #bytes: Uint8Array;
-  /** There is a file that was not finished. */
+  /** True if an unfinished temporary file exists. */
   #unfinished: boolean;
   #closed = false;
-  /** Whom the end of the write under way is told, besides its caller; null if none is. */
+  /** Extra callbacks to run when the write in flight ends, or null if no write is in flight. */
   #waiting: (() => void)[] | null = null;
 
   private constructor(ports: StorePorts, bytes: Uint8Array, unfinished: boolean) {
@@ -43,7 +43,7 @@ export class RecordFile implements NodeRecord {
     this.#unfinished = unfinished;
   }
 
-  /** Reads the file, if there is one, and changes nothing. */
+  /** Reads the file if it exists. Changes nothing on disk. */
   static *open(ports: StorePorts, names: readonly string[]): Steps<RecordFile> {
     const unfinished = names.includes(UNFINISHED_RECORD_FILE);
     if (!names.includes(RECORD_FILE)) return new RecordFile(ports, new Uint8Array(0), unfinished);
@@ -58,7 +58,7 @@ export class RecordFile implements NodeRecord {
     }
     yield* close(file);
     if (bytes === null) {
-      // Whoever lacks it is taken for an older copy of itself, and gets from the others what it may have forgotten.
+      // A node without its record is treated as rolled back to an older copy, and recovers what it may have lost from its peers.
       const cause = unreadable === null ? {} : { error: unreadable };
       ports.logger.warn('the record of this node is damaged, and counts as empty', {
         file: RECORD_FILE,
@@ -88,7 +88,7 @@ export class RecordFile implements NodeRecord {
     });
   }
 
-  /** Nothing is written any more, once this ends. */
+  /** Refuses further writes, and waits for the write in flight. */
   *close(): Steps<void> {
     this.#closed = true;
     const waiting = this.#waiting;

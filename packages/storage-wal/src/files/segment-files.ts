@@ -15,51 +15,51 @@ import { SECTOR_BYTES } from '../format/sector.ts';
 import { segmentName, segmentSalt } from '../format/segment-name.ts';
 import type { Environment } from './environment.ts';
 
-/** A segment that is open. */
+/** An open segment file. */
 export interface Segment {
   readonly number: number;
   readonly file: DiskFile;
   readonly salt: number;
-  /** Bytes that are allocated. */
+  /** The allocated size. */
   bytes: number;
-  /** Sectors that are written. */
+  /** The number of sectors written. */
   sectors: number;
-  /** Reads under way. The file is closed after the last one. */
+  /** The number of reads in flight. The file stays open until they finish. */
   readers: number;
-  /** It is gone from the directory. */
+  /** True once the segment has been removed from the directory. */
   dropped: boolean;
 }
 
-/** Space is given, and synced, in pieces, so that a sync of the log beside it never waits for a whole segment. */
+/** Segments are allocated and synced in pieces of this size, so that a concurrent log sync never waits for a whole segment. */
 const PIECE_BYTES = 1024 * 1024;
-/** Between two pieces of a segment that nobody waits for. All nodes of a group make theirs at the same moment. */
+/** The pause between two pieces while no write needs the segment. It spreads out I/O that all nodes of a group do at the same time. */
 const PIECE_PAUSE_MS = 100;
 
-/** The segments of a store: makes them ahead of time, hands them out, and removes them. */
+/** Preallocates, hands out and removes the segments of a store. */
 export class SegmentFiles {
   readonly #env: Environment;
   readonly #segments: Segment[];
   #nextNumber: number;
   #ready: Segment | null = null;
   #preparing = false;
-  /** Somebody waits for the segment that is being made. */
+  /** True if a caller is waiting for the segment that is being prepared. */
   #isAwaited = false;
-  /** Ends the pause between two pieces, while there is one. */
+  /** Ends the current pause between two pieces. Null if there is no pause. */
   #endPause: (() => void) | null = null;
-  /** Segments that nothing needs any more. The first is being removed. */
+  /** Segments queued for removal. The first one is being removed. */
   readonly #unneeded: Segment[] = [];
   #problem: DiskError | null = null;
   #stopped = false;
   #waiters: (() => void)[] = [];
 
-  /** `segments` in their order; numbers from `nextNumber` on were never used. */
+  /** `segments` must be in log order. Numbers from `nextNumber` upwards must never have been used. */
   constructor(env: Environment, segments: readonly Segment[], nextNumber: number) {
     this.#env = env;
     this.#segments = [...segments];
     this.#nextNumber = nextNumber;
   }
 
-  /** The segment that is written now. */
+  /** The segment that new batches are written to. */
   get current(): Segment {
     const current = this.#segments.at(-1);
     invariant(current !== undefined, 'there is a segment to write');
@@ -70,7 +70,7 @@ export class SegmentFiles {
     return this.#segments[0] ?? this.current;
   }
 
-  /** Bytes of all segments, without the one that is prepared. */
+  /** The total size of all segments, excluding the preallocated next one. */
   get bytes(): number {
     return this.#segments.reduce((sum, { bytes }) => sum + bytes, 0);
   }
@@ -79,7 +79,7 @@ export class SegmentFiles {
     return this.#segments.length;
   }
 
-  /** True while files are being made or removed. */
+  /** True while segments are being created, removed or read. */
   get busy(): boolean {
     return this.#preparing || this.#unneeded.length > 0 || this.#segments.some(({ readers }) => readers > 0);
   }
@@ -90,7 +90,7 @@ export class SegmentFiles {
     return found;
   }
 
-  /** Begins to make the next segment, if that is not done already. Never throws: `take` tells what went wrong. */
+  /** Starts to preallocate the next segment, unless that has already happened. Never throws: `take` reports any failure. */
   prepare(): void {
     if (this.#ready !== null || this.#preparing || this.#stopped) return;
     this.#preparing = true;
@@ -106,7 +106,7 @@ export class SegmentFiles {
     });
   }
 
-  /** Pauses only if more than twice as much is made as is written of the current segment: the next one is ready in time. */
+  /** Pauses only if the allocated bytes exceed twice those written to the current segment, so the next segment is ready in time. */
   *#pause(made: number): Steps<void> {
     if (this.#isAwaited || made <= 2 * this.current.sectors * SECTOR_BYTES) return;
     yield (resume) => {
@@ -119,20 +119,20 @@ export class SegmentFiles {
     };
   }
 
-  /** The segment that is being made is waited for: it has no more pauses. */
+  /** Stops pausing, because a caller is waiting for the segment that is being prepared. */
   #hurry(): void {
     this.#isAwaited = true;
     this.#endPause?.();
   }
 
-  /** A segment of at least that many bytes, not begun. @throws DiskError if there is no room for it. */
+  /** Takes an empty segment of at least `bytes` bytes. @throws DiskError if there is no space for it. */
   *take(bytes: number): Steps<Segment> {
     const segment = yield* this.ensureAhead(bytes);
     this.#ready = null;
     return segment;
   }
 
-  /** Waits until a segment of at least that many bytes is ready. @throws DiskError if there is no room for it. */
+  /** Waits until a segment of at least `bytes` bytes is ready. @throws DiskError if there is no space for it. */
   *ensureAhead(bytes: number): Steps<Segment> {
     for (;;) {
       this.prepare();
@@ -148,7 +148,7 @@ export class SegmentFiles {
     }
   }
 
-  /** Nobody else gets the segment meanwhile: whoever took it might give it up, and close it. */
+  /** Grows the prepared segment. Other callers must wait meanwhile, because one that took the segment might discard and close it. */
   *#extend(segment: Segment, bytes: number): Steps<void> {
     const whole = Math.ceil(bytes / SECTOR_BYTES) * SECTOR_BYTES;
     this.#preparing = true;
@@ -162,7 +162,7 @@ export class SegmentFiles {
     }
   }
 
-  /** After a sync that failed no later one covers its length: another segment has to take its place. */
+  /** Syncs the segment, or discards it on failure: after a failed fsync, no later fsync makes its new length durable. */
   *#syncOrDrop(segment: Segment): Steps<void> {
     try {
       yield* sync(segment.file);
@@ -174,8 +174,10 @@ export class SegmentFiles {
   }
 
   /**
-   * Writes that many bytes where the next segment will be, and leaves it as it was. Where nothing is written in place, that
-   * it was allocated says nothing. @throws DiskError if there is no room for it.
+   * Tests for free space by writing `bytes` zeros to the next segment, which leaves its contents unchanged. On a copy-on-write
+   * file system, preallocation does not guarantee that a write succeeds.
+   *
+   * @throws DiskError if there is no space.
    */
   *rehearse(bytes: number): Steps<void> {
     const segment = yield* this.ensureAhead(bytes);
@@ -188,20 +190,20 @@ export class SegmentFiles {
     }
   }
 
-  /** The segment's head is durable: it is the current one now. */
+  /** Makes a segment the current one. Its header must already be durable. */
   begin(segment: Segment): void {
     this.#segments.push(segment);
     this.prepare();
   }
 
-  /** Removes a segment that was taken and could not be begun. */
+  /** Removes a segment that was taken but whose header could not be written. */
   *discard(segment: Segment): Steps<void> {
     yield* close(segment.file);
     yield* unlink(this.#env.disk, segmentName(segment.number));
     yield* syncDirectory(this.#env.disk);
   }
 
-  /** Removes the oldest segment, which nothing needs any more. It happens in the background. */
+  /** Removes the oldest segment in the background. No log may still have entries in it. */
   dropOldest(): void {
     const segment = this.#segments.shift();
     invariant(segment !== undefined && this.#segments.length > 0, 'the current segment stays');
@@ -220,7 +222,7 @@ export class SegmentFiles {
     this.#wake();
   }
 
-  /** Makes no more segments, waits until nothing is under way, and closes all files. */
+  /** Stops preparing segments, waits for all I/O in flight, and closes all files. */
   *close(): Steps<void> {
     this.#stopped = true;
     this.#hurry();
@@ -234,14 +236,14 @@ export class SegmentFiles {
     }
   }
 
-  /** One after the other: while the system takes space back, a thread waits, and a write of the log needs one, too. */
+  /** Removes segments one at a time: each unlink blocks an I/O thread while space is reclaimed, and log writes need a thread too. */
   *#removeUnneeded(): Steps<void> {
     for (let segment = this.#unneeded[0]; segment !== undefined; segment = this.#unneeded[0]) {
       try {
         yield* unlink(this.#env.disk, segmentName(segment.number));
         if (this.#unneeded.length === 1) yield* syncDirectory(this.#env.disk);
       } catch (error) {
-        // It is only space: the next start removes what is left.
+        // This only wastes space: the next start removes the leftover file.
         this.#env.logger.warn('an old segment could not be removed', { error });
       }
       segment.dropped = true;
@@ -266,10 +268,10 @@ export class SegmentFiles {
 }
 
 /**
- * Makes a segment: allocated, filled with zeros, durable with its name.
+ * Creates a zero-filled segment, and makes both the file and its directory entry durable.
  *
- * @param pause what is done between two pieces, when so many bytes are made.
- * @throws DiskError, and leaves nothing then.
+ * @param pause runs between two pieces, with the number of bytes allocated so far.
+ * @throws DiskError after removing the partial file.
  */
 export function* createSegment(
   env: Environment,
@@ -294,7 +296,7 @@ export function* createSegment(
   return openedSegment(env, number, file, bytes);
 }
 
-/** A segment whose file is open. */
+/** Creates the `Segment` for an open file. */
 export function openedSegment(
   env: Pick<Environment, 'hasher'> & { readonly identity: StoreIdentity },
   number: number,

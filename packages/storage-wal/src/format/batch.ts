@@ -5,18 +5,18 @@ import { SECTOR_PAYLOAD, type SectorReader, SectorWriter, sectorsFor } from './s
  * The payload of a batch, little-endian:
  *    0  u32  magic
  *    4  u32  number of sectors
- *    8  u64  sequence number: one more than that of the batch before
- *   16  u32  digest of the batch before; 0 for the first one
+ *    8  u64  sequence number: one more than the previous batch's
+ *   16  u32  digest of the previous batch; 0 for the first one
  *   20  u32  bytes of the table
  *   24  u32  bytes of the frames
  *   28       the table (see records.ts), then the frames, then zeros up to the end of the sector
  */
 
-/** Bytes of a batch before its table. */
+/** The size of the batch header, which precedes the table. */
 export const BATCH_HEAD_BYTES = 28;
 const MAGIC = 0x616d_5331;
 
-/** Where a chain of batches stands: the number of the last one, and its digest. */
+/** The end of a chain of batches: the sequence number and digest of the last batch. */
 export interface ChainEnd {
   readonly sequence: number;
   readonly digest: number;
@@ -25,18 +25,18 @@ export interface ChainEnd {
 /** The chain before the first batch. */
 export const NO_CHAIN: ChainEnd = Object.freeze({ sequence: 0, digest: 0 });
 
-/** A batch as bytes for the disk. */
+/** A batch encoded for writing to disk. */
 export interface EncodedBatch {
   readonly bytes: Uint8Array;
   readonly end: ChainEnd;
 }
 
-/** Bytes on disk of a batch. */
+/** Returns the number of sectors that a batch occupies. */
 export function batchSectors(tableBytes: number, frameBytes: number): number {
   return sectorsFor(BATCH_HEAD_BYTES + tableBytes + frameBytes);
 }
 
-/** Makes the batch that follows `before`. `frames` are `frameBytes` bytes in all. */
+/** Encodes the batch that follows `before`. `frameBytes` is the total length of `frames`. */
 export function encodeBatch(
   before: ChainEnd,
   table: Uint8Array,
@@ -61,7 +61,7 @@ export function encodeBatch(
   return { bytes: writer.bytes, end: { sequence, digest: writer.seal(hasher, sequence, salt) } };
 }
 
-/** What the first sector of a batch says. */
+/** The batch header, which is in the first sector of a batch. */
 export interface BatchHead {
   readonly sectors: number;
   readonly sequence: number;
@@ -70,7 +70,7 @@ export interface BatchHead {
   readonly frameBytes: number;
 }
 
-/** The head of the batch that begins at that sector, or null if there is none that can be trusted. */
+/** Returns the header of the batch that starts at sector `first`, or null if there is no valid header. */
 export function readBatchHead(sectors: SectorReader, first: number): BatchHead | null {
   if (first >= sectors.count || sectors.numberOf(first) !== 0 || !sectors.isGood(first)) return null;
   const head = sectors.take(first * SECTOR_PAYLOAD, BATCH_HEAD_BYTES);
@@ -85,17 +85,17 @@ export function readBatchHead(sectors: SectorReader, first: number): BatchHead |
   return { sectors: count, sequence, before: view.getUint32(16, true), tableBytes, frameBytes };
 }
 
-/** A batch that was read whole and verified. */
+/** A batch that has been completely read and verified. */
 export interface Batch {
   readonly head: BatchHead;
   readonly end: ChainEnd;
   readonly table: Uint8Array;
   readonly frames: Uint8Array;
-  /** The place of the first frame. */
+  /** The payload offset of the first frame (see sector.ts). */
   readonly framesAt: number;
 }
 
-/** True if the sector is written and unchanged, and is number `number` of the batch `sequence`. */
+/** Returns true if the sector is intact and is sector `number` of the batch `sequence`. */
 export function isSectorOf(sectors: SectorReader, sector: number, sequence: number, number: number): boolean {
   return (
     sector < sectors.count &&
@@ -105,7 +105,7 @@ export function isSectorOf(sectors: SectorReader, sector: number, sequence: numb
   );
 }
 
-/** Reads the batch that begins at that sector, or gives null if anything of it is not what was written. */
+/** Reads the batch that starts at sector `first`. Returns null if any of its sectors is missing or damaged. */
 export function readBatch(sectors: SectorReader, first: number, hasher: Hasher): Batch | null {
   const head = readBatchHead(sectors, first);
   if (head === null || first + head.sectors > sectors.count) return null;
@@ -126,7 +126,7 @@ export function readBatch(sectors: SectorReader, first: number, hasher: Hasher):
   };
 }
 
-/** The table of a batch of which only the sectors that hold it are known to be good; null if they are not. */
+/** Reads only the table of a possibly damaged batch. Returns null if a sector that holds the table is damaged. */
 export function readTable(sectors: SectorReader, first: number, head: BatchHead): Uint8Array | null {
   const covered = sectorsFor(BATCH_HEAD_BYTES + head.tableBytes);
   for (let i = 0; i < covered; i++) if (!isSectorOf(sectors, first + i, head.sequence, i)) return null;

@@ -17,21 +17,21 @@ import {
   toHex,
 } from '@smalti/core';
 
-/** The beginning of a segment: whose it is, and what it continues. */
+/** The first record of a segment. It names the segment's owner and predecessor. */
 export interface SegmentRecord {
   readonly kind: 'segment';
   readonly node: PeerId;
   readonly incarnation: Incarnation;
   readonly number: number;
-  /** Its size: it was durable before anything was written. A file that is shorter has lost something. */
+  /** The segment's size, which was durable before the first write. A shorter file has therefore lost data. */
   readonly bytes: number;
-  /** The segment that it continues; 0 for the first one. */
+  /** The number of the preceding segment, or 0 for the first segment. */
   readonly previous: number;
-  /** How many sectors of that segment count: what lies behind them was abandoned. */
+  /** The number of valid sectors in the preceding segment. Any later sectors were abandoned. */
   readonly previousSectors: number;
 }
 
-/** All of a group but the places of its entries, at the beginning of a segment. */
+/** A group's complete state at the start of a segment, except for the locations of its entries. */
 export interface GroupRecord {
   readonly kind: 'group';
   readonly group: GroupId;
@@ -42,17 +42,17 @@ export interface GroupRecord {
   readonly configurations: readonly Entry[];
 }
 
-/** A group's log was made. */
+/** Records the creation of a group's log. */
 export interface OpenRecord {
   readonly kind: 'open';
   readonly group: GroupId;
 }
 
-/** Entries, or a hard state, or both. The frames follow in the batch, in the order of the records. */
+/** Records entries, a hard state, or both. The frames follow the batch's table, in the order of the records. */
 export interface WriteRecord {
   readonly kind: 'write';
   readonly group: GroupId;
-  /** Entries from there on are removed first; 0 if none. */
+  /** Entries from this index on are removed first. 0 means no truncation. */
   readonly truncateFrom: Index;
   /** Index of the first entry; 0 if there is none. */
   readonly first: Index;
@@ -61,25 +61,25 @@ export interface WriteRecord {
   readonly hardState: HardState | null;
 }
 
-/** Entries up to an index were removed. */
+/** Records that the entries up to an index were removed. */
 export interface PruneRecord {
   readonly kind: 'prune';
   readonly group: GroupId;
   readonly through: Index;
 }
 
-/** The base was set. */
+/** Records that the log's base was moved to a cursor. */
 export interface ResetRecord {
   readonly kind: 'reset';
   readonly group: GroupId;
   readonly cursor: Cursor;
-  /** True if what follows the cursor stays. */
+  /** True if the entries after the cursor are kept. */
   readonly keep: boolean;
   readonly hardState: HardState;
   readonly configuration: Entry | null;
 }
 
-/** Entries that are in the log already were written again, so that an old segment can go. */
+/** Records that existing entries were rewritten, so that an old segment can be removed. */
 export interface CopyRecord {
   readonly kind: 'copy';
   readonly group: GroupId;
@@ -88,7 +88,7 @@ export interface CopyRecord {
   readonly frameBytes: number;
 }
 
-/** What a batch says. */
+/** A record in the table of a batch. */
 export type WalRecord =
   | SegmentRecord
   | GroupRecord
@@ -142,7 +142,7 @@ export function writeRecord(writer: ByteWriter, record: WalRecord): void {
   }
 }
 
-/** Reads a table. @throws DecodeError if it is none. */
+/** Decodes the records of a table. @throws DecodeError if the table is malformed. */
 export function readRecords(table: Uint8Array): WalRecord[] {
   const reader = new ByteReader(table);
   const records: WalRecord[] = [];
@@ -238,14 +238,14 @@ function readCursor(reader: ByteReader): Cursor {
   return { term: reader.varint() as Term, index: reader.varint() as Index };
 }
 
-/** Term, commit, doubt and vote. */
+/** Encodes term, commit index, doubt flag and vote. */
 export function writeHardState(writer: ByteWriter, state: HardState): void {
   writer.varint(state.term).varint(state.commit);
   writer.u8((state.doubt ? 1 : 0) + (state.vote === null ? 0 : 2));
   if (state.vote !== null) writer.text(state.vote);
 }
 
-/** @throws DecodeError if the bytes are none. */
+/** @throws DecodeError if the bytes are not a valid hard state. */
 export function readHardState(reader: ByteReader): HardState {
   const term = reader.varint() as Term;
   const commit = reader.varint() as Index;
@@ -257,7 +257,7 @@ export function readHardState(reader: ByteReader): HardState {
 const known = new Map<GroupId, Uint8Array>();
 const KNOWN_GROUPS = 1024;
 
-/** The 32 bytes of a group id, remembered because every record names its group. */
+/** Returns the 32 bytes of a group id. They are cached because nearly every record includes them. */
 export function groupBytes(group: GroupId): Uint8Array {
   let bytes = known.get(group);
   if (bytes === undefined) {

@@ -5,12 +5,12 @@ import type { Hasher } from '@smalti/core';
  *     0  u32  low 32 bits of the batch's sequence number
  *     4  u32  0x8000_0000 + number of the sector within its batch: never zero
  *     8       500 bytes of payload
- *   508  u32  CRC-32 of all before, begun with the salt of store and segment
- * Payload bytes are counted through the whole segment, sector after sector: such a count is a "place" here. What lies
- * next to each other in a batch lies next to each other in places.
+ *   508  u32  CRC-32 of the preceding bytes, salted with the store and segment
+ * A "place" is a payload offset: it counts only payload bytes, from the start of the segment. Bytes that are adjacent in a
+ * batch therefore have adjacent places, even across a sector boundary.
  */
 
-/** The unit that a disk writes as a whole or not at all. */
+/** The unit that a disk writes atomically. */
 export const SECTOR_BYTES = 512;
 /** Bytes of payload in a sector. */
 export const SECTOR_PAYLOAD = 500;
@@ -19,12 +19,12 @@ const PAYLOAD_AT = 8;
 const CRC_AT = 508;
 const WRITTEN = 0x8000_0000;
 
-/** How many sectors hold that many bytes of payload. */
+/** Returns the number of sectors needed for `payloadBytes`. */
 export function sectorsFor(payloadBytes: number): number {
   return Math.ceil(payloadBytes / SECTOR_PAYLOAD);
 }
 
-/** The offset in the file of a place. */
+/** Converts a place (a payload offset) to a file offset. */
 export function offsetOf(place: number): number {
   return Math.floor(place / SECTOR_PAYLOAD) * SECTOR_BYTES + PAYLOAD_AT + (place % SECTOR_PAYLOAD);
 }
@@ -55,7 +55,7 @@ export class SectorWriter {
     }
   }
 
-  /** Stamps and sums every sector. Returns the digest of the batch: the CRC of its sectors' CRCs. */
+  /** Writes the stamp and CRC of every sector. Returns the digest of the batch: the CRC of its sectors' CRCs. */
   seal(hasher: Hasher, sequence: number, salt: number): number {
     const { bytes } = this;
     const view = new DataView(bytes.buffer);
@@ -72,7 +72,7 @@ export class SectorWriter {
   }
 }
 
-/** The sectors of a piece of a file. The piece begins and ends at a border of sectors. */
+/** Reads sectors from a range of a segment file. The range must start and end on sector boundaries. */
 export class SectorReader {
   readonly count: number;
   readonly #bytes: Uint8Array;
@@ -88,20 +88,20 @@ export class SectorReader {
     this.count = Math.floor(bytes.length / SECTOR_BYTES);
   }
 
-  /** True if nothing of the sector was ever written. */
+  /** Returns true if the sector is all zeros, which means that it was never written. */
   isBlank(sector: number): boolean {
     const at = sector * SECTOR_BYTES;
     for (let i = 0; i < SECTOR_BYTES; i += 4) if (this.#view.getUint32(at + i, true) !== 0) return false;
     return true;
   }
 
-  /** True if it is blank from that sector on. */
+  /** Returns true if this sector and all later ones are blank. */
   isBlankFrom(sector: number): boolean {
     for (let i = sector; i < this.count; i++) if (!this.isBlank(i)) return false;
     return true;
   }
 
-  /** True if what was written there is unchanged. */
+  /** Returns true if the sector was written and its CRC matches. */
   isGood(sector: number): boolean {
     const at = sector * SECTOR_BYTES;
     if (this.#view.getUint32(at + 4, true) < WRITTEN) return false;
@@ -117,13 +117,13 @@ export class SectorReader {
     return this.#view.getUint32(sector * SECTOR_BYTES, true);
   }
 
-  /** Number of the sector within its batch, or -1 if the stamp is none. */
+  /** Returns the sector's number within its batch, or -1 if its stamp is invalid. */
   numberOf(sector: number): number {
     const word = this.#view.getUint32(sector * SECTOR_BYTES + 4, true);
     return word < WRITTEN ? -1 : word - WRITTEN;
   }
 
-  /** Copies `length` bytes that begin at a place, counted from the beginning of this piece, into `into`. */
+  /** Copies `length` payload bytes into `into`, starting at `place`, which is relative to the start of this range. */
   copy(place: number, length: number, into: Uint8Array, at = 0): void {
     let from = place;
     let to = at;

@@ -2,20 +2,20 @@ import { ByteWriter, fromHex, type Hasher, type StoreIdentity } from '@smalti/co
 
 const NAME = /^wal-(\d{10})\.log$/;
 
-/** The file name of a segment. Numbers begin at 1 and are never used twice. */
+/** Returns the file name of a segment. Numbers start at 1 and are never reused. */
 export function segmentName(number: number): string {
   return `wal-${String(number).padStart(10, '0')}.log`;
 }
 
-/** The number of a segment, or null if the name is not one of a segment. */
+/** Returns the number in a segment's file name, or null for any other name. */
 export function segmentNumber(name: string): number | null {
   const digits = NAME.exec(name)?.[1];
   return digits === undefined || Number(digits) === 0 ? null : Number(digits);
 }
 
 /**
- * What the checksums of a segment's sectors begin with: a sector of another store or of another segment, wherever it
- * came from, is never taken for one of this.
+ * Returns the initial CRC value for a segment's sectors. The salt ensures that a stray sector from another store or segment is
+ * not accepted as part of this one.
  */
 export function segmentSalt(identity: StoreIdentity, number: number, hasher: Hasher): number {
   const writer = new ByteWriter();

@@ -1,15 +1,15 @@
 import { type Index, invariant } from '@smalti/core';
 
-/** Where an entry's frame is. */
+/** The location of an entry's frame. */
 export interface FramePlace {
-  /** Number of the segment; 0 while that is not known, which happens during recovery only. */
+  /** The segment number, or 0 while it is unknown, which happens only during recovery. */
   readonly segment: number;
-  /** Where in it the frame begins, in bytes of payload (see sector.ts). */
+  /** The frame's payload offset within the segment (see sector.ts). */
   readonly place: number;
   readonly length: number;
 }
 
-/** Where the frames of a group are: 12 bytes for each entry, in arrays of numbers. */
+/** Maps a group's log indices to frame locations. Uses 12 bytes per entry, in typed arrays. */
 export class EntryIndex {
   /** The index of the first entry. */
   first: Index;
@@ -60,13 +60,13 @@ export class EntryIndex {
     this.#lengths[slot] = length;
   }
 
-  /** Forgets the last entries. */
+  /** Removes the last `count` entries. */
   dropBack(count: number): void {
     invariant(count >= 0 && count <= this.count, `${count} of ${this.count} entries dropped`);
     this.count -= count;
   }
 
-  /** Forgets the first entries. */
+  /** Removes the first `count` entries. */
   dropFront(count: number): void {
     invariant(count >= 0 && count <= this.count, `${count} of ${this.count} entries dropped`);
     this.count -= count;

@@ -18,17 +18,17 @@ export function newLogIndex(): LogIndex<Entry> {
   return new LogIndex<Entry>((entry) => (bringsConfiguration(entry) ? detached(entry) : null));
 }
 
-/** A copy that does not keep the whole batch it came in alive: a slice of a Buffer would. */
+/** Returns the entry with a frame that owns its memory. A slice of a Buffer would keep the whole batch alive. */
 export function detached(entry: Entry): Entry {
   const { index, term, kind, stamp, frame } = entry;
   if (frame.byteLength === frame.buffer.byteLength) return entry;
-  // A spread would write `frame` twice, at which V8 drops all compiled code that reads an entry.
+  // A spread would assign `frame` twice, which makes V8 deoptimize all code that reads an entry.
   return { index, term, kind, stamp, frame: Uint8Array.from(frame) };
 }
 
 /**
- * A group as the disk has it: what the batches that are durable add up to. Recovery and the running store change it
- * by the same methods, one for each kind of record.
+ * A group's durable state: the result of applying all durable batches. Recovery and the running store update it through the same
+ * methods, one for each kind of record.
  */
 export class GroupState {
   readonly group: GroupId;
@@ -43,12 +43,12 @@ export class GroupState {
     this.#use = use;
   }
 
-  /** Bytes of the frames of all entries. */
+  /** The total size of the frames of all entries. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** A write whose first frame is at `place` of `segment`. */
+  /** Applies a write whose first frame is at `place` in `segment`. */
   write(record: WriteRecord, entries: readonly Entry[], segment: number, place: number): void {
     if (record.truncateFrom > 0) this.#truncate(record.truncateFrom);
     invariant(record.count === entries.length, `${record.count} entries recorded, ${entries.length} found`);
@@ -75,7 +75,7 @@ export class GroupState {
     this.index.first = offset(cursor.index, 1);
   }
 
-  /** Entries that are written again have new places, if they are still in the log. */
+  /** Updates the locations of rewritten entries, skipping those that are no longer in the log. */
   copy(record: CopyRecord, lengths: Iterable<number>, segment: number, place: number): void {
     let at = place;
     let index = record.first;
@@ -92,7 +92,7 @@ export class GroupState {
     }
   }
 
-  /** Begins as a segment says; the places of its entries are not known yet. */
+  /** Initializes the state from a segment header. The locations of the entries are not known yet. */
   begin(record: GroupRecord): void {
     const { base, last, hardState } = record;
     this.log.take(record);
@@ -101,7 +101,7 @@ export class GroupState {
     for (let i = base.index; i < last.index; i++) this.index.push(0, 0, 0);
   }
 
-  /** The first entry whose place is not known, or null. */
+  /** Returns the index of the first entry whose location is unknown, or null. */
   firstMissing(): Index | null {
     const { first, count } = this.index;
     for (let i = 0; i < count; i++) {

@@ -4,21 +4,21 @@ import type { GroupState } from './group-state.ts';
 /** A write that was submitted and is not durable yet. */
 interface Pending {
   readonly ticket: number;
-  /** Of its entries, those that no later write has removed. */
+  /** The entries of this write that no later write has truncated. */
   entries: readonly Entry[];
-  /** Durable entries from there on are not in the log any more; null if it removes none. */
+  /** The index from which this write truncates durable entries, or null if it truncates none. */
   readonly cut: Index | null;
 }
 
-/** Which entries a read gives. */
+/** The entries that a read returns. */
 export interface Choice {
-  /** How many come from the disk, beginning with the first. */
+  /** The number of leading entries that must be read from disk. */
   readonly onDisk: number;
-  /** Those after them, in memory. */
+  /** The entries that follow those, which are still in memory. */
   readonly inMemory: readonly Entry[];
 }
 
-/** The entries that were submitted and are not durable, on top of those that are. */
+/** The submitted entries that are not durable yet, as an overlay on the durable ones. */
 export class PendingEntries {
   readonly #state: GroupState;
   #writes: Pending[] = [];
@@ -28,7 +28,7 @@ export class PendingEntries {
     this.#state = state;
   }
 
-  /** Notes a write. Durable and pending entries from `cut` on are gone. Returns the ticket to settle it with. */
+  /** Adds a write, which truncates durable and pending entries from `cut` on. Returns the ticket to pass to `settle`. */
   add(entries: readonly Entry[], cut: Index | null): number {
     if (cut !== null) {
       for (const write of this.#writes) {
@@ -43,7 +43,7 @@ export class PendingEntries {
     return ticket;
   }
 
-  /** The write is durable, and part of the state. Writes are settled in their order. */
+  /** Removes a write that is now part of the durable state. Writes must be settled in submission order. */
   settle(ticket: number): void {
     const first = this.#writes.shift();
     invariant(first?.ticket === ticket, 'writes become durable in their order');
@@ -53,12 +53,12 @@ export class PendingEntries {
     this.#writes = [];
   }
 
-  /** Bytes of all entries from that index on. */
+  /** Returns the total size of the entries from `index` on. */
   bytesFrom(index: Index): number {
     return this.bytesBetween(index, Number.MAX_SAFE_INTEGER as Index);
   }
 
-  /** Bytes of the entries between two indices, inclusive. */
+  /** Returns the total size of the entries from `from` to `until`, inclusive. */
   bytesBetween(from: Index, until: Index): number {
     let bytes = 0;
     const { index } = this.#state;
@@ -71,7 +71,7 @@ export class PendingEntries {
     return bytes;
   }
 
-  /** Chooses as many entries as fit, and at least one if there is one. All from `from` to `until` are in the log. */
+  /** Chooses as many entries as fit in `maxBytes`, but at least one. The range from `from` to `until` must be in the log. */
   choose(from: Index, until: Index, maxBytes: number): Choice {
     const durable = Math.min(this.#lastDurable(), until);
     let bytes = 0;
@@ -95,7 +95,7 @@ export class PendingEntries {
     return { onDisk, inMemory };
   }
 
-  /** The last entry that is durable and still in the log. */
+  /** Returns the index of the last durable entry that no pending write truncates. */
   #lastDurable(): number {
     let last: number = this.#state.log.last.index;
     for (const { cut } of this.#writes) if (cut !== null && cut <= last) last = cut - 1;

@@ -1,8 +1,8 @@
-/** How many entries of each segment are still in some log, and their bytes. */
+/** Counts the live entries in each segment, and their bytes. */
 export class SegmentUse {
   readonly #entries = new Map<number, number>();
   readonly #bytes = new Map<number, number>();
-  /** Bytes of all frames that are in some log. */
+  /** The total size of all live frames. */
   total = 0;
 
   add(segment: number, bytes: number): void {

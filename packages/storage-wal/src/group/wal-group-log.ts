@@ -21,7 +21,7 @@ import type { Journal } from '../writing/journal.ts';
 import { detached, type GroupState, newLogIndex } from './group-state.ts';
 import { PendingEntries } from './pending-entries.ts';
 
-/** What a log needs of its store. */
+/** The dependencies that a log receives from its store. */
 export interface LogParts {
   readonly journal: Journal;
   readonly reader: FrameReader;
@@ -32,8 +32,8 @@ export interface LogParts {
 const NOTHING: readonly Uint8Array[] = [];
 
 /**
- * A group's log as its runtime sees it: what is durable ({@link GroupState}), and on top of it what was submitted.
- * When writes are refused, it is what is durable again.
+ * A group's log as the runtime sees it: the durable state ({@link GroupState}) plus the submitted writes. When writes are
+ * refused, the log reverts to the durable state.
  */
 export class WalGroupLog implements GroupLog {
   readonly group: GroupId;
@@ -230,7 +230,7 @@ function bytesOf(entries: readonly Entry[]): number {
   return bytes;
 }
 
-/** The frames, those that lie next to each other in memory as one. */
+/** Returns the frames of the entries, merging those that are adjacent in memory into one view. */
 function adjacentFrames(entries: readonly Entry[]): readonly Uint8Array[] {
   const runs: Uint8Array[] = [];
   let memory: ArrayBufferLike | null = null;

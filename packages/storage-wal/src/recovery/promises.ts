@@ -1,8 +1,8 @@
 import type { HardState } from '@smalti/core';
 
 /**
- * Term and vote of the higher of two copies; commit of the log's copy, which is never behind the other. Null if they
- * contradict each other: two votes in one term, which no crash can leave.
+ * Merges the two copies of a hard state. Term and vote come from the newer copy. The commit index comes from the log's copy,
+ * which is never behind the other. Returns null if the copies hold different votes in one term, which no crash can cause.
  */
 export function higher(log: HardState, second: HardState): HardState | null {
   const doubt = log.doubt || second.doubt;

@@ -25,7 +25,7 @@ import { damage, Replay } from './replay.ts';
 import { type Begun, openSegments, type SegmentChain } from './segment-chain.ts';
 import { judgeTail, type Tail } from './tail.ts';
 
-/** An open store. */
+/** The state of a store after recovery. */
 export interface Recovered extends JournalParts {
   readonly use: SegmentUse;
   readonly groups: Map<GroupId, GroupState>;
@@ -36,15 +36,15 @@ interface LogEnd {
   readonly segment: Segment;
   readonly end: ChainEnd;
   readonly tail: Tail;
-  /** The first sector of the last good batch, in that segment. */
+  /** The first sector of the last valid batch in `segment`. */
   readonly lastBatch: number;
 }
 
 /**
- * Reads and verifies everything, and makes the store ready to be written. Nothing is changed before it is known that
- * the store can be opened; every step of what is changed then can be the last one before a crash.
+ * Reads and verifies the whole store, and prepares it for writing. Nothing is changed until the store is known to be usable, and
+ * after that a crash is safe at every step.
  *
- * @param accept called when all was verified and nothing was changed; what it throws ends the recovery.
+ * @param accept called after verification and before any change. If it throws, recovery is aborted.
  * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_FULL`; DiskError.
  */
 export function* recover(
@@ -77,7 +77,7 @@ export function* recover(
   const { segment, end, tail } = logEnd;
   const isClean = tail.kind === 'clean';
   const cut = isClean ? null : { segment: segment.number, sectors: segment.sectors };
-  // The note that it is comes last: else a crash in between would make what was never synced look lost.
+  // Sync the data before recording it as synced. Otherwise a crash in between would make unsynced data look like lost data.
   yield* settleLastBatch(logEnd);
   yield* syncDirectory(env.disk);
   yield* promises.settle();
@@ -97,14 +97,14 @@ export function* recover(
   });
   const continued = { previous: segment.number, previousSectors: segment.sectors };
   const fresh = yield* beginSegment(env, highest + 1, end, continued, groups);
-  // What the second file says was synced is a lower bound, and the numbers go on from the cut.
+  // The sequence number in the hard-state file is a lower bound on what is synced, and numbering continues from the cut.
   yield* promises.write({ sequence: fresh.end.sequence, segment: fresh.segment.number }, states, null);
   return { ...parts, segments: new SegmentFiles(env, [...kept, fresh.segment], highest + 2), end: fresh.end };
 }
 
 /**
- * Makes durable what was read: if only the process ended, the last batch may be in no more than the page cache. It is
- * written again, because after a sync that failed the next one succeeds without what the first was to cover.
+ * Makes the last batch durable: after a process crash it may exist only in the page cache. The batch is rewritten because, after
+ * a failed fsync, the next fsync succeeds without writing the lost data.
  */
 function* settleLastBatch({ segment, lastBatch }: LogEnd): Steps<void> {
   const offset = lastBatch * SECTOR_BYTES;
@@ -112,7 +112,7 @@ function* settleLastBatch({ segment, lastBatch }: LogEnd): Steps<void> {
   yield* writeAndSync(segment.file, offset, bytes);
 }
 
-/** Makes the first segment and the second file of a new directory. Their names are not durable yet. */
+/** Creates the first segment and the hard-state file of a new directory. The caller must sync the directory. */
 export function* makeFiles(env: Environment): Steps<Recovered> {
   const file = yield* open(env.disk, HARD_STATE_FILE, 'create');
   const promises = yield* HardStateFile.create(file, env);
@@ -204,8 +204,9 @@ function* walk(
 }
 
 /**
- * A segment is begun after the last batch of the one before was synced, or after a cut was noted. So there can be no
- * damaged batch before one with something in it, and nothing but its head in that one.
+ * Checks the segments that have no valid header. A segment is started only after the previous segment's last batch was synced, or
+ * after a cut was recorded. So a non-blank segment may hold no more than a torn header, and may follow a damaged batch only if
+ * that cut was recorded.
  */
 function* checkNotBegun(env: Environment, found: SegmentChain, logEnd: LogEnd, cut: Cut | null): Steps<void> {
   const { segment: last, tail, end } = logEnd;
@@ -247,7 +248,7 @@ function checkComplete(
   }
 }
 
-/** Nothing that is known to be committed may be behind the cut. */
+/** Checks that discarding the tail loses no entry that is known to be committed. */
 function checkCommit(
   env: Environment,
   groups: ReadonlyMap<GroupId, GroupState>,
@@ -271,7 +272,7 @@ function doubtfulGroups(tail: Tail, all: readonly GroupId[]): Set<GroupId> {
   return new Set(tail.kind === 'doubtful' ? (tail.groups ?? all) : []);
 }
 
-/** The hard state of every group: the higher of both places, and in doubt if either says so. Adds missing groups. */
+/** Returns each group's hard state: the newer of the two copies, in doubt if either copy is. Adds missing groups to `groups`. */
 function mergePromises(
   env: Environment,
   groups: Map<GroupId, GroupState>,

@@ -15,20 +15,20 @@ import { segmentName } from '../format/segment-name.ts';
 import { GroupState } from '../group/group-state.ts';
 import type { SegmentUse } from '../group/segment-use.ts';
 
-/** Where a batch is, for messages. */
+/** The location of a batch, for error messages. */
 export interface Where {
   readonly location: string;
   readonly segment: number;
-  /** Bytes. */
+  /** The byte offset in the segment file. */
   readonly offset: number;
 }
 
-/** The records of a table. @throws SmaltiError `STORAGE_CORRUPT`. */
+/** Decodes the records of a batch. @throws SmaltiError `STORAGE_CORRUPT`. */
 export function recordsOf(batch: Batch, where: Where): WalRecord[] {
   return explained(where, () => readRecords(batch.table));
 }
 
-/** The record that a segment begins with. @throws SmaltiError `STORAGE_CORRUPT`. */
+/** Returns the first record of a segment, after checking its owner and number. @throws SmaltiError `STORAGE_CORRUPT`. */
 export function segmentRecordOf(batch: Batch, identity: StoreIdentity, where: Where): SegmentRecord {
   const [record] = recordsOf(batch, where);
   if (
@@ -42,7 +42,7 @@ export function segmentRecordOf(batch: Batch, identity: StoreIdentity, where: Wh
   throw damage(where, 'the segment begins as one of another store');
 }
 
-/** Adds up batches to the state of every group. */
+/** Rebuilds the state of every group by applying batches in order. */
 export class Replay {
   readonly groups = new Map<GroupId, GroupState>();
   readonly #use: SegmentUse;
@@ -51,7 +51,7 @@ export class Replay {
     this.#use = use;
   }
 
-  /** Begins with what the first segment that is there says. */
+  /** Initializes the groups from the header of the oldest remaining segment. */
   begin(head: Batch, where: Where): void {
     for (const record of recordsOf(head, where)) {
       if (record.kind === 'group') this.#stateOf(record.group, true).begin(record);
@@ -59,8 +59,10 @@ export class Replay {
   }
 
   /**
-   * Checks that a later segment begins where the one before ended, and takes the hard states from it: after a cut
-   * they, and groups that only the second file knew, are new there. @throws SmaltiError `STORAGE_CORRUPT`.
+   * Checks that a later segment starts where the previous one ended, and adopts its hard states. After a cut, the header may hold
+   * newer hard states, and groups that only the hard-state file knew.
+   *
+   * @throws SmaltiError `STORAGE_CORRUPT`.
    */
   continueWith(head: Batch, where: Where): void {
     const missing = new Set(this.groups.keys());
@@ -77,7 +79,7 @@ export class Replay {
     if (missing.size > 0) throw damage(where, `the segment does not name group ${[...missing][0]}`);
   }
 
-  /** One batch, after those before it. @throws SmaltiError `STORAGE_CORRUPT` if it does not follow. */
+  /** Applies the next batch. @throws SmaltiError `STORAGE_CORRUPT` if it does not follow from the earlier batches. */
   apply(batch: Batch, where: Where): void {
     explained(where, () => {
       let at = 0;
@@ -140,7 +142,7 @@ export class Replay {
   }
 }
 
-/** Damage at a place. */
+/** Creates a `STORAGE_CORRUPT` error for a location. */
 export function damage({ location, segment, offset }: Where, what: string, cause?: unknown): Error {
   return corrupt(location, segmentName(segment), offset, what, cause);
 }
@@ -150,7 +152,7 @@ function followed(entries: readonly Entry[], first: number): readonly Entry[] {
   return entries;
 }
 
-/** What a batch with good checksums says must make sense; that it does not is damage like another. */
+/** Runs `work`, and reports a batch with valid checksums but inconsistent contents as corruption. */
 function explained<T>(where: Where, work: () => T): T {
   try {
     return work();

@@ -9,7 +9,7 @@ import { SECTOR_BYTES, SectorReader } from '../format/sector.ts';
 import { segmentName } from '../format/segment-name.ts';
 import { segmentRecordOf } from './replay.ts';
 
-/** A segment that was begun: its head is whole. */
+/** A segment whose header is intact. */
 export interface Begun {
   readonly segment: Segment;
   readonly head: Batch;
@@ -18,19 +18,19 @@ export interface Begun {
 
 /** The segments of a directory. */
 export interface SegmentChain {
-  /** Those that make up the log, in their order: each names the one before. */
+  /** The segments that make up the log, oldest first. Each names its predecessor. */
   readonly chain: readonly Begun[];
-  /** Those that an unfinished removal left; nothing needs them. */
+  /** Unneeded segments that an interrupted removal left behind. */
   readonly leftOver: readonly Segment[];
-  /** Those after the last of the chain: made ahead of time, or begun and not finished when the power went. */
+  /** Segments after the end of the chain: preallocated, or with a header that a power loss interrupted. */
   readonly notBegun: readonly Segment[];
 }
 
 /**
- * Opens all segments and finds out which make up the log.
+ * Opens all segments and determines which of them make up the log.
  *
- * @param reached one that is known to have been begun; 0 if none is. It may be gone if a later one was begun: whoever says so may be
- * a copy that is older than its removal.
+ * @param reached a segment that is known to have been started, or 0. It may be missing if a later one was started, because the
+ * number can come from a hard-state slot that was written before the segment's removal.
  * @throws SmaltiError `STORAGE_CORRUPT`; DiskError.
  */
 export function* openSegments(

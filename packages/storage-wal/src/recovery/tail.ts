@@ -3,24 +3,24 @@ import { type ChainEnd, readBatchHead, readTable } from '../format/batch.ts';
 import { readRecords } from '../format/records.ts';
 import type { SectorReader } from '../format/sector.ts';
 
-/** What lies behind the last good batch of the last segment. */
+/** Classifies the data after the last valid batch of the last segment. */
 export type Tail =
   /** Nothing was ever written there. */
   | { readonly kind: 'clean' }
-  /** A batch with a sector that was never written: it was never synced, so never acknowledged. */
+  /** A batch with an unwritten sector. It was never synced, and therefore never acknowledged. */
   | { readonly kind: 'unsynced' }
-  /** A damaged batch that may have been acknowledged. `groups`: those in it; null if that cannot be known. */
+  /** A damaged batch that may have been acknowledged. `groups` lists the groups in it, or is null if they are unknown. */
   | { readonly kind: 'doubtful'; readonly groups: readonly GroupId[] | null }
-  /** A damaged batch with a later one behind it: it was synced. `sector`: where the later one is. */
+  /** A damaged batch that must have been synced, because a later batch follows it at `sector`. */
   | { readonly kind: 'corrupt'; readonly sector: number };
 
 /**
- * Judges what lies behind the last good batch. `end` is that batch, `first` the sector after it, `synced` the highest
- * sequence number that is known to have been synced.
+ * Classifies the data after the last valid batch. `end` identifies that batch, `first` is the sector after it, and `synced` is
+ * the highest sequence number known to have been synced.
  *
- * At most one batch is unsynced at any time, so a trace of the batch after the next proves that the next was synced.
- * Sectors name their batch and their number in it; one damaged stamp cannot look like the trace of another batch,
- * because both would have to change.
+ * At most one batch is unsynced at any time, so any trace of batch n + 1 proves that batch n was synced. Each sector is stamped
+ * with its batch and its position in that batch. Damage to one of these fields cannot imitate a later batch, because both would
+ * have to change.
  */
 export function judgeTail(sectors: SectorReader, first: number, end: ChainEnd, synced: number): Tail {
   const wasSynced = synced > end.sequence;
@@ -35,13 +35,13 @@ export function judgeTail(sectors: SectorReader, first: number, end: ChainEnd, s
   const head = readBatchHead(sectors, first);
   const trusted = head !== null && head.sequence === end.sequence + 1;
   const until = trusted ? Math.min(first + head.sectors, sectors.count) : lastWritten + 1;
-  // Behind a batch whose length is known there can only be a later one.
+  // Data beyond the known end of this batch can only belong to a later batch.
   if (trusted && lastWritten >= until) return { kind: 'corrupt', sector: lastWritten };
   if (!wasSynced && someBlank(sectors, first, until)) return { kind: 'unsynced' };
   return { kind: 'doubtful', groups: trusted ? groupsIn(readTable(sectors, first, head)) : null };
 }
 
-/** A sector of a batch later than `sequence`, or null. */
+/** Returns a sector that belongs to a batch later than `sequence`, or null. */
 function laterBatch(sectors: SectorReader, first: number, last: number, sequence: number): number | null {
   for (let sector = first; sector <= last; sector++) {
     const number = sectors.numberOf(sector);

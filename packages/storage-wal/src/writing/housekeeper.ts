@@ -7,24 +7,26 @@ import type { GroupState } from '../group/group-state.ts';
 import type { SegmentUse } from '../group/segment-use.ts';
 import type { Operation } from './operation.ts';
 
-/** Bytes of entries that are written again in one batch, at most, unless one entry is larger. */
+/** The maximum bytes of entries copied in one batch, unless a single entry is larger. */
 const SLICE_BYTES = 1024 * 1024;
-/** Segments that may hold nothing but garbage before anything is written again. */
+/** The number of segments' worth of garbage that is tolerated before any entry is copied. */
 const SPARE_SEGMENTS = 4;
-/** More than this many bytes of segments for each byte of entries is too much. */
+/** The maximum space amplification: bytes of segments per byte of live entries. */
 const MAX_SPREAD = 2.5;
 
 /**
- * Removes old segments that nothing needs, and writes again, at the head, what a quiet group still needs from one
- * that stands in the way. No more is written again than was written: where segments cannot be filled well, because
- * their heads or single writes are large, the log would otherwise be copied for ever without becoming smaller.
+ * Removes old segments that hold no live entries. If a quiet group's entries keep the oldest segment alive, copies them to the
+ * end of the log.
+ *
+ * It never copies more bytes than were newly written. Without that limit, a log whose segments cannot be filled well, because
+ * their headers or single writes are large, would be copied forever without shrinking.
  */
 export class Housekeeper {
   readonly #segments: SegmentFiles;
   readonly #groups: ReadonlyMap<GroupId, GroupState>;
   readonly #use: SegmentUse;
   readonly #reader: FrameReader;
-  /** Bytes that may still be written again. A start does not know what was written, and may copy all once. */
+  /** The bytes that may still be copied. Earlier writes are unknown after a start, so the whole log may be copied once. */
   #allowance = Number.POSITIVE_INFINITY;
 
   constructor(
@@ -39,10 +41,7 @@ export class Housekeeper {
     this.#reader = reader;
   }
 
-  /**
-   * Called between batches, with the bytes that were written since the last time. Gives what has to be written again
-   * now, or null.
-   */
+  /** Called between batches with the bytes written since the last call. Returns the copies to write now, or null. */
   work(written: number): Steps<readonly Operation[]> | null {
     const segments = this.#segments;
     this.#allowance = Math.min(this.#allowance + written, segments.bytes);
@@ -77,7 +76,7 @@ interface Run {
   size: number;
 }
 
-/** Entries of a group that are in that segment, as runs of neighbours, up to about `limit` bytes. */
+/** Returns a group's entries in `segment` as runs of consecutive indices, up to about `limit` bytes. */
 function runsIn({ index }: GroupState, segment: number, limit: number): Run[] {
   const runs: Run[] = [];
   let total = 0;

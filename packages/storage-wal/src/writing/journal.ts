@@ -19,7 +19,7 @@ import type { GroupState } from '../group/group-state.ts';
 import { hardStateOf, type Operation } from './operation.ts';
 import { headSectors, segmentHead } from './segment-head.ts';
 
-/** What the journal begins with: what recovery found. */
+/** The recovered state that the journal starts from. */
 export interface JournalParts {
   readonly env: Environment;
   readonly segments: SegmentFiles;
@@ -28,21 +28,21 @@ export interface JournalParts {
   readonly end: ChainEnd;
 }
 
-/** Sectors of a segment that are left to writes without entries, so that a full disk can still be pruned. */
+/** Sectors in each segment reserved for writes without entries, so that logs can still be pruned when the disk is full. */
 const RESERVED_SECTORS = 4;
-/** A segment is at least that many times as long as its head, so that heads are a small part of what is written. */
+/** The minimum ratio of a segment's size to its header's size. It keeps headers a small share of all writes. */
 const HEAD_SHARE = 4;
 
 /**
- * Writes batches, one at a time: while one is on its way to the disk, what is submitted gathers for the next. So one
- * write and one sync serve all groups, and never more than one batch is unsynced.
+ * Writes one batch at a time, and collects the operations submitted meanwhile into the next batch (group commit). One write and
+ * one fsync therefore serve all groups, and at most one batch is ever unsynced.
  */
 export class Journal {
   readonly env: Environment;
   readonly groups: ReadonlyMap<GroupId, GroupState>;
   readonly #segments: SegmentFiles;
   readonly #promises: HardStateFile;
-  /** Called after each batch, and when there is nothing to do: gives what the store itself wants to write, or null. */
+  /** Called after each batch and when the journal is idle. Returns the store's own operations to write, or null. */
   housekeeping: (written: number) => Steps<readonly Operation[]> | null = () => null;
   #onFault: (error: SmaltiError) => void = () => {};
   #end: ChainEnd;
@@ -50,13 +50,13 @@ export class Journal {
   #busy = false;
   #scheduled = false;
   #closing = false;
-  /** Batches and housekeeping take turns. */
+  /** Batches and housekeeping alternate. */
   #houseIsNext = true;
-  /** Bytes of batches since housekeeping was asked, its own not counted. */
+  /** The bytes written since housekeeping last ran, excluding its own writes. */
   #written = 0;
-  /** The end of the current segment holds what a failed write left. */
+  /** True if a failed write may have left data at the end of the current segment. */
   #spoiled = false;
-  /** The second file does not name the current segment yet. Until it does, none is removed, and nothing is written. */
+  /** True until the hard-state file names the current segment. Meanwhile no segment is removed and no batch is written. */
   #unnamed = false;
   #fault: SmaltiError | null = null;
   #idle: (() => void)[] = [];
@@ -69,7 +69,7 @@ export class Journal {
     this.#end = parts.end;
   }
 
-  /** Why nothing can be submitted, or null. */
+  /** The error with which submissions are refused, or null if they are accepted. */
   get refusal(): SmaltiError | null {
     return this.#fault ?? (this.#closing ? closed(this.env.disk.location) : null);
   }
@@ -78,7 +78,7 @@ export class Journal {
     this.#onFault = listener;
   }
 
-  /** Takes an operation. It is told in a later turn, after all that were submitted before it. */
+  /** Queues an operation. Its callback runs in a later turn, after those of all earlier operations. */
   submit(operation: Operation): void {
     const { refusal } = this;
     if (refusal !== null) {
@@ -89,7 +89,7 @@ export class Journal {
     this.#schedule();
   }
 
-  /** Tells that something cannot be done, in a later turn and after all that was submitted before it. */
+  /** Fails a request with `error` in a later turn, after all earlier operations have completed. */
   refuse(group: GroupId, error: SmaltiError, done: Operation['done']): void {
     const nothing = (): void => {};
     if (this.#isIdle()) this.env.scheduler.endOfTurn(() => done(error));
@@ -106,14 +106,14 @@ export class Journal {
   }
 
   /**
-   * Stops for good, because what is on the disk is not known, or is damaged. Returns what everybody is told: the
-   * first such error.
+   * Stops the journal permanently, because the data on disk is damaged or in an unknown state. Returns the first such error,
+   * which all callers receive.
    */
   fail(error: DiskError | SmaltiError, batch: readonly Operation[] = []): SmaltiError {
     const first = this.#fault === null;
     this.#fault ??= error instanceof SmaltiError ? error : failed(this.env.disk.location, error);
     const fault = this.#fault;
-    // What is on its way to the disk is told first, when it is there.
+    // If a batch is in flight, it completes first, and the queue is failed afterwards.
     if (!this.#busy) this.#tellFault(batch);
     if (first) {
       this.env.logger.error('the log failed', { error: fault });
@@ -123,11 +123,11 @@ export class Journal {
     return fault;
   }
 
-  /** Makes room for a write of that size, if there is none. @throws SmaltiError `STORAGE_FULL`, `STORAGE_CLOSED`. */
+  /** Ensures that there is space for a write of `bytes` bytes. @throws SmaltiError `STORAGE_FULL`, `STORAGE_CLOSED`. */
   *probe(bytes: number): Steps<void> {
     const { current } = this.#segments;
     const sectors = batchSectors(256, bytes) + RESERVED_SECTORS;
-    // Room that was allocated was refused: a file system that writes nothing in place needs more than that.
+    // A write to preallocated space has failed, as it can on a copy-on-write file system, so only a real write proves anything.
     const wasRefused = this.#spoiled || this.#unnamed;
     if (!wasRefused && (current.sectors + sectors) * SECTOR_BYTES <= current.bytes) return;
     const wanted = this.#bytesOfNext(sectors);
@@ -141,13 +141,13 @@ export class Journal {
     }
   }
 
-  /** Takes nothing more, and waits until what was submitted is told. */
+  /** Refuses new operations, and waits until all submitted ones have completed. */
   *drain(): Steps<void> {
     this.#closing = true;
     if (!this.#isIdle()) yield* call<void>((done) => this.#idle.push(() => done(null, undefined)));
   }
 
-  /** Looks whether there is something to do. Called when housekeeping may have something. */
+  /** Schedules a check for work. Called when housekeeping may have some. */
   wake(): void {
     this.#schedule();
   }
@@ -186,7 +186,7 @@ export class Journal {
     });
   }
 
-  /** The operations of the next batch: as many as its bound allows, and at least one. */
+  /** Takes the operations of the next batch: as many as fit in `maxBatchBytes`, and at least one. */
   #gather(): Operation[] {
     let bytes = 0;
     let count = 0;
@@ -230,7 +230,7 @@ export class Journal {
     }
   }
 
-  /** Writes one batch, and syncs it, in both places if it changes what is promised. */
+  /** Writes and syncs one batch, and then the hard-state file if the batch changes a term, vote or doubt flag, or adds a group. */
   *#write(
     table: Uint8Array,
     operations: readonly Operation[],
@@ -250,8 +250,8 @@ export class Journal {
       yield* this.#writePromises(operations, end);
     } catch (error) {
       if (!isFull(error)) throw error;
-      // Some of it may be there, or all. Nothing is written over it: the next batch goes into a new segment, which says that
-      // the log goes on from the one before.
+      // Some or all of the batch may be on disk, so never overwrite it. The next batch goes into a new segment, whose header
+      // records that the log continues from the last successful batch.
       this.#spoiled = true;
       throw full(env.disk.location, error);
     }
@@ -262,7 +262,7 @@ export class Journal {
     return { segment: current.number, place };
   }
 
-  /** A change of term, vote or doubt, and a new group, are written in the second file too. */
+  /** Updates the hard-state file if the operations change a term, vote or doubt flag, or add a group. */
   *#writePromises(operations: readonly Operation[], end: ChainEnd): Steps<void> {
     let changed = false;
     const touched = new Map<GroupId, HardState>();
@@ -278,8 +278,8 @@ export class Journal {
   }
 
   /**
-   * A file system that writes nothing in place may lack the room, though it was allocated: then the write before is what
-   * counts, and the next one goes over this one.
+   * Writes the hard-state file. On a copy-on-write file system this can run out of space despite preallocation. The previous slot
+   * then stays valid, and the next write reuses the slot that failed.
    */
   *#writeSecondFile(
     states: ReadonlyMap<GroupId, HardState>,
@@ -302,7 +302,7 @@ export class Journal {
     }
   }
 
-  /** Goes on in a new segment, of at least that many bytes. */
+  /** Switches to a new segment of at least `bytes` bytes. */
   *#roll(bytes: number): Steps<void> {
     const { env } = this;
     const { current } = this.#segments;
@@ -324,12 +324,15 @@ export class Journal {
     this.#spoiled = false;
     this.#unnamed = true;
     this.#segments.begin(next);
-    // So that a restart knows if this segment should be lost.
+    // Record the new segment, so that recovery can detect its loss.
     yield* this.#writeSecondFile(this.#hardStates(), null);
     env.meter.gauge('wal.segments', this.#segments.count);
   }
 
-  /** Its head may be there all the same. If it cannot be removed, nothing may follow in the segment before it. */
+  /**
+   * Removes a segment whose header write failed. The header may still be on disk, so if the removal fails, nothing more may be
+   * written to the previous segment.
+   */
   *#discard(segment: Segment): Steps<void> {
     try {
       yield* this.#segments.discard(segment);
@@ -339,7 +342,7 @@ export class Journal {
     }
   }
 
-  /** Bytes that a new segment needs, at least. Most of it is left to what is written behind its head. */
+  /** Returns the minimum size of a new segment. Most of it must remain free after the header. */
   #bytesOfNext(sectors: number): number {
     const head = headSectors(this.env.identity, this.groups.values());
     return Math.max(head + sectors, head * HEAD_SHARE) * SECTOR_BYTES;
@@ -351,13 +354,13 @@ export class Journal {
     return states;
   }
 
-  /** A batch was not written: so is nothing that was submitted after it. */
+  /** Fails a batch that could not be written, and every operation submitted after it. */
   #refuse(batch: readonly Operation[], error: DiskError | SmaltiError): void {
     if (!(error instanceof SmaltiError) || error.code !== 'STORAGE_FULL') {
       this.fail(error, batch);
       return;
     }
-    // Housekeeping that finds no room is put off, and concerns nobody.
+    // Housekeeping that runs out of space is postponed, and affects no caller.
     if (batch.length === 0) return;
     const refused = [...batch, ...this.#queue];
     this.#queue = [];
@@ -366,7 +369,7 @@ export class Journal {
     for (const operation of refused) operation.done(error);
   }
 
-  /** After a fault nothing that is in the queue will be done. */
+  /** Fails the batch and all queued operations after a fatal error. */
   #tellFault(batch: readonly Operation[]): void {
     if (this.#fault === null) return;
     const refused = [...batch, ...this.#queue];
@@ -387,7 +390,7 @@ export class Journal {
   }
 }
 
-/** True if term, vote or doubt differ: what is kept twice. */
+/** Returns true if the fields that are stored twice differ: term, vote or doubt flag. */
 function promisesDiffer(a: HardState, b: HardState): boolean {
   return a.term !== b.term || a.vote !== b.vote || a.doubt !== b.doubt;
 }

@@ -1,19 +1,19 @@
 import type { GroupId, HardState, SmaltiError } from '@smalti/core';
 import type { CopyRecord, OpenRecord, PruneRecord, ResetRecord, WriteRecord } from '../format/records.ts';
 
-/** Something that was submitted, on its way to the disk. */
+/** A submitted change that is waiting to be written. */
 export interface Operation {
   readonly group: GroupId;
-  /** Null if it changes nothing, and only keeps its place in the order. */
+  /** Null if the operation changes nothing and is queued only to keep callbacks in order. */
   readonly record: WriteRecord | PruneRecord | ResetRecord | OpenRecord | CopyRecord | null;
-  /** The bytes that the record says it has. */
+  /** The frames that the record refers to. */
   readonly frames: readonly Uint8Array[];
   readonly frameBytes: number;
-  /** It is durable: called for all of a batch before any is told. The first frame is at that place. */
+  /** Called once the batch is durable, with the location of the first frame. Runs for the whole batch before any `done`. */
   apply(segment: number, place: number): void;
-  /** It was refused, with all that were submitted after it: called for all before any is told. */
+  /** Called if this operation and all later ones are refused. Runs for all of them before any `done`. */
   revert(): void;
-  /** Tells whoever submitted it. */
+  /** Reports the result to the submitter. */
   done(error: SmaltiError | null): void;
 }
 

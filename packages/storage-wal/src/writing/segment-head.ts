@@ -3,19 +3,19 @@ import { batchSectors } from '../format/batch.ts';
 import { type GroupRecord, writeRecord } from '../format/records.ts';
 import type { GroupState } from '../group/group-state.ts';
 
-/** What a segment says of itself. */
+/** The number and size of a segment, as recorded in its header. */
 export interface Begins {
   readonly number: number;
   readonly bytes: number;
 }
 
-/** What a segment continues. */
+/** The predecessor of a segment, and its number of valid sectors. */
 export interface Continued {
   readonly previous: number;
   readonly previousSectors: number;
 }
 
-/** The table of the first batch of a segment: all that recovery needs to begin with it. */
+/** Encodes the table of a segment's first batch. It holds everything that recovery needs to start from this segment. */
 export function segmentHead(
   identity: StoreIdentity,
   begins: Begins,
@@ -34,7 +34,7 @@ export function segmentHead(
   return writer.finish();
 }
 
-/** Sectors that the head of a segment takes, at most. */
+/** Returns the maximum number of sectors that a segment header needs. */
 export function headSectors(identity: StoreIdentity, groups: Iterable<GroupState>): number {
   const largest = 2 ** 32;
   const continued = { previous: largest, previousSectors: largest };
