@@ -1,4 +1,4 @@
 #!/usr/bin/env node
 
-// It is linked when packages are installed, and what it runs is there only when they were built.
+// This file exists because package managers link commands at install time, before the code that it imports has been built.
 import '../dist/main.js';

@@ -4,21 +4,23 @@ import { fileURLToPath } from 'node:url';
 import { KINDS, type PluginKind } from './kinds.ts';
 
 const TEMPLATES = fileURLToPath(new URL('../templates', import.meta.url));
-/** Every release that serves version 1 of the contracts has a core in this range. */
+/** Every release that supports version 1 of the contracts has a core in this range. */
 const CORE = '^0.1.0';
 
-/** What is to be made. */
+/** Describes the plugin to create. */
 export interface NewPlugin {
   readonly kind: PluginKind;
-  /**
-   * The folder that is made, or the name of the package, if it begins with a scope: `@me/my-storage` is made in `my-storage`.
-   */
+  /** The directory to create, or a scoped package name: `@me/my-storage` is created in `my-storage`. */
   readonly place: string;
   /** Default: the working directory. */
   readonly cwd?: string;
 }
 
-/** Makes a package with a plugin that works. Gives its folder. @throws Error if the name or the folder will not do. */
+/**
+ * Creates a package with a working plugin, and returns its directory.
+ *
+ * @throws Error if the name is invalid or the directory is not empty.
+ */
 export function createPlugin({ kind, place, cwd = process.cwd() }: NewPlugin): string {
   const isScoped = place.startsWith('@');
   const folder = resolve(cwd, isScoped ? basename(place) : place);
@@ -30,7 +32,7 @@ export function createPlugin({ kind, place, cwd = process.cwd() }: NewPlugin): s
 
   mkdirSync(folder, { recursive: true });
   for (const part of ['common', kind]) cpSync(join(TEMPLATES, part), folder, { recursive: true });
-  // npm leaves files of that name out of packages.
+  // The template has no leading dot, because npm omits `.gitignore` files from packages.
   renameSync(join(folder, 'gitignore'), join(folder, '.gitignore'));
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifestOf(kind, name), null, 2)}\n`);
   for (const file of ['README.md', 'src/index.ts']) rename(join(folder, file), KINDS[kind].example, name);
@@ -67,13 +69,13 @@ function manifestOf(kind: PluginKind, name: string): object {
   };
 }
 
-/** Has a plugin call itself by the name of its package: to its users, in errors, and to other nodes. */
+/** Replaces the template's name with the package's name wherever users, error messages and other nodes see it. */
 function rename(file: string, example: string, name: string): void {
   const renamed = readFileSync(file, 'utf8')
     .replaceAll(`example.com/${example}/`, `${name}/`)
     .replaceAll(new RegExp(`(\\{ name: |from )'${example}'`, 'g'), `$1'${name}'`)
     .replace(`# ${example}\n`, `# ${name}\n`)
-    // What status and logs show is short.
+    // Status and logs show the short name, without the scope.
     .replaceAll(`'${example}'`, `'${basename(name).replace(/[._]/g, '-')}'`);
   writeFileSync(file, renamed);
 }

@@ -1,15 +1,15 @@
-/** What a plugin can be. */
+/** The kinds of plugin that can be created. */
 export type PluginKind = 'storage' | 'transport' | 'state-sync' | 'state-machine';
 
-/** What a new plugin of a kind begins with. */
+/** The starting point for a new plugin of one kind. */
 export interface KindFacts {
   readonly title: string;
-  /** What its template calls itself. */
+  /** The plugin name used in the template. */
   readonly example: string;
-  /** Packages of Smalti that it needs besides the contracts, and those that only its tests need. */
+  /** The Smalti packages that the plugin needs besides the contracts, and those that only its tests need. */
   readonly needs: readonly string[];
   readonly testsNeed: readonly string[];
-  /** The document of `@smalti/core` that explains it. */
+  /** The page in `@smalti/core` that explains this kind. */
   readonly guide: string;
 }
 
@@ -46,7 +46,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
 
 export const kinds = Object.keys(KINDS) as readonly PluginKind[];
 
-/** The kind that somebody means: `State sync`, `state_sync`, or only the beginning. @throws Error if it is none, or several. */
+/** Parses a kind leniently: `State sync`, `state_sync` or a unique prefix. @throws Error if no kind or several kinds match. */
 export function kindOf(answer: string): PluginKind {
   const said = answer
     .trim()

@@ -46,7 +46,7 @@ async function main(): Promise<void> {
 The guide is then in node_modules/@smalti/core/${KINDS[kind].guide}.\n`);
 }
 
-/** @param missing what to write instead, where nobody can be asked. */
+/** @param missing the argument to name in the error if there is no terminal to prompt on. */
 async function ask(question: string, missing: string): Promise<string> {
   if (!process.stdin.isTTY) throw new Error(`nobody is there to ask: give ${missing}`);
   const terminal = createInterface({ input: process.stdin, output: process.stdout });

@@ -7,19 +7,19 @@ import { createPlugin } from '../src/create-plugin.ts';
 import { KINDS, kindOf, kinds } from '../src/kinds.ts';
 
 const own = join(import.meta.dirname, '..');
-/** Where new plugins find the packages of this repository. */
+/** A directory from which generated plugins can resolve this repository's packages. */
 const scratch = mkdtempSync(join(own, '.generated-'));
 afterAll(() => rmSync(scratch, { recursive: true }));
 
 it.each(kinds)('makes a %s that passes its suite', async (kind) => {
   const folder = createPlugin({ kind, place: `@me/my-${kind}`, cwd: scratch });
   const test = join(folder, 'test', 'compliance.test.ts');
-  // For its author there are more.
+  // Use fewer seeds than a plugin's author would.
   writeFileSync(
     test,
     readFileSync(test, 'utf8').replace('logStoreSuite(store)', 'logStoreSuite(store, { seeds: 2 })'),
   );
-  // That suite is long, and runs beside this one.
+  // Run only one case, because that suite is long and also runs in another test file.
   const some = kind === 'state-sync' ? ['--test-name-pattern', 'fetches 3,000'] : [];
   const args = ['--test', '--test-reporter=tap', ...some, test];
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: folder });

@@ -12,7 +12,7 @@ import type { AnyStateSync } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';
 import { type MirrorMessage, mirror, mirrorCodec } from '../templates/state-sync/src/index.ts';
 
-/** A follower is down while more is written than its leader keeps in memory. */
+/** Keeps a follower down while more is written than its leader holds in memory. */
 async function lagging(sync: (id: string) => readonly AnyStateSync[]) {
   const cluster = await new CatchUpCluster({ seed: 7, sync, windowBytes: 2048 }).ready();
   const leader = await cluster.untilLeader();
@@ -20,13 +20,13 @@ async function lagging(sync: (id: string) => readonly AnyStateSync[]) {
   await cluster.grow(leader, 20);
   await cluster.converge();
   cluster.kill(laggard);
-  // More than one run, and a handle takes no more at once.
+  // Write more than one run, in steps because a handle accepts no more at once.
   for (let i = 0; i < 8; i++) await cluster.grow(leader, 1_000);
   await cluster.boot(laggard);
   return { cluster, leader, laggard, source };
 }
 
-/** Every node has the same, and that is how the one that was away got it. */
+/** Checks that all nodes have the same state, and returns how the lagging node caught up. */
 async function totalsOf(cluster: CatchUpCluster, id: string) {
   await cluster.converge();
   cluster.expectEqual();
@@ -37,7 +37,7 @@ type Pull = MirrorMessage & { readonly kind: 'pull' | 'nothing' };
 type Context = SyncProviderContext<AnyStateMachine, MirrorMessage>;
 type Serve = (pull: Pull, send: (answer: MirrorMessage) => void, cx: Context) => void;
 
-/** The strategy, with a provider that answers otherwise: on every node, or on followers alone. */
+/** Returns the strategy with a misbehaving provider, on every node or only on followers. */
 function broken(where: 'everywhere' | 'followers', serve: Serve): AnyStateSync {
   const strategy = mirror();
   const createProvider: AnyStateSync['createProvider'] = (context) => {
@@ -56,7 +56,7 @@ function broken(where: 'everywhere' | 'followers', serve: Serve): AnyStateSync {
   return { ...strategy, createProvider };
 }
 
-/** Real entries, from `first` on, after something was done to their bytes. */
+/** Serves real entries from `first` on, after `spoil` has changed their bytes. */
 function real(first: (pull: Pull) => number, spoil: (frames: Uint8Array) => void): Serve {
   return (pull, send, cx) => {
     const from = first(pull) as Index;

@@ -1,9 +1,9 @@
 import type { Clock, Timer } from '@smalti/core';
 
-/** The longest delay that a timer of Node.js takes; longer ones are set again. */
+/** The longest delay that a Node.js timer supports. For longer delays the timer is rearmed. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
-/** Monotonic time since the process began, the machine's wall clock, and timers that never fire early. */
+/** The Node.js clock: monotonic time since process start, the machine's wall clock, and timers that never fire early. */
 export const nodeClock: Clock = Object.freeze({
   now: () => performance.now(),
   wallNow: () => Date.now(),
@@ -14,7 +14,7 @@ export const nodeClock: Clock = Object.freeze({
       const left = Math.max(0, due - performance.now());
       handle = setTimeout(ring, Math.min(Math.ceil(left), MAX_DELAY_MS));
     };
-    // Timers count in whole milliseconds of the event loop's own clock, and may be up to one too early.
+    // Timers use whole milliseconds of the event loop's own clock, so they can fire up to 1 ms early.
     const ring = (): void => {
       if (performance.now() < due) arm();
       else fire();

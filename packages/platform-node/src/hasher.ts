@@ -3,16 +3,16 @@ import { crc32 } from 'node:zlib';
 import type { Hasher } from '@smalti/core';
 import { shortCrc32 } from './short-crc32.ts';
 
-/** Up to this length `zlib` takes longer to call than its work takes here: the keys of a checkpoint are mostly short. */
+/** Up to this length, computing a CRC in JavaScript is faster than calling `zlib`. Most keys in a checkpoint are this short. */
 const SHORT_BYTES = 48;
 
-/** Hashes by OpenSSL, CRC-32 by zlib. */
+/** The Node.js hasher, which uses OpenSSL for hashes and zlib for CRC-32. */
 export const nodeHasher: Hasher = Object.freeze({
   crc32: (bytes: Uint8Array, seed = 0) =>
     bytes.length > SHORT_BYTES ? crc32(bytes, seed) : shortCrc32(bytes, seed),
   sha256: (...parts: readonly Uint8Array[]) => {
     const [only] = parts;
-    // Parts of checkpoints are hashed one by one, and making what could take more costs as much as hashing one.
+    // Use the one-shot API: checkpoint parts are hashed one by one, and creating a Hash object costs as much as hashing a part.
     if (parts.length === 1 && only !== undefined) return new Uint8Array(hashAtOnce('sha256', only, 'buffer'));
     const hash = createHash('sha256');
     for (const part of parts) hash.update(part);

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { type LogFields, type Logger, SmaltiError, silentLogger } from '@smalti/core';
 
-/** What a logger like pino offers. */
+/** A logger that takes the fields first, as pino does. */
 export interface FieldsFirstLogger {
   debug(fields: object, message: string): void;
   info(fields: object, message: string): void;
@@ -10,7 +10,7 @@ export interface FieldsFirstLogger {
   child(fields: object): FieldsFirstLogger;
 }
 
-/** The logger port on a logger like pino. An `error` among the fields is called `err`, which pino writes in full. */
+/** Adapts a pino-style logger to the `Logger` port. A field named `error` is renamed to `err`, which pino serializes in full. */
 export function adaptLogger(logger: FieldsFirstLogger): Logger {
   return {
     debug: (message, fields) => logger.debug(named(fields), message),
@@ -21,7 +21,7 @@ export function adaptLogger(logger: FieldsFirstLogger): Logger {
   };
 }
 
-/** On one line, but for what has lines of its own, such as the stack of an error. */
+/** Prints fields on one line, except for multi-line values such as stack traces. */
 const INSPECTION = Object.freeze({ breakLength: Number.POSITIVE_INFINITY, compact: true, depth: 4 });
 
 function onStderr(common: LogFields): Logger {
@@ -40,8 +40,8 @@ function onStderr(common: LogFields): Logger {
 }
 
 /**
- * Warnings and errors, a line each, on stderr; the rest is dropped. For programs that have not chosen a logger: what keeps a
- * node from its group must not stay unsaid.
+ * Writes warnings and errors to stderr, one line each, and drops the rest. It is the default logger, so that problems which keep
+ * a node out of its group are visible without any configuration.
  */
 export const stderrLogger: Logger = onStderr({});
 

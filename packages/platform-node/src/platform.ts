@@ -13,7 +13,7 @@ import { type LoggerLike, toLogger } from './logger.ts';
 import { nodeRandom } from './random.ts';
 import { NodeScheduler } from './scheduler.ts';
 
-/** Every port but the disk, which is one of a directory: see `openDisk`. */
+/** Every port except the disk, which belongs to a directory: see `openDisk`. */
 export interface NodePlatform {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -23,15 +23,15 @@ export interface NodePlatform {
   readonly meter: Meter;
 }
 
-/** What a platform is made with. */
+/** The options of {@link nodePlatform}. */
 export interface NodePlatformOptions {
   /** Receives the log: `console`, pino, winston or a `Logger`. Default: warnings and errors go to stderr. */
   readonly logger?: LoggerLike;
-  /** Default: counts nothing. */
+  /** Receives metrics. By default they are discarded. */
   readonly meter?: Meter;
 }
 
-/** The ports on Node.js. Called once for a process: what shares a scheduler shares its turns. */
+/** Creates the ports for Node.js. Call it once per process, so that all components share one scheduler and its turns. */
 export function nodePlatform(options: NodePlatformOptions = {}): NodePlatform {
   const { meter = silentMeter } = options;
   return {

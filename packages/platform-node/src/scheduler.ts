@@ -1,12 +1,12 @@
 import type { Scheduler } from '@smalti/core';
 
-/** How often work that asks for more work at the end of the turn gets it in the same turn. */
+/** The maximum number of rounds of end-of-turn work in one turn. Work scheduled after that waits for the next turn. */
 const MAX_ROUNDS = 8;
 
 /**
- * Turns of the event loop. What is put at the end of a turn runs after the poll phase, so that one turn takes in
- * everything that the sockets had; what that work puts at the end of the turn runs right after it, a bounded number
- * of times, so that input and output are never kept out.
+ * Schedules work on the Node.js event loop. End-of-turn work runs after the poll phase, so one turn includes all available socket
+ * input. End-of-turn work scheduled by that work runs straight afterwards, for a limited number of rounds so that I/O is never
+ * starved.
  */
 export class NodeScheduler implements Scheduler {
   #work: (() => void)[] = [];
@@ -37,7 +37,7 @@ export class NodeScheduler implements Scheduler {
         for (done = 0; done < round.length; ) round[done++]?.();
       }
     } finally {
-      // If something threw, the rest of its round still runs, in its order, in the next turn.
+      // If a task threw, the rest of its round still runs, in order, in the next turn.
       this.#work = [...round.slice(done), ...this.#work];
       this.#armed = false;
       if (this.#work.length > 0) this.#arm();

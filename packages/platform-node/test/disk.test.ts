@@ -63,7 +63,7 @@ describe('openDisk', () => {
     await settled((done) => file.close(done));
     await settled((done) => read.rename('a', 'b', done));
     expect(readFileSync(join(folder, 'a'), 'utf8')).toBe('text');
-    // Whoever wants the lock gets it all the same.
+    // A shared reader does not prevent another caller from taking the lock.
     for (const each of [read, disk]) await settled((done) => each.lock('lock', done));
     const alone = await openDisk(folder, { readOnly: true });
     expect(await codeOf(settled((done) => alone.lock('lock', done)))).toBe('locked');

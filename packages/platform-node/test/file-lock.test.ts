@@ -24,7 +24,7 @@ function release(lock: FileLock): void {
   if (lock.state === 'held') lock.release();
 }
 
-/** Has SQLite behave as it does elsewhere. */
+/** Replaces SQLite, to imitate its behaviour on other systems. */
 function withSqlite(Database: new (path: string) => Pick<DatabaseSync, 'exec' | 'close'>): void {
   vi.spyOn(process, 'getBuiltinModule').mockReturnValue({ DatabaseSync: Database });
 }

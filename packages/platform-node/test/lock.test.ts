@@ -24,10 +24,10 @@ async function lock(path = folder): Promise<DiskLock> {
   });
 }
 
-/** What a process without SQLite takes is all that releases before this one took. */
+/** Without SQLite, a process takes only the socket lock, as older releases do. */
 const AS_BEFORE = ['--no-experimental-sqlite'];
 
-/** A process that takes the lock, says what came of it, and stays. */
+/** Starts a process that tries to take the lock, prints the result and keeps running. */
 async function lockElsewhere(
   flags: readonly string[] = [],
 ): Promise<{ child: ChildProcess; answer: string; warnings: () => string }> {
@@ -134,7 +134,7 @@ it('is seen by who looks, and does not ask for it', async () => {
   expect(await findHolder(folder, 'lock')).toEqual({ name, isSeen: true });
   await new Promise((resolve) => held.release(resolve));
   expect(await findHolder(folder, 'lock')).toBeNull();
-  // What is on another machine may run there, or be gone.
+  // A holder on another machine may or may not still be running.
   writeFileSync(join(folder, 'lock'), 'process 7 on another-machine\n');
   expect(await findHolder(folder, 'lock')).toEqual({ name: 'process 7 on another-machine', isSeen: false });
 });

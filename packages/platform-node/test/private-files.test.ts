@@ -68,7 +68,7 @@ describe.skipIf(process.platform === 'win32')('in a folder that others can read'
     expect(await findExposed(folder, 'lock')).toBe(null);
     writeFileSync(join(folder, 'wal'), 'secret', { mode: 0o640 });
     expect(await findExposed(folder, 'lock')).toBe('wal');
-    // The group may read it, and others may pass.
+    // The group may read the file, but only other users may traverse the directory.
     chmodSync(above, 0o701);
     expect(await findExposed(folder, 'lock')).toBe(null);
   });

@@ -62,9 +62,9 @@ describe.skipIf(process.platform !== 'linux')('a file that is written and synced
 
   it.each([
     ['EIO', ['io', 'io']],
-    // The same bytes are written again, and all of the file is synced.
+    // The caller writes the same bytes again, and the whole file is synced.
     ['ENOSPC', ['full', null]],
-    // The call is made again, in two.
+    // The write is retried as two calls.
     ['ENOMEM', [null, null]],
   ])('tells of %s what a sync tells', async (code, told) => {
     vi.mocked(fs.write).mockImplementationOnce((...given: unknown[]) => {

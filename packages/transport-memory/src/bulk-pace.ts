@@ -1,10 +1,7 @@
-/** Bytes of bulk that arrive in one turn. */
+/** The bulk bytes delivered in one turn. */
 const PER_TURN = 256 * 1024;
 
-/**
- * Lets bulk arrive a little each turn, where no medium says how fast it goes: between two turns control passes, as it
- * does on a network.
- */
+/** Spreads bulk delivery over several turns when the hub has no medium, so that control frames can overtake bulk as on a network. */
 export class BulkPace {
   readonly #later: (work: () => void) => void;
   #waiting: { readonly bytes: number; readonly deliver: () => void }[] = [];

@@ -1,16 +1,16 @@
 /**
- * What carries bytes between the nodes of a hub, where it is not to be done at once. `@smalti/simulator` has one with
- * delays, cuts and resets; anything of this shape fits.
+ * A model of the network between the nodes of a hub. `@smalti/simulator` has one with delays, partitions and resets, and any
+ * object of this shape works.
  */
 export interface Medium {
   /**
-   * Carries something of so many bytes. `deliver` is called when it arrives, never within this call, and never if it
-   * is lost. What was sent in one direction and lane arrives in order, and after a loss nothing more arrives in that
-   * direction until the link was reset.
+   * Carries a message of `bytes` bytes. `deliver` is called on arrival, never synchronously, and never for a lost message.
+   * Messages in one direction and lane arrive in order. After a loss, nothing more arrives in that direction until the link is
+   * reset.
    *
-   * @returns false if the way is known to be cut or broken, and nothing was sent.
+   * @returns false if the route is known to be cut or broken, in which case nothing was sent.
    */
   carry(from: string, to: string, bytes: number, deliver: () => void, lane?: string): boolean;
-  /** Calls back when every connection between two nodes was reset, for both. Returns what ends the listening. */
+  /** Calls `listener` when all connections between two nodes are reset at both ends. Returns a function that unsubscribes. */
   onCut(listener: (a: string, b: string) => void): () => void;
 }

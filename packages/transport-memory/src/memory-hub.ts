@@ -24,37 +24,37 @@ export interface MemoryPorts {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly hasher: Hasher;
-  /** Default: says nothing. */
+  /** By default nothing is logged. */
   readonly logger?: Logger;
 }
 
-/** What a hub is made with. */
+/** The options of {@link memoryHub}. */
 export interface MemoryHubOptions extends MemoryPorts {
-  /** What carries bytes between nodes. Without one they arrive in the next turn. */
+  /** The network model. Without one, messages arrive in the next turn. */
   readonly medium?: Medium;
-  /** Bounds of every transport on the hub, where they differ from `DEFAULT_BOND_LIMITS`. */
+  /** Overrides of `DEFAULT_BOND_LIMITS` for every transport on the hub. */
   readonly limits?: Partial<BondLimits>;
 }
 
-/** Where the transports of several nodes in one process meet. */
+/** Connects the transports of several nodes in one process. */
 export interface Hub {
   /**
-   * The transport of the node with that address (any text without spaces; for a medium, its node's name). Ports that
-   * are given hold for this node alone, e.g. those of a simulated process.
+   * Creates the transport for the node at `address`, which is any text without spaces (with a medium, the node's name there).
+   * `ports` and `limits` apply to this node only, for example the ports of a simulated process.
    *
-   * @throws SmaltiError `ADDRESS_IN_USE` while another transport has that address.
+   * @throws SmaltiError `ADDRESS_IN_USE` if another transport has that address.
    */
   transport(address: string, ports?: Partial<MemoryPorts>, limits?: Partial<BondLimits>): Transport;
   /**
-   * Ends the node at that address as `kill -9` does: others lose their bonds with it, it hears and says nothing any
-   * more. The address is free at once. Does nothing if there is none.
+   * Stops the node at `address` as `kill -9` would: its peers lose their bonds, and it sends and receives nothing more. The
+   * address is free at once. Does nothing if there is no such node.
    */
   kill(address: string): void;
-  /** Ends every connection between two nodes, for both, as a TCP reset does. */
+  /** Closes every connection between two nodes at both ends, like a TCP reset. */
   reset(a: string, b: string): void;
 }
 
-/** The {@link Hub}, as its nodes see it. */
+/** The implementation of {@link Hub}, with the extra methods that its nodes use. */
 export class MemoryHub implements Hub {
   readonly #options: MemoryHubOptions;
   readonly #limits: BondLimits;
@@ -64,7 +64,7 @@ export class MemoryHub implements Hub {
 
   constructor(options: MemoryHubOptions) {
     this.#options = options;
-    // Nothing is lost without a medium, so there is no silence to look into.
+    // Without a medium nothing is lost, so keepalive pings are unnecessary.
     this.#limits = { ...DEFAULT_BOND_LIMITS, ...(options.medium ? {} : { pingMs: 0 }), ...options.limits };
     options.medium?.onCut((a, b) => this.reset(a, b));
   }
@@ -100,7 +100,7 @@ export class MemoryHub implements Hub {
     for (const wire of [...this.#wires]) if (wire.joins(a, b)) wire.reset(why);
   }
 
-  /** True if what is sent may not arrive. */
+  /** True if messages can be lost. */
   get mayLose(): boolean {
     return this.#options.medium !== undefined;
   }
@@ -124,7 +124,7 @@ export class MemoryHub implements Hub {
     this.#wires.delete(wire);
   }
 
-  /** False if it is known not to arrive. */
+  /** Sends a message. Returns false if it is known that the message will not arrive. */
   carry(from: string, to: string, bytes: number, lane: Lane, deliver: () => void): boolean {
     const { medium } = this.#options;
     if (medium && from !== to) return medium.carry(from, to, bytes, deliver, lane);
@@ -145,8 +145,7 @@ export class MemoryHub implements Hub {
 }
 
 /**
- * Makes a hub: nodes whose transports come from it can bond with each other, by the same handshake and the same rules
- * as over a network.
+ * Creates a hub. Nodes that use its transports bond with the same handshake and rules as over a real network.
  *
  * @example
  * ```ts

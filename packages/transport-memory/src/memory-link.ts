@@ -38,7 +38,7 @@ export class MemoryLink implements Link {
 
   send(lane: Lane, head: Uint8Array, body: Uint8Array): void {
     if (!this.#open) return;
-    // The receiver gets bytes of its own: in one process a shared buffer would be seen to change on the other side.
+    // Copy the bytes, so that the receiver does not see the sender's later changes to its buffer.
     const bytes = new Uint8Array(head.length + body.length);
     bytes.set(head);
     bytes.set(body, head.length);
@@ -63,12 +63,12 @@ export class MemoryLink implements Link {
     if (this.#open) this.#wire.close(this, code, detail);
   }
 
-  /** The other end answered. Called by the wire. */
+  /** Called by the wire when the other end has accepted the connection. */
   stands(): void {
     if (this.#open) this.#events.opened();
   }
 
-  /** A frame that was sent from here has arrived. Called by the wire. */
+  /** Called by the wire when a frame sent from this end has arrived. */
   left(lane: Lane, bytes: number): void {
     this.#queued[lane] -= bytes;
     const low = this.#full[lane] && this.#queued[lane] * 2 <= this.#bounds[lane];
@@ -77,21 +77,21 @@ export class MemoryLink implements Link {
     if (this.#open) this.#events.drained(lane);
   }
 
-  /** A frame came. Called by the wire. */
+  /** Called by the wire when a frame arrives at this end. */
   arrived(lane: Lane, bytes: Uint8Array): void {
     if (!this.#open) return;
     if (lane === 'control') this.#received += bytes.length;
     this.#events.frame(lane, bytes);
   }
 
-  /** From now on it sends and takes nothing. True the first time. */
+  /** Stops sending and receiving. Returns true if the link was still open. */
   shut(): boolean {
     const was = this.#open;
     this.#open = false;
     return was;
   }
 
-  /** The link has ended. Called by the wire, never within a call to this link. */
+  /** Called by the wire when the link has closed, and never synchronously from another method of this link. */
   ended(code: Refusal['code'], detail: string): void {
     this.#events.closed(code, detail);
   }

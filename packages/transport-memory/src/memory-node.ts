@@ -11,7 +11,7 @@ import type {
 import { Switchboard } from '@smalti/core';
 import type { MemoryHub } from './memory-hub.ts';
 
-/** What a handshake may take over a medium, in milliseconds, and what it takes without one. */
+/** The time allowed for a handshake in milliseconds, with a medium and without one. */
 const WAYS_MS = 1_000;
 const TURNS_MS = 50;
 
@@ -26,7 +26,7 @@ export class MemoryNode implements Transport {
   readonly address: string;
   readonly maxMessageBytes: number;
   readonly reachedWithinMs: number;
-  /** Bytes that may wait in each lane. */
+  /** The queue limit of each lane, in bytes. */
   readonly bounds: Readonly<Record<Lane, number>>;
   readonly board: Switchboard;
   readonly #hub: MemoryHub;
@@ -40,7 +40,7 @@ export class MemoryNode implements Transport {
     this.#hub = hub;
     this.address = address;
     this.maxMessageBytes = limits.maxMessageBytes;
-    // Without a medium nobody is kept waiting: who is not there is missed at once.
+    // Without a medium, a dial to an absent node fails at once instead of timing out.
     this.reachedWithinMs = limits.redialMaxMs + (hub.mayLose ? limits.handshakeMs + WAYS_MS : TURNS_MS);
     this.bounds = { control: limits.controlQueueBytes, bulk: limits.bulkQueueBytes };
     const connect: SwitchboardParts['connect'] = (to, events) => hub.connect(this, to, events);

@@ -3,12 +3,12 @@ import type { MemoryHub } from './memory-hub.ts';
 import { MemoryLink } from './memory-link.ts';
 import type { MemoryNode } from './memory-node.ts';
 
-/** What the end of a connection weighs on the medium, in bytes. */
+/** The simulated size of the packet that closes a connection. */
 const CLOSING_BYTES = 64;
-/** What the begin of a connection weighs. */
+/** The simulated size of the packet that opens a connection. */
 const OPENING_BYTES = 64;
 
-/** A connection between two nodes of a hub: two ends, and what is under way between them. */
+/** A connection between two nodes of a hub: its two ends, and the frames in flight between them. */
 export class MemoryWire {
   readonly #hub: MemoryHub;
   readonly #from: MemoryNode;
@@ -24,7 +24,7 @@ export class MemoryWire {
     this.near = new MemoryLink(this, from.address, to, events, from.bounds);
   }
 
-  /** Goes to the other node, and back. */
+  /** Opens the connection, which takes one round trip. */
   dial(): void {
     const { address: from } = this.#from;
     const sent = this.#hub.carry(from, this.#to, OPENING_BYTES, 'control', () => this.#reached());
@@ -32,7 +32,7 @@ export class MemoryWire {
       this.#hub.later(() => this.#end(this.near, 'LINK_LOST', `there is no way from ${from} to ${this.#to}`));
   }
 
-  /** Both nodes of this wire. */
+  /** Returns true if this wire connects `a` and `b`. */
   joins(a: string, b: string): boolean {
     const from = this.#from.address;
     return (from === a && this.#to === b) || (from === b && this.#to === a);
@@ -44,14 +44,14 @@ export class MemoryWire {
 
   carry(end: MemoryLink, lane: Lane, bytes: Uint8Array): void {
     const other = end === this.near ? this.#to : this.#from.address;
-    // A frame that is lost leaves the queue only with the link, as with TCP: there are no holes.
+    // As with TCP, a lost frame stays queued until the link closes, so the stream has no gaps.
     this.#hub.carry(end.owner, other, bytes.length, lane, () => {
       end.left(lane, bytes.length);
       this.#otherEnd(end)?.arrived(lane, bytes);
     });
   }
 
-  /** One end closes: it hears so in a later turn, the other end after what was sent to it. */
+  /** Closes one end. That end is notified in a later turn, and the other end after it has received the earlier control frames. */
   close(end: MemoryLink, code: Refusal['code'], detail: string): void {
     if (!end.shut()) return;
     this.#hub.later(() => {
@@ -59,14 +59,14 @@ export class MemoryWire {
       this.#forgetIfOver();
     });
     const other = end === this.near ? this.#to : this.#from.address;
-    // It follows the control lane, where whatever explains the end was said. What is in the bulk lane may be lost.
+    // Send the close on the control lane, behind any message that explains it. Frames in the bulk lane may be lost.
     this.#hub.carry(end.owner, other, CLOSING_BYTES, 'control', () => {
       const far = this.#otherEnd(end);
       if (far) this.#end(far, code, detail);
     });
   }
 
-  /** As after a TCP reset: both ends hear of it, what was under way is gone. */
+  /** Simulates a TCP reset: both ends are notified, and frames in flight are lost. */
   reset(detail: string): void {
     for (const end of [this.near, this.#far]) {
       if (end?.shut()) this.#hub.later(() => end.ended('LINK_LOST', detail));
@@ -74,7 +74,7 @@ export class MemoryWire {
     this.#hub.forget(this);
   }
 
-  /** One of the nodes was killed: the other one hears of it, as its system would tell it. */
+  /** Notifies the surviving end that the other node was killed, as its operating system would. */
   killed(node: MemoryNode): void {
     const dead = this.#from === node ? this.near : this.#far;
     const other = this.#from === node ? this.#far : this.near;
@@ -118,7 +118,7 @@ export class MemoryWire {
   }
 }
 
-/** A link is made before what listens to it. */
+/** Forwards events to a listener that is set later, because a link is created before its listener. */
 function forwarding(to: { readonly events: LinkEvents | null }): LinkEvents {
   return {
     opened: () => to.events?.opened(),

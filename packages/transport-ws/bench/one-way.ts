@@ -1,7 +1,7 @@
 /**
- * How much one node sends another over loopback, in two processes: messages of 100 B a second, and MB/s of 64 KiB.
- * Run it with `node packages/transport-ws/bench/one-way.ts` after a build. `reverse` lets the side that was dialled
- * send. Not a test: figures depend on the machine, compare those of one run.
+ * Measures one-way throughput between two processes over loopback: messages per second at 100 B, and MB/s at 64 KiB. After a
+ * build, run `node packages/transport-ws/bench/one-way.ts`. With `reverse`, the listening side sends. The figures depend on the
+ * machine, so compare only those of one run.
  */
 import { fork } from 'node:child_process';
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
@@ -71,7 +71,7 @@ function credentials(
 
 const quiet = { writable: () => {}, unbonded: () => process.exit(0), refused: console.error };
 
-/** Counts what comes, and says when a run is complete. */
+/** Counts incoming messages, and replies when a run is complete. */
 function receiver(): BondEvents {
   let run = 0;
   let got = 0;
@@ -88,7 +88,7 @@ function receiver(): BondEvents {
   };
 }
 
-/** Sends as fast as there is room, one run after the other. */
+/** Sends as fast as backpressure allows, one run after another. */
 function sender(done: () => void): BondEvents {
   let run = 0;
   let sent = 0;
@@ -98,7 +98,7 @@ function sender(done: () => void): BondEvents {
     if (!now || sent === now.total) return;
     if (sent === 0) began = performance.now();
     const bytes = new Uint8Array(now.size);
-    // A turn's worth at a time, as a group does.
+    // Send a limited number per turn, as a group does.
     for (let i = 0; i < 2000 && sent < now.total; i++, sent++) if (!bond.send(now.lane, bytes)) return;
     setImmediate(pump, bond);
   };

@@ -1,12 +1,12 @@
 import { SmaltiError } from '@smalti/core';
 
-/** A place on a network. */
+/** A network address. */
 export interface HostPort {
   readonly host: string;
   readonly port: number;
 }
 
-/** Reads `host:port` or `[ipv6]:port`; null if it is neither. */
+/** Parses `host:port` or `[ipv6]:port`. Returns null for anything else. */
 export function parseAddress(text: string): HostPort | null {
   const match = /^(?:\[([0-9A-Fa-f:.]+)\]|([A-Za-z0-9._-]+)):(\d{1,5})$/.exec(text);
   const host = match?.[1] ?? match?.[2];
@@ -14,7 +14,7 @@ export function parseAddress(text: string): HostPort | null {
   return host === undefined || port > 65_535 ? null : { host, port };
 }
 
-/** `host:port`, with brackets where they are needed. */
+/** Formats an address as `host:port`, with brackets around an IPv6 host. */
 export function showAddress({ host, port }: HostPort): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
@@ -29,12 +29,12 @@ export function addressOption(name: string, text: string): HostPort {
   );
 }
 
-/** True if others cannot dial that host, because it stands for every address of this machine. */
+/** Returns true for a wildcard host, which stands for every local address and cannot be dialled by peers. */
 export function isWildcard(host: string): boolean {
   return host === '0.0.0.0' || host === '::';
 }
 
-/** True if only this machine can dial that host. */
+/** Returns true if the host is reachable only from this machine. */
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);
 }

@@ -2,29 +2,29 @@ import type { Socket } from 'node:net';
 import type { Clock, Refusal, Timer } from '@smalti/core';
 import type { WsLimits } from './options.ts';
 
-/** A connection that has proven nothing yet. */
+/** A connection that has not authenticated yet. */
 interface Stranger {
   readonly host: string;
   readonly timer: Timer;
   bytes: number;
 }
 
-/** Called when a stranger is turned away. */
+/** Called when an unauthenticated connection is rejected. */
 export type TurnedAway = (code: Refusal['code'], detail: string, address: string) => void;
 
-/** Where a socket comes from, e.g. `127.0.0.1:50123`. */
+/** Returns a socket's remote address, such as `127.0.0.1:50123`. */
 export function remoteOf(socket: Socket): string {
   return `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`;
 }
 
-/** What no two connections have in common at a time: a peer may use one port of its own towards two of our addresses. */
+/** Returns a unique key for a connection. It includes both ends, because a peer may use one source port for two of our addresses. */
 function nameOf(socket: Socket): string {
   return `${remoteOf(socket)} ${socket.localAddress}:${socket.localPort}`;
 }
 
 /**
- * What connections may cost before a bond on them is proven: so many in all, so many from one address, so many bytes
- * each, and so long. A TLS socket and the TCP socket under it are one connection, known by the addresses of its ends.
+ * Limits unauthenticated connections: their total number, their number per remote host, the bytes each may send, and their
+ * lifetime. A TLS socket and its underlying TCP socket count as one connection, identified by the addresses of both ends.
  */
 export class Admission {
   readonly #clock: Clock;
@@ -39,16 +39,16 @@ export class Admission {
     this.#turnedAway = turnedAway;
   }
 
-  /** How many there are now. */
+  /** The current number of unauthenticated connections. */
   get size(): number {
     return this.#strangers.size;
   }
 
-  /** A connection came in. False if it is one too many: it was destroyed. */
+  /** Admits an incoming connection. If that would exceed a limit, destroys the connection and returns false. */
   admit(socket: Socket): boolean {
     const host = socket.remoteAddress;
     if (host === undefined) {
-      // It was reset before it was looked at.
+      // The connection has already been reset.
       socket.destroy();
       return false;
     }
@@ -66,7 +66,7 @@ export class Admission {
       );
       return false;
     }
-    // A link says by itself that its handshake took too long; this is for what never became one.
+    // A link reports its own handshake timeout. This timer covers connections that never become links.
     const timer = this.#clock.setTimer(handshakeMs + closeMs, () => socket.destroy());
     this.#byHost.set(host, fromHost + 1);
     this.#strangers.set(name, { host, timer, bytes: 0 });
@@ -74,7 +74,7 @@ export class Admission {
     return true;
   }
 
-  /** Counts what an upgraded connection brings, from its first bytes on. */
+  /** Counts the bytes that an upgraded connection receives, starting with the `head` bytes already read. */
   watch(socket: Socket, head: number): void {
     const name = nameOf(socket);
     const address = remoteOf(socket);
@@ -91,12 +91,13 @@ export class Admission {
       this.#turnedAway('BAD_HANDSHAKE', `${detail}: what connects here must be a Smalti node`, address);
     };
     const onData = (chunk: Buffer): void => count(chunk.length);
-    // After the WebSocket has read a chunk, so that a proof counts before what came right behind it.
+    // This listener runs after the WebSocket's, so a proof takes effect before the data that follows it in the same chunk is
+    // counted.
     socket.on('data', onData);
     count(head);
   }
 
-  /** It has proven to belong here. */
+  /** Lifts the limits from a connection that has authenticated. */
   trust(socket: Socket): void {
     this.#release(nameOf(socket));
   }

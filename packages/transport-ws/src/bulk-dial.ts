@@ -4,7 +4,7 @@ import type { WebSocket } from 'ws';
 import type { Dialler } from './dialler.ts';
 import type { WsLimits } from './options.ts';
 
-/** What bulk connections are begun with. */
+/** The dependencies for dialling bulk connections. */
 export interface BulkDialParts {
   readonly dialler: Dialler;
   readonly clock: Clock;
@@ -14,8 +14,8 @@ export interface BulkDialParts {
 }
 
 /**
- * Begins the bulk connection of one link, again and again until it stands: consensus on the control lane must not
- * suffer when bulk finds no way, so the link stays and bulk waits.
+ * Dials a link's bulk connection, and retries until it succeeds. A failing bulk connection must not disturb consensus on the
+ * control lane, so the link stays up and bulk messages wait.
  */
 export class BulkDial {
   readonly #parts: BulkDialParts;
@@ -56,7 +56,7 @@ export class BulkDial {
   #failed(code: string, detail: string): void {
     const { clock, random, logger, limits } = this.#parts;
     const told = { code, detail, address: this.#address };
-    // Once is enough for an operator: it is tried for as long as the link lives.
+    // Warn only once, because retries continue for the lifetime of the link.
     if (this.#failures === 0) logger.warn('the bulk connection failed, control goes on without it', told);
     else logger.debug('still no bulk connection', told);
     const longest = Math.min(limits.redialMaxMs, limits.redialMinMs * 2 ** Math.min(this.#failures, 20));

@@ -9,16 +9,16 @@ import type { WsLink } from './ws-link.ts';
 import { bindingOf } from './ws-settings.ts';
 
 /**
- * Ties bulk connections to their links. A bulk connection begins with a ticket: the name of a secret that the two
- * sides of a living bond share, and a proof that one knows it.
+ * Associates bulk connections with their links. A bulk connection starts with a ticket, which holds the id of a secret shared by
+ * both ends of a live bond, and a proof of knowing that secret.
  */
 export class BulkLanes {
   readonly #hasher: Hasher;
   readonly #parts: BulkDialParts;
   readonly #secrets = new Map<WsLink, Map<number, Uint8Array>>();
-  /** By the name of the secret, for those who were dialled. */
+  /** The links accepted by this node that may receive a bulk connection, by the id of a secret. */
   readonly #expected = new Map<string, { link: WsLink; secret: Uint8Array }>();
-  /** Links that were dialled here and have to get a bulk connection. */
+  /** The links dialled by this node that need a bulk connection. */
   readonly #wanted = new Set<WsLink>();
   readonly #begun = new Map<WsLink, BulkDial>();
 
@@ -50,7 +50,7 @@ export class BulkLanes {
     this.#wanted.delete(link);
   }
 
-  /** Dials the bulk connection of a link that this side dialled, as soon as there is a bond to show for it. */
+  /** Dials the bulk connection for a link that this node dialled, as soon as the link has a bond whose secret can authenticate it. */
   open(link: WsLink): void {
     this.#wanted.add(link);
     if (!link.open || this.#begun.has(link) || this.#newest(link) === undefined) return;
@@ -70,7 +70,7 @@ export class BulkLanes {
     this.#begun.set(link, dial);
   }
 
-  /** A bulk connection came in: its first message must be a ticket. */
+  /** Handles an incoming bulk connection. Its first message must be a ticket. */
   came(ws: WebSocket, socket: Socket, admission: Admission, turnedAway: TurnedAway): void {
     const binding = bindingOf(socket);
     ws.on('error', () => ws.terminate());

@@ -6,35 +6,35 @@ import { lossOf, wasReached } from './losses.ts';
 import type { WsCertificate, WsTlsOptions } from './options.ts';
 import { commonSettings, noMask, PATHS } from './ws-settings.ts';
 
-/** What becomes of a connection that was begun: exactly one of these is called, once, and never within `begin`. */
+/** The outcome of a dial. Exactly one method is called, once, and never synchronously from `begin`. */
 export interface DialEvents {
   connected(ws: WebSocket, socket: Socket): void;
   failed(code: Refusal['code'], detail: string): void;
 }
 
-/** What a {@link Dialler} is made with. */
+/** The dependencies of a {@link Dialler}. */
 export interface DiallerParts {
   readonly tls: WsTlsOptions | undefined;
-  /** Without `tls`: reach also those who have it. */
+  /** If true, a node without `tls` also connects to peers that use TLS. */
   readonly followTls: boolean;
   readonly maxMessageBytes: number;
   readonly lookup: LookupFunction;
 }
 
-/** The same of one try. */
+/** The outcome of a single connection attempt. */
 interface TryEvents {
   connected(ws: WebSocket, socket: Socket): void;
-  /** @param mayDiffer somebody is there, who may speak with TLS if this was without, and the other way round. */
+  /** @param mayDiffer true if the peer was reachable, so that retrying with the opposite TLS setting might succeed. */
   failed(code: Refusal['code'], detail: string, mayDiffer: boolean): void;
 }
 
-/** How connections are begun. */
+/** Opens outgoing connections. */
 export class Dialler {
   #tls: WsTlsOptions | undefined;
   readonly #follows: boolean;
   readonly #maxMessageBytes: number;
   readonly #lookup: LookupFunction;
-  /** Where TLS was spoken the last time, though this node has none. */
+  /** The addresses last reached over TLS. Used only if this node has no TLS configuration. */
   readonly #secured = new Set<string>();
 
   constructor({ tls, followTls, maxMessageBytes, lookup }: DiallerParts) {
@@ -44,12 +44,12 @@ export class Dialler {
     this.#maxMessageBytes = maxMessageBytes;
   }
 
-  /** Shows another certificate to those who are dialled from now on. */
+  /** Uses a new certificate for future outgoing connections. */
   renewCertificate(certificate: WsCertificate): void {
     if (this.#tls !== undefined) this.#tls = { ...this.#tls, ...certificate };
   }
 
-  /** Begins a connection for a lane. Gives what stops it. */
+  /** Starts to dial a connection for a lane. Returns a function that cancels the dial. */
   begin(address: string, lane: Lane, events: DialEvents): () => void {
     const place = parseAddress(address);
     let over = false;
@@ -60,7 +60,7 @@ export class Dialler {
       outcome();
     };
     const rest = `://${place ? showAddress(place) : ''}${PATHS[lane]}`;
-    // Some hosts look right and are none, e.g. 256.1.1.1.
+    // Some hosts pass `parseAddress` but are invalid, such as 256.1.1.1.
     if (!place || place.port === 0 || !URL.canParse(`ws${rest}`)) {
       const detail = `${JSON.stringify(address.slice(0, 80))} cannot be dialled: an address is host:port`;
       queueMicrotask(() => once(() => events.failed('LINK_LOST', detail)));
@@ -88,7 +88,7 @@ export class Dialler {
     };
   }
 
-  /** One try. Gives what stops it. */
+  /** Makes one connection attempt. Returns a function that cancels it. */
   #connect(address: string, url: string, events: TryEvents): () => void {
     const ws = new WebSocket(url, {
       ...commonSettings(this.#maxMessageBytes),

@@ -1,36 +1,36 @@
 import { ownBytes } from '@smalti/core';
 import { batchSize, encodeBatch, encodeSingle, type Frame, MessageKind, writeFrame } from './messages.ts';
 
-/** What waits begins with so much memory of its own, in bytes; it is doubled as it fills. */
+/** The initial size of the buffer for waiting frames. It doubles as it fills. */
 const FIRST_BYTES = 4 * 1024;
 
-/** A message that is complete, and how many bytes of frames it carries. */
+/** A complete message, and the total size of the frames in it. */
 export interface Batch {
   readonly message: Uint8Array;
   readonly bytes: number;
 }
 
 /**
- * Small frames that go out in one message. Those of a turn are kept as they came. Where they have to wait for longer they are
- * copied together: each may be a few bytes in a slab of Node.js' buffer pool, and would keep all of that in memory.
+ * Collects small frames into one message. Within a turn, frames are held by reference. Frames that wait longer are copied into
+ * one buffer, because each may be a few bytes in a slab of the Node.js buffer pool and would keep the whole slab alive.
  *
- * A frame with a topic takes the place of an older one with the same that is still here, and goes out after what has to wait.
+ * A frame with a topic replaces any waiting frame with the same topic, and is sent after the frames that have been copied.
  */
 export class FrameBatch {
   readonly #most: number;
-  /** In the order in which they came; null where one was replaced. */
+  /** The frames in arrival order, with null in place of a replaced frame. */
   #frames: (Frame | null)[] = [];
   #count = 0;
   #bytes = 0;
-  /** By topic: where its frame is. */
+  /** The position in `#frames` of each topic's frame. */
   #newest = new Map<string, number>();
-  /** The begin of a message, and how much of it is written. */
+  /** The buffer of the message being built, and the number of bytes written to it. */
   #memory: Buffer | null = null;
   #written = 0;
-  /** Bytes of the frames in there. */
+  /** The total size of the frames copied into that buffer. */
   #copied = 0;
 
-  /** @param most bytes of a message that holds more than one frame. */
+  /** @param most the maximum size in bytes of a message that holds more than one frame. */
   constructor(most: number) {
     this.#most = most;
   }
@@ -39,12 +39,12 @@ export class FrameBatch {
     return this.#count === 0 && this.#memory === null;
   }
 
-  /** True if another frame of so many bytes can go with those that are here. */
+  /** Returns true if a frame of `bytes` bytes fits into this batch. */
   hasRoom(bytes: number): boolean {
     return this.isEmpty || this.#written + batchSize(this.#count + 1, this.#bytes + bytes) <= this.#most;
   }
 
-  /** Gives the bytes of the frame that this one replaces, or 0. */
+  /** Adds a frame. Returns the size of the frame that it replaces, or 0. */
   add(head: Uint8Array, body: Uint8Array, topic?: string): number {
     let replaced = 0;
     if (topic !== undefined) {
@@ -58,7 +58,7 @@ export class FrameBatch {
     return replaced;
   }
 
-  /** They have to wait: from now on they take no more memory than they are long. */
+  /** Copies the frames that must wait, so that they no longer keep larger buffers alive. */
   settle(): void {
     const topics = new Map([...this.#newest].map(([topic, at]) => [at, topic]));
     const frames = this.#frames;
@@ -67,18 +67,18 @@ export class FrameBatch {
       if (frame === null) return;
       const topic = topics.get(at);
       if (topic === undefined) this.#copy(frame);
-      // One that may be replaced has no place in the message yet.
+      // A frame with a topic may still be replaced, so it stays out of the message.
       else this.add(frame.head, ownBytes(frame.body), topic);
     });
   }
 
-  /** Ends the message that frames were copied to, without those that may still be replaced. */
+  /** Returns a message of the frames without a topic. Frames that may still be replaced stay in the batch. */
   takeSettled(): Batch | null {
     this.settle();
     return this.#takeMemory();
   }
 
-  /** Ends the message: all that is here. */
+  /** Returns a message of all frames, and empties the batch. */
   take(): Batch | null {
     if (this.#count === 0) return this.#takeMemory();
     const frames = this.#frames.filter((frame) => frame !== null);
@@ -113,7 +113,7 @@ export class FrameBatch {
     const need = this.#written + batchSize(1, bytes);
     let memory = this.#memory;
     if (memory === null || memory.length < need) {
-      // Not of the pool: that is what this is for.
+      // Allocate outside the buffer pool, which is the reason for copying.
       const twice = Math.min(this.#most, 2 * (memory?.length ?? 0));
       const grown = Buffer.allocUnsafeSlow(Math.max(need, FIRST_BYTES, twice));
       if (memory === null) this.#written = grown.writeUInt8(MessageKind.batch, 0);

@@ -4,17 +4,17 @@ import type { WebSocket } from 'ws';
 import { type Batch, FrameBatch } from './frame-batch.ts';
 import { singleHead } from './messages.ts';
 
-/** A frame from this size on travels in a message of its own, and is not copied: that would cost more than it saves. */
+/** Frames of at least this many bytes get their own message and are not copied, because batching them costs more than it saves. */
 const LARGE = 16 * 1024;
-/** The most bytes of a batch, where messages may be as large. */
+/** The maximum size of a batch in bytes, unless `maxMessageBytes` is lower. */
 const BATCH = 256 * 1024;
 
-/** A message that waits, and how many bytes of it count: as one piece, or a frame that is written as it is. */
+/** A message ready to send: either one buffer, or a header and an uncopied body. `bytes` counts towards the lane's limit. */
 type Ready = Batch | { readonly head: Uint8Array; readonly body: Uint8Array; readonly bytes: number };
 
 /**
- * What is sent on one lane: it gathers the frames of a turn, and knows how many bytes have not left yet. While the connection
- * has not taken what it was given, nothing more is given to it: what comes meanwhile waits here, in few large pieces.
+ * The sending side of one lane. It batches the frames of a turn and counts the unsent bytes. While earlier writes to the socket
+ * are incomplete, it writes nothing more, and collects new frames in a few large buffers.
  */
 export class LaneWriter {
   readonly #scheduler: Scheduler;
@@ -25,15 +25,15 @@ export class LaneWriter {
   #ready: Ready[] = [];
   readonly #batch: FrameBatch;
   #queued = 0;
-  /** Messages that the connection was given and has not taken. */
+  /** The number of messages whose socket write has not completed. */
   #leaving = 0;
   #full = false;
   #scheduled = false;
   #over = false;
 
   /**
-   * @param bound half of it is where a lane that was full is drained.
-   * @param maxMessageBytes of the other side: a batch must not be larger either.
+   * @param bound the lane's queue limit in bytes. A full lane counts as drained at half of it.
+   * @param maxMessageBytes the peer's message size limit, which also applies to a batch.
    * @param dialled true if this side dialled the connection.
    */
   constructor(
@@ -50,7 +50,7 @@ export class LaneWriter {
     this.#drained = drained;
   }
 
-  /** Bytes that were taken and have not left this process. */
+  /** The bytes that have been accepted but have not left this process. */
   get queued(): number {
     return this.#queued;
   }
@@ -59,13 +59,13 @@ export class LaneWriter {
     return this.#socket !== null;
   }
 
-  /** Gives it the connection to write to. What was pushed before waits for it. */
+  /** Sets the connection to write to, and sends any frames that were pushed earlier. */
   attach(ws: WebSocket, socket: Socket): void {
     this.#socket = { ws, socket };
     if (this.#queued > 0) this.#schedule();
   }
 
-  /** @param topic a frame of the same topic that waits is not sent: this one says all that it did. */
+  /** @param topic if given, this frame supersedes any waiting frame with the same topic. */
   push(head: Uint8Array, body: Uint8Array, topic?: string): void {
     if (this.#over) return;
     const bytes = head.length + body.length;
@@ -82,7 +82,7 @@ export class LaneWriter {
     this.#schedule();
   }
 
-  /** A message that is not a frame, after all that was pushed. It counts for no bound. */
+  /** Queues a link-level message after all pushed frames. It does not count towards the lane's limit. */
   say(message: Uint8Array): void {
     if (this.#over) return;
     this.#endBatch();
@@ -90,7 +90,7 @@ export class LaneWriter {
     if (this.#socket) this.#schedule();
   }
 
-  /** Writes what waits, now. */
+  /** Writes everything that is waiting, immediately. */
   flush(): void {
     if (!this.#socket || this.#over) return;
     const { ws, socket } = this.#socket;
@@ -105,7 +105,8 @@ export class LaneWriter {
       if ('message' in one) {
         ws.send(one.message, { binary: true }, left);
       } else {
-        // The library takes a message in one piece only. Nothing waits within it, as nothing is compressed.
+        // Write directly, because `ws` accepts a message only as one buffer. Order is kept: without compression, `ws` queues
+        // nothing.
         socket.write(one.head);
         socket.write(one.body, left);
       }
@@ -113,7 +114,7 @@ export class LaneWriter {
     socket.uncork();
   }
 
-  /** Forgets what waits. */
+  /** Discards everything that is waiting, and ignores later frames. */
   stop(): void {
     this.#over = true;
     this.#ready = [];
@@ -130,7 +131,7 @@ export class LaneWriter {
     });
   }
 
-  /** What comes next goes in another message. While much waits, what may still be replaced stays behind. */
+  /** Ends the current message. While writes are in flight, frames that may still be replaced are held back. */
   #endBatch(): void {
     this.#add(this.#leaving === 0 ? this.#batch.take() : this.#batch.takeSettled());
   }

@@ -14,24 +14,24 @@ import { createServer } from './node-http.ts';
 import type { WsCertificate, WsTlsOptions } from './options.ts';
 import { commonSettings, PATHS, refuseOddPair } from './ws-settings.ts';
 
-/** Bytes of an HTTP request's head. */
+/** The maximum size of an HTTP request's headers, in bytes. */
 const MAX_HTTP_HEAD = 8 * 1024;
 /** Errors of an address or name that the machine may still get, from DHCP, a VPN or a name server. */
 const NOT_YET_ASSIGNED: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAI_AGAIN', 'ENOTFOUND']);
 const ADVICE =
   'This is a node of a Smalti cluster. It speaks WebSocket to its peers, and nothing to anyone else.\n';
 
-/** What a {@link Listener} is made with. */
+/** The dependencies of a {@link Listener}. */
 export interface ListenerParts {
   readonly tls: WsTlsOptions | undefined;
   readonly maxMessageBytes: number;
   readonly admission: Admission;
   readonly turnedAway: TurnedAway;
-  /** A connection for a lane came in. */
+  /** Called for each incoming lane connection. */
   came(lane: 'control' | 'bulk', ws: WebSocket, socket: Socket): void;
 }
 
-/** The port of a node: TCP or TLS, HTTP on it, and WebSockets on that. Whatever else knocks is answered and closed. */
+/** A node's listening port: WebSockets over HTTP over TCP or TLS. Any other request is answered and closed. */
 export class Listener {
   readonly #parts: ListenerParts;
   readonly #http: Server;
@@ -66,13 +66,13 @@ export class Listener {
   }
 
   /**
-   * Begins to listen. Gives the port.
+   * Starts listening, and returns the port.
    *
-   * @throws SmaltiError `ADDRESS_IN_USE`, or `BAD_OPTION` if the address is not one of this machine.
+   * @throws SmaltiError `ADDRESS_IN_USE`, or `BAD_OPTION` if the address does not belong to this machine.
    */
   async listen(at: HostPort): Promise<number> {
     await new Promise<void>((resolve, reject) => {
-      // Once it listens, these are connections that the system could not give: whoever dialled dials again.
+      // Once the server is listening, errors are failed accepts. They can be ignored, because the peer dials again.
       this.#net.on('error', (error: NodeJS.ErrnoException) => reject(cannotListen(error, at)));
       // Without `exclusive`, workers of node:cluster share the port, and each bootstraps its own group at one address.
       this.#net.listen({ host: at.host, port: at.port, exclusive: true }, resolve);
@@ -81,7 +81,7 @@ export class Listener {
     return bound !== null && typeof bound === 'object' ? bound.port : at.port;
   }
 
-  /** Shows another certificate to those who come. @throws SmaltiError `BAD_OPTION` if that cannot be: nothing has changed. */
+  /** Uses a new certificate for incoming connections. @throws SmaltiError `BAD_OPTION` if it is unusable; the old one is kept. */
   renewCertificate(certificate: WsCertificate): void {
     const { tls } = this.#parts;
     if (tls === undefined || this.#tls === null) {
@@ -94,12 +94,12 @@ export class Listener {
     this.#tls.setSecureContext(contextOf({ ...tls, ...certificate }));
   }
 
-  /** Takes no more connections. */
+  /** Stops accepting connections. */
   stop(): void {
     if (this.#net.listening) this.#closed ??= new Promise((resolve) => this.#net.close(() => resolve()));
   }
 
-  /** Takes no more connections, and ends those that there are. */
+  /** Stops accepting connections, and destroys the existing ones. */
   async close(): Promise<void> {
     this.stop();
     for (const socket of this.#sockets) socket.destroy();
@@ -109,7 +109,7 @@ export class Listener {
   #makeServer(): NetServer {
     const { tls } = this.#parts;
     const serve = (socket: Socket): void => {
-      // A TLS socket is another one than that which was admitted.
+      // A TLS socket is a different object from the admitted TCP socket, so it needs its own error listener.
       if (tls) socket.on('error', () => socket.destroy());
       this.#http.emit('connection', socket);
     };
@@ -133,7 +133,7 @@ export class Listener {
   }
 
   #admit(socket: Socket): boolean {
-    // Until someone else listens: an error without a listener would end the process.
+    // An error without a listener would crash the process.
     socket.on('error', () => socket.destroy());
     if (!this.#parts.admission.admit(socket)) return false;
     this.#sockets.add(socket);

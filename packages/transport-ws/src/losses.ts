@@ -19,7 +19,7 @@ const CODES: Readonly<Record<string, readonly [Refusal['code'], string]>> = {
   ],
 };
 
-/** Errors before anybody was there to speak to. */
+/** Error codes that mean the peer was never reached. */
 const UNREACHED: ReadonlySet<string> = new Set([
   'ECONNREFUSED',
   'ENOTFOUND',
@@ -29,12 +29,12 @@ const UNREACHED: ReadonlySet<string> = new Set([
   'ENETUNREACH',
 ]);
 
-/** True if somebody was there, and the two did not understand each other. */
+/** Returns true if the peer was reached, which makes the error a protocol mismatch. */
 export function wasReached(error: Error): boolean {
   return !UNREACHED.has((error as NodeJS.ErrnoException).code ?? '');
 }
 
-/** What an error of a socket means, as the code and the detail of a refusal. */
+/** Translates a socket error into the code and detail of a refusal. */
 export function lossOf(error: Error, address: string): [code: Refusal['code'], detail: string] {
   const { code: name = '' } = error as NodeJS.ErrnoException;
   const known = CODES[name];

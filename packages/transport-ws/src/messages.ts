@@ -1,39 +1,39 @@
 import { ByteReader, ByteWriter, DecodeError, type Refusal, readRefusal, writeRefusal } from '@smalti/core';
 
 /**
- * What a WebSocket message of a link is, by its first byte. Small frames of one turn travel together in one message:
- * what a message costs on both sides is then paid once. The numbers are part of the wire format.
+ * The kind of a link's WebSocket message, stored in its first byte. The numbers are part of the wire format. The small frames of
+ * one turn share a message, so that both sides pay the per-message cost only once.
  */
 export const MessageKind = Object.freeze({
   /** One frame. */
   single: 0,
-  /** Frames, each with its length before it, as a varint. */
+  /** Several frames, each prefixed with its length as a varint. */
   batch: 1,
-  /** Control lane, from who was dialled: please open the bulk lane. */
+  /** Sent on the control lane by the accepting side, to ask the dialling side to open the bulk lane. */
   wantBulk: 2,
-  /** Bulk lane, the first message, from who dialled: which link it belongs to, and the proof. */
+  /** The dialling side's first message on the bulk lane. It identifies the link and authenticates the connection. */
   ticket: 3,
-  /** Control lane: the link ends, and why. */
+  /** Sent on the control lane to close the link, with the reason. */
   bye: 4,
 });
 
-/** The first byte of a WebSocket frame that is a whole binary message, and of the second one what says that it is masked. */
+/** The first byte of an unfragmented binary WebSocket frame, and the mask bit of its second byte. */
 const WHOLE_BINARY = 0x82;
 const MASKED = 0x80;
 const MASK_BYTES = 4;
 
-/** Bytes of a ticket's name. */
+/** The length of a ticket's id. */
 export const TICKET_ID_BYTES = 16;
-/** Bytes of a ticket's proof. */
+/** The length of a ticket's proof. */
 export const TICKET_PROOF_BYTES = 32;
 
-/** A frame in two pieces: what names its bond and kind, and what it says. */
+/** A frame in two pieces: the header that identifies its bond and kind, and the payload. */
 export interface Frame {
   readonly head: Uint8Array;
   readonly body: Uint8Array;
 }
 
-/** A message of one frame, copied: see {@link singleHead} for long ones. */
+/** Copies one frame into a message. For large frames, see {@link singleHead}. */
 export function encodeSingle({ head, body }: Frame): Buffer {
   const message = Buffer.allocUnsafe(1 + head.length + body.length);
   message[0] = MessageKind.single;
@@ -43,11 +43,11 @@ export function encodeSingle({ head, body }: Frame): Buffer {
 }
 
 /**
- * Everything of a message of one frame that comes before its body, the head of the WebSocket frame (RFC 6455, 5.2)
- * included: what is written to the socket right before the body, which need not be copied then.
+ * Encodes everything in a single-frame message that precedes the body, including the WebSocket frame header (RFC 6455, 5.2). The
+ * body can then be written straight to the socket without being copied.
  *
- * @param bodyBytes at least 126: shorter lengths are written in another way.
- * @param masked true on the side that dialled, which has to say that it masks: with zeros, as everywhere here.
+ * @param bodyBytes at least 126, because shorter lengths have a different encoding.
+ * @param masked true on the dialling side, which must set the mask bit. The mask is all zeros, as everywhere in this transport.
  */
 export function singleHead(head: Uint8Array, bodyBytes: number, masked: boolean): Buffer {
   const length = 1 + head.length + bodyBytes;
@@ -56,7 +56,7 @@ export function singleHead(head: Uint8Array, bodyBytes: number, masked: boolean)
   const bytes = Buffer.alloc(at + 1 + head.length);
   bytes[0] = WHOLE_BINARY;
   bytes[1] = (masked ? MASKED : 0) | (lengthBytes === 8 ? 127 : 126);
-  // No message is near 2^48 bytes.
+  // Six bytes are enough, because no message comes near 2^48 bytes.
   if (lengthBytes === 8) bytes.writeUIntBE(length, 4, 6);
   else bytes.writeUInt16BE(length, 2);
   bytes[at] = MessageKind.single;
@@ -64,13 +64,13 @@ export function singleHead(head: Uint8Array, bodyBytes: number, masked: boolean)
   return bytes;
 }
 
-/** The most bytes that so many frames of together so many bytes take as a batch. */
+/** Returns the maximum size of a batch of `frames` frames that total `bytes` bytes. */
 export function batchSize(frames: number, bytes: number): number {
   // A varint of a length below 2^28 takes at most 4 bytes.
   return 1 + bytes + frames * 4;
 }
 
-/** Writes a frame of a batch, its length before it. Gives where the next one begins. */
+/** Writes one length-prefixed frame of a batch. Returns the offset of the next frame. */
 export function writeFrame(message: Uint8Array, at: number, { head, body }: Frame): number {
   let next = at;
   let length = head.length + body.length;
@@ -85,7 +85,7 @@ export function writeFrame(message: Uint8Array, at: number, { head, body }: Fram
   return next + body.length;
 }
 
-/** A message of several frames; `bytes` is the sum of their lengths. */
+/** Encodes several frames as one message. `bytes` is the sum of their lengths. */
 export function encodeBatch(frames: readonly Frame[], bytes: number): Buffer {
   const message = Buffer.allocUnsafe(batchSize(frames.length, bytes));
   let at = 0;
@@ -95,9 +95,9 @@ export function encodeBatch(frames: readonly Frame[], bytes: number): Buffer {
 }
 
 /**
- * Gives the frames of a `batch` message to `take`, in order, until that says false.
+ * Passes the frames of a `batch` message to `take`, in order, until it returns false.
  *
- * @throws DecodeError if the bytes are not one; what came before the damage was given.
+ * @throws DecodeError if the message is malformed. The frames before the error have already been delivered.
  */
 export function readBatch(message: Uint8Array, take: (frame: Uint8Array) => boolean): void {
   let at = 1;
@@ -115,14 +115,14 @@ export function readBatch(message: Uint8Array, take: (frame: Uint8Array) => bool
   }
 }
 
-/** The last message of a link. */
+/** Encodes the last message of a link. */
 export function encodeBye(code: Refusal['code'], detail: string): Uint8Array {
   const writer = new ByteWriter(64).u8(MessageKind.bye);
   writeRefusal(writer, code, detail);
   return writer.finish();
 }
 
-/** @throws DecodeError if the bytes are none. */
+/** @throws DecodeError if the message is malformed. */
 export function decodeBye(message: Uint8Array): { code: Refusal['code']; detail: string } {
   const reader = new ByteReader(message);
   reader.u8();

@@ -1,5 +1,5 @@
 /**
- * Of `node:http`. An `import` of it looks at all of its exports, of which some load the client behind `fetch`: most of what
- * the module costs at every start, for something that nobody here needs.
+ * Loaded without `import`, which would evaluate every export of `node:http`. Some of those load the `fetch` client, which is not
+ * needed here and accounts for most of the module's startup cost.
  */
 export const { createServer } = process.getBuiltinModule('node:http');

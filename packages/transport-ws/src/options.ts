@@ -1,19 +1,19 @@
 import type { Clock, Hasher, Logger, Random, Scheduler, Transport } from '@smalti/core';
 import { type BondLimits, DEFAULT_BOND_LIMITS } from '@smalti/core';
 
-/** The bounds of a WebSocket transport. */
+/** The limits of a WebSocket transport. */
 export interface WsLimits extends BondLimits {
-  /** Bytes that a connection may bring before a bond on it is proven. */
+  /** The bytes that a connection may send before a bond on it is authenticated. */
   readonly strangerBytes: number;
-  /** Connections without a proven bond from one remote address. */
+  /** The maximum number of unauthenticated connections from one remote address. */
   readonly maxStrangersPerAddress: number;
-  /** Connections without a proven bond, all together. */
+  /** The maximum number of unauthenticated connections in total. */
   readonly maxStrangers: number;
-  /** Milliseconds that a link which ends has to bring out what was sent. */
+  /** The time in milliseconds that a closing link has to flush its messages. */
   readonly closeMs: number;
 }
 
-/** What holds where nothing else was asked for. */
+/** The default limits. */
 export const DEFAULT_WS_LIMITS: WsLimits = Object.freeze({
   ...DEFAULT_BOND_LIMITS,
   strangerBytes: 16 * 1024,
@@ -22,48 +22,48 @@ export const DEFAULT_WS_LIMITS: WsLimits = Object.freeze({
   closeMs: 1000,
 });
 
-/** What a node shows to others: PEM texts. */
+/** A node's TLS certificate and private key, in PEM format. */
 export interface WsCertificate {
-  /** The certificate of this node, with its chain. */
+  /** This node's certificate, followed by its chain. */
   readonly cert: string | Uint8Array;
   readonly key: string | Uint8Array;
 }
 
-/** TLS for both directions. */
+/** TLS settings for both incoming and outgoing connections. */
 export interface WsTlsOptions extends WsCertificate {
-  /** Whom to trust instead of the system's authorities. */
+  /** The certificate authorities to trust instead of the system's. */
   readonly ca?: string | Uint8Array;
-  /** True if those who dial here must show a certificate too. Default false: the group key proves membership. */
+  /** Requires a client certificate on incoming connections. The default is false, because the group key proves membership. */
   readonly requestCert?: boolean;
-  /** The name to expect in the certificates of others, where it is not the host that is dialled. */
+  /** The name to expect in peers' certificates, if it differs from the dialled host. */
   readonly servername?: string;
   /**
-   * False if the certificates of those who are dialled are not looked at: that of a node may have expired, or name
-   * another host. Nobody can be in between all the same, since the proof of the group key holds for one connection alone.
-   * Default true.
+   * Set to false to skip verifying the certificates of dialled peers, which may then be expired or name another host. A man in
+   * the middle is still detected, because the proof of the group key is bound to the TLS connection. The default is true.
    */
   readonly verify?: boolean;
 }
 
-/** What a WebSocket transport is made with. */
+/** The options of {@link wsTransport}. */
 export interface WsTransportOptions {
   /**
-   * `host:port` to listen at; port 0 takes a free one; null listens nowhere and only dials. `0.0.0.0` and `[::]` stand for all
-   * addresses of this machine: which of them others reach is then seen from the first connection with a proven peer.
+   * The `host:port` to listen on. Port 0 picks a free port, and null makes a transport that only dials. `0.0.0.0` and `[::]`
+   * listen on all local addresses; the node then advertises the one used by its first connection with an authenticated peer.
    */
   readonly listen: string | null;
-  /** `host:port` at which others reach this node, where that is not what it listens at, or has to be a name. */
+  /** The `host:port` at which peers reach this node. Set it if that differs from `listen`, or must be a host name. */
   readonly advertise?: string;
   /**
-   * `host:port` at which a list of members that was made beforehand names this node. Others are told that, too; but if the group
-   * has another address of it by now, that one stays, unless this node listens here and not there.
+   * This node's `host:port` in a preconfigured member list. It is advertised to peers, but more weakly than `advertise`: if the
+   * group has since recorded another address for this node, that address is replaced only if the node listens at this one and not
+   * at the recorded one.
    */
   readonly namedAt?: string;
-  /** Without it, only the begin of a bond is proven: whoever is in between can read and change what follows. */
+  /** Without TLS, only the handshake is authenticated, and a man in the middle can read and modify all later traffic. */
   readonly tls?: WsTlsOptions;
   /**
-   * True for a node without `tls` that reaches others with and without it, as while they get it one after the other. It
-   * looks at no certificates, as with `verify: false`. Default false.
+   * Lets a node without `tls` dial peers both with and without TLS, as needed while TLS is rolled out one node at a time.
+   * Certificates are not verified, as with `verify: false`. The default is false.
    */
   readonly followTls?: boolean;
   readonly clock: Clock;
@@ -74,17 +74,18 @@ export interface WsTransportOptions {
   readonly limits?: Partial<WsLimits>;
 }
 
-/** What {@link wsTransport} makes. */
+/** The transport that {@link wsTransport} returns. */
 export interface WsTransport extends Transport {
   /**
-   * Shows another certificate from now on. Connections that stand go on.
+   * Uses a new certificate for future connections. Existing connections are not affected.
    *
-   * @throws SmaltiError `BAD_OPTION` if the two are no pair, or this transport has no TLS: what was shown before stays.
+   * @throws SmaltiError `BAD_OPTION` if the key does not match the certificate, or this transport has no TLS. The previous
+   * certificate then stays in use.
    */
   renewCertificate(certificate: WsCertificate): void;
   /**
-   * As if the cable were pulled out, and put in again with false: all links end without a word, and none comes to be meanwhile.
-   * For those who rehearse what becomes of a cluster then.
+   * Simulates a pulled network cable, for fault injection. With true, all links are dropped without notice and no new ones are
+   * established. With false, the node can connect again.
    */
   cutOff(isCutOff: boolean): void;
 }

@@ -2,27 +2,28 @@ import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type HostPort, isLoopback, isWildcard, parseAddress, showAddress } from './address.ts';
 
-/** The addresses of this machine. */
+/** Returns the IP addresses of this machine. */
 function hostsOfThisMachine(): readonly string[] {
   return Object.values(networkInterfaces()).flatMap((each = []) => each.map(({ address }) => address));
 }
 
-/** How a node knows where others find it, the surest first. */
+/** How a node learned its own address, from most to least reliable. */
 type Source =
-  /** It was told. */
+  /** It was configured with `advertise`. */
   | 'told'
-  /** It was named there in a list of members, which may be older than a move. */
+  /** It comes from a member list, which may be out of date if the node has moved. */
   | 'named'
-  /** It listens there, and nowhere else. */
+  /** It is the only address on which the node listens. */
   | 'listens'
-  /** It listens at all addresses, and a member and this node reach each other over this one. */
+  /** The node listens on all addresses, and a connection with an authenticated member uses this one. */
   | 'proven'
-  /** The same, but who is on the other side has not proven itself. */
+  /** Like `proven`, but the peer has not authenticated. */
   | 'guessed';
 
 /**
- * Where others find this node. If it listens at all addresses of its machine and was told nothing, it is the one that its first
- * connection with a member uses. One of the loopback gives way to any other, since it is of use to the same machine alone.
+ * Determines the address at which peers reach this node. A node that listens on all addresses and has none configured uses the
+ * local address of its first connection with a member. A loopback address is replaced by any other, because only the same machine
+ * can use it.
  */
 export class OwnPlace {
   readonly #hosts: () => readonly string[];
@@ -30,47 +31,47 @@ export class OwnPlace {
   #source: Source = 'guessed';
   #listens: HostPort | null = null;
 
-  /** @param hosts the addresses of this machine. */
+  /** @param hosts returns the IP addresses of this machine. */
   constructor(hosts: () => readonly string[] = hostsOfThisMachine) {
     this.#hosts = hosts;
   }
 
-  /** Empty if there is none, or none is known yet. */
+  /** The node's address, or an empty string if it has none or none is known yet. */
   get address(): string {
     return this.#place === null ? '' : showAddress(this.#place);
   }
 
-  /** False if others cannot find this node anywhere. */
+  /** False if the node neither listens nor has a configured address, so that peers cannot dial it. */
   get isKnowable(): boolean {
     return this.#place !== null || this.#listens !== null;
   }
 
-  /** Others find it there, whatever it listens at. */
+  /** Sets the advertised address, regardless of where the node listens. */
   tell(place: HostPort): void {
     this.#know(place, 'told');
   }
 
-  /** A list of members names it there. */
+  /** Sets the address from a member list, unless one is already known. */
   name(place: HostPort): void {
     if (this.#place === null) this.#know(place, 'named');
   }
 
-  /** @param place with the port at which others reach it. */
+  /** @param place the host on which the node listens, with the port at which peers reach it. */
   listen(place: HostPort): void {
     this.#listens = place;
     if (this.#place === null && !isWildcard(place.host)) this.#know(place, 'listens');
   }
 
   /**
-   * A connection uses that address of this machine.
+   * Records the local address of a connection.
    *
-   * @param isProven true if it is one with a member.
+   * @param isProven true if the peer is an authenticated member.
    */
   connected(local: string, isProven: boolean): void {
     const isGuessed = this.#source === 'guessed';
     if (this.#listens === null || !(isGuessed || this.#source === 'proven')) return;
     const host = local.replace(/^::ffff:(?=[\d.]+$)/, '');
-    // An address that is good for one network alone says nothing without that network's name.
+    // A link-local address is useless without its zone id.
     if (isIP(host) === 0 || host.startsWith('fe80:')) return;
     if (this.#place !== null) {
       const isSurer = isGuessed && isProven;
@@ -81,8 +82,9 @@ export class OwnPlace {
   }
 
   /**
-   * True if others look for this node at `listed`, and find it at `address` alone. What it was told counts. Anything else counts
-   * if it listens there, and replaces neither a name, which may lead here, nor another address at which it listens.
+   * Returns true if the group's address for this node, `listed`, is out of date and should be replaced by `address`. An
+   * explicitly advertised address wins. Any other counts only if the node listens on it, and replaces neither a host name, which
+   * may resolve to this node, nor another address on which the node listens.
    */
   hasMovedFrom(listed: string): boolean {
     const own = this.#place;
@@ -101,7 +103,7 @@ export class OwnPlace {
     this.#source = source;
   }
 
-  /** True if it listens there. */
+  /** Returns true if the node listens on the given address. */
   #isHere({ host, port }: HostPort): boolean {
     const listens = this.#listens;
     if (listens === null || port !== listens.port) return false;

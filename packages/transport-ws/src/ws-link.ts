@@ -16,23 +16,23 @@ import { decodeBye, encodeBye, MessageKind, readBatch } from './messages.ts';
 import type { WsLimits } from './options.ts';
 import { bindingOf } from './ws-settings.ts';
 
-/** What a {@link WsLink} asks of its transport. */
+/** The services that a {@link WsLink} needs from its transport. */
 export interface LinkOwner {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly limits: WsLimits;
-  /** The link needs its bulk lane, and this side dialled it. */
+  /** Called when a link that this side dialled needs its bulk lane. */
   openBulk(link: WsLink): void;
-  /** A bond on it is proven, under a secret. */
+  /** Called when a bond on the link is authenticated, with the bond's shared secret. */
   proven(link: WsLink, channel: number, secret: Uint8Array): void;
   forgotten(link: WsLink, channel: number): void;
-  /** It has ended. */
+  /** Called when the link has closed. */
   ended(link: WsLink): void;
 }
 
 const NOTHING = new Uint8Array(0);
 
-/** A {@link Link} of two WebSockets: one for control, and one for bulk once someone has bulk to send. */
+/** A {@link Link} made of two WebSockets: one for control, and one for bulk that is opened on first use. */
 export class WsLink implements Link {
   readonly address: string;
   readonly dialled: boolean;
@@ -61,7 +61,7 @@ export class WsLink implements Link {
     };
   }
 
-  /** Called once, before anything can happen. */
+  /** Sets the event listener. Called once, before any event can occur. */
   listen(events: LinkEvents): void {
     this.#events = events;
   }
@@ -78,7 +78,7 @@ export class WsLink implements Link {
     return this.#binding;
   }
 
-  /** The address of this machine that the connection uses; empty if there is none. */
+  /** The local address of the control connection, or an empty string if there is none. */
   get localHost(): string {
     return this.#control?.localAddress ?? '';
   }
@@ -117,7 +117,7 @@ export class WsLink implements Link {
     this.#timer = this.#owner.clock.setTimer(delay, () => this.lost(code, detail));
   }
 
-  /** Gives it a lane's connection. Called by the transport; for the control lane of a link that was dialled, late. */
+  /** Attaches a lane's connection. For a dialled link, the transport attaches the control lane once the dial succeeds. */
   attach(lane: Lane, ws: WebSocket, socket: Socket): void {
     this.#sockets.push(ws);
     if (lane === 'control') {
@@ -132,7 +132,7 @@ export class WsLink implements Link {
     else if (lane === 'control' && this.dialled) this.#events?.opened();
   }
 
-  /** It has ended, for that reason. Never called within a call to the link. */
+  /** Closes the link with the given reason. Never called synchronously from another method of the link. */
   lost(code: Refusal['code'], detail: string): void {
     if (this.#phase === 'closed') return;
     this.#phase = 'closed';
@@ -150,7 +150,7 @@ export class WsLink implements Link {
   }
 
   #gone(lane: Lane): void {
-    // A lane without its connection would have a hole: the link ends as a whole.
+    // Reconnecting one lane could leave a gap in its messages, so close the whole link.
     this.lost(
       'LINK_LOST',
       `the ${lane} connection with ${this.address} was closed by the other side or the network`,
@@ -187,7 +187,7 @@ export class WsLink implements Link {
       }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      // As if it were a frame: who reads frames knows what to say to whom.
+      // Deliver an empty, invalid frame, so that the frame reader reports the error through its usual path.
       events.frame(lane, NOTHING);
     }
   }

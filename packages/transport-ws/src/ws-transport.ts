@@ -28,9 +28,9 @@ import {
 import { OwnPlace } from './own-place.ts';
 import { type LinkOwner, WsLink } from './ws-link.ts';
 
-/** When the system last tries again to connect, before a dial is given up, in milliseconds after it began. */
+/** The time of the operating system's last SYN retry before a dial times out, in milliseconds from the start of the dial. */
 const LAST_TRY_MS = 3_000;
-/** What a handshake may take, in milliseconds: some five ways there and back. */
+/** The expected maximum duration of a handshake in milliseconds: about five round trips. */
 const HANDSHAKE_MS = 1_000;
 const LOCAL_HANDSHAKE_MS = 250;
 /** The share of `handshakeMs` that a name lookup may take: the dial then fails with an error that names the cause. */
@@ -99,8 +99,9 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   }
 
   /**
-   * Who dials this machine from itself is refused at once while nobody listens, and pauses. A host that is dead keeps a
-   * connection waiting: the system tries it again after 1 and 3 seconds, and it is given up after `handshakeMs`.
+   * The time within which a peer that keeps dialling reaches this node after it starts. On loopback, a dial to a closed port is
+   * refused at once, so only the redial pause counts. A dial to a dead host hangs instead: the operating system retries after 1
+   * and 3 seconds, and the dial times out after `handshakeMs`.
    */
   get reachedWithinMs(): number {
     const { handshakeMs, redialMaxMs } = this.limits;
@@ -125,7 +126,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   }
 
   renewCertificate(certificate: WsCertificate): void {
-    // First where it may be refused.
+    // Update the listener first, because it validates the certificate.
     this.#listener.renewCertificate(certificate);
     this.#dialler.renewCertificate(certificate);
   }
@@ -166,7 +167,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     const idle = new Promise<void>((resolve) => {
       this.#idle = resolve;
     });
-    // Nobody may come in meanwhile: whoever does would have to be waited for.
+    // Stop accepting first, or closing would also have to wait for new links.
     this.#listener.stop();
     this.#board.close();
     if (this.#links.size > 0) await idle;
@@ -206,7 +207,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     link.listen(this.#board.accept(link));
   }
 
-  /** Who was dialled is as much a stranger as who dials, until it has proven itself. */
+  /** Applies the byte limit for unauthenticated peers to an outgoing connection. Returns a function that lifts the limit. */
   #watchStranger(link: WsLink, socket: Socket): () => void {
     let bytes = 0;
     let trusted = false;
@@ -221,17 +222,18 @@ class WebSocketTransport implements WsTransport, LinkOwner {
       trusted = true;
       socket.off('data', onData);
     };
-    // After the WebSocket has read a chunk, so that a proof counts before what came right behind it.
+    // This listener runs after the WebSocket's, so a proof takes effect before the data that follows it in the same chunk is
+    // counted.
     socket.on('data', onData);
     return unwatch;
   }
 }
 
 /**
- * Makes a transport over WebSockets, and listens where it is told to.
+ * Creates a WebSocket transport, and starts listening at `options.listen`.
  *
- * @throws SmaltiError `ADDRESS_IN_USE` if another process has the port; `BAD_OPTION` if an address is none, or is not one of
- * this machine. That error is `retryable` if the machine may still get the address, as during boot.
+ * @throws SmaltiError `ADDRESS_IN_USE` if the port is taken; `BAD_OPTION` if an address is invalid or does not belong to this
+ * machine. That error is `retryable` if the machine may still get the address, as during boot.
  *
  * @example
  * ```ts

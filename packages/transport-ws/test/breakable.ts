@@ -1,14 +1,14 @@
 import { connect, createServer, type Socket } from 'node:net';
 
-/** A proxy in front of a node, through which all connections to it pass, so that a test can break them. */
+/** A proxy in front of a node, which lets a test break all connections to the node. */
 export interface Breakable {
   readonly address: string;
-  /** Resets every connection that passes now. */
+  /** Resets every current connection. */
   breakAll(): void;
   close(): Promise<void>;
 }
 
-/** Opens a proxy on a free port. Connections go on to the port that `target` gives. */
+/** Opens a proxy on a free port, which forwards connections to the port that `target` returns. */
 export async function breakable(target: () => number): Promise<Breakable> {
   const sockets = new Set<Socket>();
   const hold = (socket: Socket): Socket => {

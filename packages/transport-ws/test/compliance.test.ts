@@ -18,7 +18,7 @@ const factory: TransportFactory = {
         const proxy = await breakable(() => port);
         const advertise = proxy.address;
         const parts = { ...ports, limits };
-        // The port is free again at once, and nobody else asks for one in between: tests of a file run in turn.
+        // The port is free again at once, and no other test takes it meanwhile, because the tests of a file run in sequence.
         const probe = await wsTransport({ ...parts, listen: '127.0.0.1:0' });
         port = Number(probe.address.split(':')[1]);
         await probe.close();
@@ -30,7 +30,7 @@ const factory: TransportFactory = {
       async kill(name) {
         const node = nodes.get(name);
         nodes.delete(name);
-        // Its connections go first, so that nothing it says on leaving is heard.
+        // Break its connections first, so that peers receive no goodbye message.
         await node?.proxy.close();
         await node?.transport.close();
       },

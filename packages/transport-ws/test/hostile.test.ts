@@ -19,7 +19,7 @@ function opener(name: string, key = 1): Opener {
   });
 }
 
-/** A node that has a bond, so that every test can see that it keeps it. */
+/** Starts a node with one bond, so that every test can check that the bond survives. */
 async function target(limits: object = {}): Promise<Node> {
   const node = await Node.start('target', { limits });
   await bond(await Node.start('friend', { limits }), node);

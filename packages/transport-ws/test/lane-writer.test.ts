@@ -5,10 +5,10 @@ import type { WebSocket } from 'ws';
 import { LaneWriter } from '../src/lane-writer.ts';
 import { MessageKind, readBatch } from '../src/messages.ts';
 
-/** A lane over a connection that takes what it was given only when it is told to. */
+/** A lane over a fake connection whose writes complete only when the test allows it. */
 class Bench {
   readonly lane: LaneWriter;
-  /** What the connection was given, and who is told that it has left. */
+  /** The messages written to the connection, each with its completion callback. */
   given: { readonly message: Uint8Array; readonly left: () => void }[] = [];
   #work: (() => void)[] = [];
 
@@ -37,7 +37,7 @@ class Bench {
 
   /** Sends a frame of one group's channel. */
   push(text: string, topic?: string): void {
-    // Of the pool, as are most small messages.
+    // Use a pooled buffer, as most small messages do.
     this.lane.push(Uint8Array.of(1), Buffer.from(text), topic);
   }
 
@@ -45,7 +45,7 @@ class Bench {
     for (const work of this.#work.splice(0)) work();
   }
 
-  /** All that was given has left. Gives the texts. */
+  /** Completes all writes, and returns their texts. */
   take(): string[] {
     const given = this.given.splice(0);
     for (const { left } of given) left();

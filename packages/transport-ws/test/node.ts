@@ -17,12 +17,12 @@ import { type WsTransport, type WsTransportOptions, wsTransport } from '../src/i
 
 const waiting = new Set<() => void>();
 
-/** Tells the waits of a test that something happened. */
+/** Makes all pending `until` calls check their conditions. */
 export function happened(): void {
   for (const look of [...waiting]) look();
 }
 
-/** Waits until it holds, looking after each event. */
+/** Waits until the condition holds, checking it after each event. */
 export function until(what: string, holds: () => boolean, deadlineMs = 8000): Promise<void> {
   return new Promise((resolve, reject) => {
     const end = (settle: () => void): void => {
@@ -65,7 +65,7 @@ export function credentials(
   };
 }
 
-/** A node with one group, which notes what happens. It is closed when the test ends. */
+/** A node with one group that records its events. It is closed when the test ends. */
 export class Node implements BondEvents {
   readonly name: string;
   readonly transport: WsTransport;

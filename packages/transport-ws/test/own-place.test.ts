@@ -3,7 +3,7 @@ import { OwnPlace } from '../src/own-place.ts';
 
 const ALL = { host: '0.0.0.0', port: 9001 };
 
-/** On a machine with two addresses. */
+/** Returns an `OwnPlace` for a machine with two external addresses. */
 function place(): OwnPlace {
   return new OwnPlace(() => ['127.0.0.1', '10.0.0.1', '192.168.0.1']);
 }

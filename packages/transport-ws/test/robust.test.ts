@@ -12,7 +12,7 @@ import { breakable } from './breakable.ts';
 import { bond, happened, Node, until } from './node.ts';
 import { RawStranger, Stranger } from './stranger.ts';
 
-/** A proxy to a node that asks for each connection what becomes of it, by its number. */
+/** Opens a proxy to a node. `decide` chooses the fate of each connection by its number. */
 async function proxy(
   target: () => number,
   decide: (number: number) => 'pass' | 'reset' | 'hold',
@@ -115,7 +115,7 @@ describe('a bulk connection', () => {
     ends[0]?.send('bulk', new Uint8Array(10));
     await until('bulk works', () => b.messages.length === 1);
     for (const socket of way.pairs[0] ?? []) socket.unpipe().resume();
-    // Bulk goes on in both directions, from message to message, for as long as the bond lives.
+    // Keep bulk traffic flowing in both directions for as long as the bond lives.
     const goOn = (): boolean => {
       for (const end of ends) if (end.queued('bulk') === 0) end.send('bulk', new Uint8Array(10));
       return a.ended.length > 0;

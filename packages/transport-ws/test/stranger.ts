@@ -25,7 +25,7 @@ export class RawStranger {
   }
 }
 
-/** A WebSocket to a node that says what it likes. */
+/** A WebSocket client that sends arbitrary messages to a node. */
 export class Stranger {
   readonly ws: WebSocket;
   readonly messages: Uint8Array[] = [];
@@ -55,12 +55,12 @@ export class Stranger {
     await until('the node closed the connection', () => this.closeCode !== null);
   }
 
-  /** Says a message of the handshake on a channel. */
+  /** Sends a handshake message on a channel. */
   say(channel: number, message: HandshakeMessage): void {
     this.ws.send(Buffer.concat([Buffer.of(0, 0, channel), encodeHandshake(message)]));
   }
 
-  /** The messages of the handshake that came. */
+  /** Returns the handshake messages received. */
   heard(): HandshakeMessage[] {
     const heard: HandshakeMessage[] = [];
     for (const message of this.messages) {
@@ -74,7 +74,7 @@ export class Stranger {
     return this.heard()[count - 1] as HandshakeMessage;
   }
 
-  /** The code with which the node said that the link ends. */
+  /** Returns the code with which the node closed the link. */
   bye(): string | undefined {
     const last = this.messages.find((message) => message[0] === 4);
     return last && REFUSAL_CODES[last[1] as number];

@@ -5,7 +5,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { breakable } from './breakable.ts';
 import { bond, happened, Node, until } from './node.ts';
 
-/** A proxy that can stop to forward in both directions, without a word: as a cable that is pulled. */
+/** Opens a proxy that can silently stop forwarding in both directions, like a pulled cable. */
 async function cuttable(target: () => number): Promise<{ address: string; cut(): void }> {
   const pairs: [Socket, Socket][] = [];
   const { connect } = await import('node:net');
@@ -196,7 +196,7 @@ describe('a WebSocket transport', () => {
     const old = await Node.start('b');
     old.group.dial(proxy.address);
     await until('a bond', () => a.peers.length === 1);
-    // The old process goes without its connection being closed, as when its machine loses power.
+    // The old process disappears without closing its connection, as in a power loss.
     proxy.cut();
     const fresh = await Node.start('b', { boot: 2 });
     fresh.group.dial(a.address);
@@ -208,7 +208,7 @@ describe('a WebSocket transport', () => {
   test.each([['plain'], ['tls']])(
     'carries frames of any length on both lanes, in order: %s',
     async (security) => {
-      // Around where frames are no longer put together, and where their length is written in another way.
+      // Use lengths around the batching threshold, and around the points where the length encoding changes.
       const lengths = [
         0, 1, 125, 126, 16_000, 16_382, 16_383, 16_384, 16_385, 65_532, 65_533, 65_534, 65_535,
       ];

@@ -9,9 +9,9 @@ import {
   MAX_TERM_ROWS,
 } from './limits.ts';
 
-/** Of a SHA-256: the name of a checkpoint's root. */
+/** The length of a checkpoint's root name, which is a SHA-256 hash. */
 const ROOT_BYTES = 32;
-/** Of a mark of a data directory. */
+/** The length of the nonce in a data directory's mark, which detects rollbacks. */
 const NONCE_BYTES = 8;
 /** `id@incarnation`. */
 const MEMBER_KEY = /^[A-Za-z0-9._-]{1,64}@[0-9a-f]{32}$/;
@@ -19,7 +19,7 @@ const MEMBER_KEY = /^[A-Za-z0-9._-]{1,64}@[0-9a-f]{32}$/;
 export type Decoded = smalti.group.v1.GroupMessage;
 /** The names of the messages in the schema. */
 export type Field = NonNullable<Decoded['body']>;
-/** What was decoded has every field: those that were not sent have their zero values. */
+/** A decoded message has every field, with zero values for those that were not sent. */
 type Filled<T> = { readonly [K in keyof T]-?: NonNullable<T[K]> };
 type Checks = {
   readonly [F in Field]?: (body: Filled<NonNullable<Decoded[F]>>) => void;
@@ -82,7 +82,7 @@ const CHECKS: Checks = {
   },
 };
 
-/** @throws DecodeError if what is in that field makes no sense, or is more than is allowed. */
+/** @throws DecodeError if the message body in `field` is invalid or exceeds a limit. */
 export function checkMessage(message: Decoded, field: Field): void {
   const check = CHECKS[field] as ((body: unknown) => void) | undefined;
   if (check !== undefined) check(message[field]);

@@ -12,21 +12,21 @@ import {
 const { GroupMessage: Schema, SyncMessage: SyncSchema } = smalti.group.v1;
 const encoded = reusedWriter(() => protobuf.Writer.create());
 
-/** Tags of fields, as protobuf writes them: the number of the field, and how it is written. */
+/** Protobuf field tags, each of which combines a field number and a wire type. */
 const CLUSTER = 13;
 const SYNC = 130;
 const SYNC_BYTES = 26;
-/** Bytes of a sync message before its bytes, at most: names of strategies have up to 64. */
+/** The maximum size of a sync message before its payload. A strategy's name takes up to 64 bytes of it. */
 const MAX_SYNC_HEAD = 100;
 
-/** Writes what a member of that cluster says: its tag is the CRC-32 of its id, or 0 of a node that belongs to none. */
+/** Encodes a group message. `cluster` is the CRC-32 of the sender's cluster id, or 0 if the sender belongs to no cluster. */
 export function encodeMessage(cluster: number, body: GroupMessage): Uint8Array {
   if (body.type === 'sync' && hasRoom(MAX_SYNC_HEAD, body.bytes))
     return behind(syncHead(cluster, body), body.bytes);
   return encoded((writer) => writeGroupMessage(body, cluster, writer));
 }
 
-/** Everything of a strategy's message that comes before its bytes, which are the last field: they may be a mebibyte. */
+/** Encodes the part of a sync message before its payload. The payload is the last field and may be 1 MiB, so it is not copied. */
 function syncHead(cluster: number, { strategy, version, bytes }: SyncMessage): Uint8Array {
   const length = new ByteWriter(16).u8(SYNC_BYTES).varint(bytes.length).finish();
   const fields = SyncSchema.encode({ strategy, version }).finish();
@@ -41,16 +41,16 @@ function syncHead(cluster: number, { strategy, version, bytes }: SyncMessage): U
 }
 
 /**
- * Reads what a peer says. Byte fields are views into `bytes`.
+ * Decodes a message from a peer. Byte fields are views into `bytes`.
  *
- * @throws DecodeError on anything that this version did not write; nothing of it is believed then.
+ * @throws DecodeError if the message is invalid for this version. No part of it may then be used.
  */
 export function decodeMessage(bytes: Uint8Array): { readonly cluster: number; readonly body: GroupMessage } {
   const { message, field } = decodeFields(bytes);
   return { cluster: message.cluster, body: readGroupMessage(message, field) };
 }
 
-/** The fields of the schema, and which of them is the body. @throws DecodeError as {@link decodeMessage}. */
+/** Decodes the raw schema fields, and names the one that holds the body. @throws DecodeError as {@link decodeMessage} does. */
 export function decodeFields(bytes: Uint8Array): { readonly message: Decoded; readonly field: Field } {
   let message: Decoded;
   try {

@@ -1,17 +1,17 @@
-/** The newest version of the group protocol that this package speaks. */
+/** The newest version of the group protocol that this package supports. */
 export const GROUP_PROTOCOL = 2;
-/** The oldest one. */
+/** The oldest version of the group protocol that this package supports. */
 export const OLDEST_GROUP_PROTOCOL = 1;
 
-/** The most envelopes in one forward. */
+/** The maximum number of envelopes in one forward message. */
 export const MAX_FORWARDED = 65_536;
-/** The most rows in a table of terms. */
+/** The maximum number of rows in a table of terms. */
 export const MAX_TERM_ROWS = 4096;
-/** The most strategies that a node may offer. */
+/** The maximum number of sync strategies that a node may offer. */
 export const MAX_OFFERS = 64;
-/** The most changes in one request about members. */
+/** The maximum number of changes in one membership request. */
 export const MAX_MEMBER_CHANGES = 512;
-/** The most addresses in an answer. */
+/** The maximum number of addresses in a reply. */
 export const MAX_ADDRESSES = 256;
-/** The most bytes in what programs ask each other, and in an answer to it. */
+/** The maximum size of an application-level request between nodes, or of its reply. */
 export const MAX_QUESTION_BYTES = 65_536;

@@ -1,4 +1,4 @@
-/** What programs for release 0.1.0 use: messages with the fields of the schema. Nothing is to be added here. */
+/** The API of release 0.1.0, whose messages have the flat fields of the schema. It is kept for compatibility: add nothing here. */
 import { reusedWriter } from '@smalti/core';
 import protobuf from 'protobufjs/minimal.js';
 import { smalti } from './generated/messages.js';
@@ -8,7 +8,7 @@ import { decodeFields } from './group-message.ts';
 const { GroupMessage: Schema } = smalti.group.v1;
 const encoded = reusedWriter(() => protobuf.Writer.create());
 
-/** @deprecated {@link GroupMessage} has what belongs together in one object. */
+/** @deprecated Use {@link GroupMessage}, which groups related fields into objects. */
 // biome-ignore format: a message a line, as far as they are that short
 export type GroupBody =
   | { readonly type: 'append'; readonly term: number; readonly prevIndex: number; readonly prevTerm: number;
@@ -50,12 +50,12 @@ export type GroupBody =
   | { readonly type: 'member-reply'; readonly id: number; readonly refusal: string; readonly text: string;
       readonly index: number; readonly addresses: readonly string[] };
 
-/** @deprecated It is called {@link MemberChange}. */
+/** @deprecated Use {@link MemberChange}. */
 export type MemberChangeBody = MemberChange;
 
-/** @deprecated What {@link decodeGroupMessage} gives. */
+/** @deprecated The result of {@link decodeGroupMessage}. */
 export interface OpenedMessage {
-  /** CRC-32 of the sender's cluster id; 0 while it is blank. */
+  /** The CRC-32 of the sender's cluster id, or 0 while the sender belongs to no cluster. */
   readonly cluster: number;
   readonly body: GroupBody;
 }
@@ -68,7 +68,7 @@ export function encodeGroupMessage(cluster: number, body: GroupBody): Uint8Array
 
 /**
  * @deprecated Use `decodeMessage`.
- * @throws DecodeError on anything that this version did not write.
+ * @throws DecodeError if the message is invalid for this version.
  */
 export function decodeGroupMessage(bytes: Uint8Array): OpenedMessage {
   const { message, field } = decodeFields(bytes);
@@ -76,7 +76,7 @@ export function decodeGroupMessage(bytes: Uint8Array): OpenedMessage {
   return { cluster: message.cluster, body: { type, ...(withZeros(message[field]) as object) } as GroupBody };
 }
 
-/** The fields of a decoded message that were not sent are its prototype's. */
+/** Copies a decoded message into plain objects, including the defaults that unsent fields inherit from the prototype. */
 function withZeros(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withZeros);
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;

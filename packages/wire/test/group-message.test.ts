@@ -14,7 +14,7 @@ import {
 const { GroupMessage: Schema } = smalti.group.v1;
 const big = 2 ** 53 - 1;
 
-/** With plain numbers and texts where messages have types of their own. */
+/** Replaces the branded types in a message with plain numbers and strings. */
 type Plain<T> = T extends number
   ? number
   : T extends string
@@ -26,10 +26,10 @@ type Plain<T> = T extends number
 const encode = (cluster: number, body: Readonly<Record<string, unknown>>): Uint8Array =>
   encodeMessage(cluster, body as unknown as GroupMessage);
 
-/** What another program may write: fields of the schema, in any combination. */
+/** Encodes any combination of schema fields, as another implementation might. */
 const written = (fields: object): Uint8Array => Schema.encode({ cluster: 1, ...fields }).finish();
 
-/** One of each, with every field set to something of its own. */
+/** One example of each message, with a distinct value in every field. */
 const EXAMPLES = {
   greeting: {
     type: 'greeting',
@@ -153,7 +153,7 @@ const EXAMPLES = {
   >;
 };
 
-/** Byte fields as hex: what is decoded are views of whatever kind came in. */
+/** Converts byte fields to hex, because decoded views have the same class as the input buffer. */
 const plain = (value: unknown): unknown => {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('hex');
   if (Array.isArray(value)) return value.map(plain);
@@ -218,7 +218,7 @@ describe('group messages', () => {
       const whole = encode(cluster, { ...sync, bytes: roomy });
       expect(whole.buffer).toBe(roomy.buffer);
       expect(whole).toEqual(Uint8Array.from(encode(cluster, { ...sync, bytes })));
-      // It goes to another peer as well.
+      // The same buffer can be encoded again for another peer.
       expect(Uint8Array.from(encode(cluster, { ...sync, bytes: roomy }))).toEqual(whole);
     }
   });
@@ -261,7 +261,7 @@ describe('group messages', () => {
     const decoded = decodeMessage(encode(1, EXAMPLES.vote));
     expect(decoded.body).toEqual(EXAMPLES.vote);
     const tooLarge = Buffer.from(encode(1, { type: 'read-index', term: big, id: 1 }));
-    // The varint of the term, one bit longer.
+    // Make the term's varint one bit longer.
     const at = tooLarge.indexOf(Buffer.from('ffffffffffffff0f', 'hex'));
     tooLarge[at + 7] = 0x1f;
     expect(() => decodeMessage(tooLarge)).toThrow('safe integer');

@@ -10,24 +10,25 @@ import { isSocketHeld, lockSocket, type SocketLock } from './socket-lock.ts';
 import { retryFileCall } from './until-granted.ts';
 
 /*
- * A lock is two, taken in this order and given back in the other:
- * - that of a file in the folder, which everybody sees who sees the folder;
- * - a socket, which is all that releases before this one take, and all there is where a file system has no locks.
- * Another file says who holds them. It is for messages only: it is believed when the lock is held.
+ * A directory lock consists of two locks, acquired in this order and released in reverse:
+ * - a file lock in the directory, which is visible to every process that can see the directory;
+ * - a socket, which is the only lock that older releases take, and the only one on file systems without locks.
+ *
+ * A separate file names the holder. It is used only for messages, and is trusted only while the lock is held.
  */
 
-/** What the names of the files begin with that are locked. They are the disk's own, and stay empty. */
+/** The name prefix of lock files. They belong to the disk implementation and stay empty. */
 const PREFIX = '.smalti-';
 const NAMELESS = 'a process that does not say who it is';
 
-/** True for a file that is in a folder for its lock alone. */
+/** Returns true if the file exists only to be locked. */
 export function isLockFile(name: string): boolean {
   return name.startsWith(PREFIX);
 }
 
-/** Takes the lock of that name in a folder. Fails with `locked`, naming the process that holds it. */
+/** Acquires the lock `name` in a directory. Fails with `locked`, naming the process that holds it. */
 export function lockDirectory(folder: string, name: string, done: DiskCallback<DiskLock>): void {
-  // What a callback throws is no matter of a promise.
+  // Call `done` outside the promise chain, so that an exception from it does not become a rejection.
   take(folder, name).then(
     (lock) => process.nextTick(done, null, lock),
     (error: Error) => {
@@ -36,19 +37,19 @@ export function lockDirectory(folder: string, name: string, done: DiskCallback<D
   );
 }
 
-/** Who has a lock, as far as that can be seen. */
+/** The holder of a lock, as far as it can be determined. */
 export interface LockHolder {
   /** Such as `process 12 on alpha`. */
   readonly name: string;
-  /** False if that is on another machine or in another container: it may have ended since, or the folder is a copy. */
+  /** False if the holder is on another machine or in another container. It may have exited, or the directory may be a copy. */
   readonly isSeen: boolean;
 }
 
 /**
- * Who has the lock of that name in a folder; null if nobody does. It looks only: the lock is not asked for, and whoever asks for
- * it meanwhile gets it.
+ * Returns the holder of the lock `name` in a directory, or null if it is free. It does not try to acquire the lock, so it never
+ * makes a concurrent attempt fail.
  *
- * @throws the system's error if the folder is not there.
+ * @throws the system's error if the directory does not exist.
  */
 export async function findHolder(folder: string, name: string): Promise<LockHolder | null> {
   const found = await stat(folder, { bigint: true });
@@ -73,7 +74,7 @@ async function take(folder: string, name: string): Promise<DiskLock> {
   }
 }
 
-/** Takes the socket, and says who holds both. */
+/** Acquires the socket lock, and writes the file that names the holder. */
 async function takeSocket(found: BigIntStats, folder: string, name: string): Promise<SocketLock> {
   const socket = await lockSocket(found, name);
   if (socket === null) throw await locked(folder, name);
@@ -81,7 +82,7 @@ async function takeSocket(found: BigIntStats, folder: string, name: string): Pro
     const holder = `process ${process.pid} on ${hostname()}\n`;
     await retryFileCall(() => writeFile(join(folder, name), holder, { mode: PRIVATE_FILE }));
   } catch (error) {
-    // A full disk is opened all the same: what is on it may be what makes room.
+    // A full disk must still open, because pruning its data may be the way to free space.
     if (toDiskError(error as Error, name).code !== 'full') {
       await socket.release();
       throw error;
@@ -93,7 +94,7 @@ async function takeSocket(found: BigIntStats, folder: string, name: string): Pro
 function heldLock(note: string, socket: SocketLock, releaseFile: () => void): DiskLock {
   let released: Promise<void> | null = null;
   const release = async (): Promise<void> => {
-    // First: afterwards it may be that of the next holder.
+    // Remove the holder file first. After the release it may belong to the next holder.
     await unlink(note).catch(() => {});
     await socket.release();
     releaseFile();
@@ -110,7 +111,7 @@ async function locked(folder: string, name: string): Promise<DiskError> {
   return new DiskError('locked', name, `${(await noteOf(folder, name)) || NAMELESS} holds it`);
 }
 
-/** What the last holder said of itself; empty if there is none, or it has given the lock back. */
+/** Reads the holder file. Returns an empty string if there is none, as after a clean release. */
 async function noteOf(folder: string, name: string): Promise<string> {
   return (await readFile(join(folder, name), 'utf8').catch(() => '')).trim();
 }

@@ -1,9 +1,6 @@
 import { DiskError, type DiskErrorCode } from '@smalti/core';
 
-/**
- * What the process or the system lacks for the moment, such as descriptors. Nothing was done, and the disk has nothing to do
- * with it.
- */
+/** Error codes for a temporary lack of resources, such as file descriptors. The call had no effect, and the disk is not at fault. */
 const LACKING: ReadonlySet<string> = new Set(['EMFILE', 'ENFILE', 'ENOMEM', 'ENOBUFS', 'EAGAIN', 'EINTR']);
 
 /** What Windows returns while a virus scanner, an indexer or a backup program has the file open. */
@@ -21,7 +18,7 @@ const CODES: Readonly<Record<string, DiskErrorCode>> = {
   EROFS: 'denied',
   ENOTDIR: 'denied',
   EISDIR: 'denied',
-  // What this path or this file system does not allow, as good as the device may be.
+  // The path or file system does not allow the operation, but the device may be healthy.
   EBUSY: 'denied',
   EINVAL: 'denied',
   ELOOP: 'denied',
@@ -33,7 +30,7 @@ const CODES: Readonly<Record<string, DiskErrorCode>> = {
   EXDEV: 'denied',
 };
 
-/** True if the same call can succeed later, and nothing has happened. */
+/** Returns true if the call had no effect and may succeed when retried. */
 export function isLacking(error: Error): boolean {
   return LACKING.has((error as NodeJS.ErrnoException).code ?? '');
 }
@@ -43,14 +40,14 @@ export function mayBeBusy(error: Error): boolean {
   return BUSY.has((error as NodeJS.ErrnoException).code ?? '');
 }
 
-/** What an error of the system means. What is not known to be harmless is `io`. */
+/** Translates a system error. Any error that is not known to be harmless becomes `io`. */
 export function toDiskError(error: Error, path: string): DiskError {
   const { code = '' } = error as NodeJS.ErrnoException;
   const meaning = isLacking(error) ? 'full' : (CODES[code] ?? 'io');
   return new DiskError(meaning, path, error.message, error);
 }
 
-/** What a sync that failed means: after whatever error, what was written may be gone. */
+/** Translates the error of a failed fsync. Even a lack of resources becomes `io`, because written data may have been lost. */
 export function toSyncError(error: Error, path: string): DiskError {
   return isLacking(error) ? new DiskError('io', path, error.message, error) : toDiskError(error, path);
 }

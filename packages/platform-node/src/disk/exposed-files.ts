@@ -1,14 +1,14 @@
 import { readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
-/** Of a mode: what others than the owner may do, in the place of the group and in that of everybody else. */
+/** The mode bits that let the group and other users read a file, and traverse a directory. */
 const READ = 0o044;
 const PASS = 0o011;
 
 /**
- * Says if others can read what is in a folder. Files that are there are left as they are.
+ * Emits a warning if other users can read files in a directory. It does not change the modes of existing files.
  *
- * @param except a file that has no secrets.
+ * @param except the name of a file that holds no secrets.
  */
 export async function warnIfExposed(folder: string, except: string): Promise<void> {
   const name = await findExposed(folder, except).catch(() => null);
@@ -20,8 +20,8 @@ export async function warnIfExposed(folder: string, except: string): Promise<voi
 }
 
 /**
- * The name of a file in a folder that others on this machine can read, or null. That takes the right to read it, and the right
- * to pass each folder above it. Always null on Windows, where modes say nothing.
+ * Returns the name of a file in the directory that other users can read, or null. They need read permission on the file, and
+ * permission to traverse every directory above it. Always returns null on Windows, where modes are meaningless.
  */
 export async function findExposed(folder: string, except: string): Promise<string | null> {
   if (process.platform === 'win32') return null;
@@ -35,7 +35,7 @@ export async function findExposed(folder: string, except: string): Promise<strin
   return null;
 }
 
-/** Who can reach what is in a folder: the bits of `PASS`. */
+/** Returns the `PASS` bits of the users who can traverse the whole path to a directory. */
 async function whoPasses(folder: string): Promise<number> {
   let passing = PASS;
   for (let at = folder; passing !== 0; at = dirname(at)) {

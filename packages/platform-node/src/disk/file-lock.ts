@@ -4,45 +4,44 @@ import type { DatabaseSync } from 'node:sqlite';
 import { PRIVATE_FILE } from './private-modes.ts';
 
 /*
- * Node.js offers no lock of the operating system on a file, but its SQLite takes one: a transaction that means to write
- * holds it, on an empty database that stays empty. It ends with the process, however that ends, it is seen by all who see
- * the file, whatever their namespaces or, on a network file system, their hosts, and SQLite refuses it to another open in
- * the same process.
+ * Node.js has no API for file locks, but its SQLite takes one: an open write transaction locks an empty database, which stays
+ * empty. The lock is released however the process exits. It is visible to every process that can see the file, in any namespace
+ * and, on a network file system, on any host. SQLite also refuses it to a second connection in the same process.
  *
- * POSIX drops such a lock when its process closes any descriptor of the file. So nothing may open it but SQLite, not even
- * to read who holds it.
+ * POSIX releases such a lock when the process closes any descriptor of the file. Only SQLite may therefore open the file, and the
+ * holder's name must be stored elsewhere.
  */
 
-/** What came of asking for the lock of a file. */
+/** The result of an attempt to lock a file. */
 export type FileLock =
   | { readonly state: 'held'; release(): void }
-  /** Another process has it, or another open of this one. */
+  /** Another process holds the lock, or another caller in this process does. */
   | { readonly state: 'taken' }
-  /** There are no locks on this file system, or none for this program. */
+  /** The file system or the runtime does not support locks. */
   | { readonly state: 'unsupported'; readonly why: string };
 
 const BUSY = 5;
 const CORRUPT = 11;
 const NO_DATABASE = 26;
 
-/** The locks of this process: a database that nobody refers to would be closed. */
+/** Keeps this process's locks alive: an unreferenced database would be garbage-collected and closed. */
 const held = new Set<DatabaseSync>();
 
 const NO_SQLITE =
   'this Node.js has no node:sqlite: use Node.js 22.13 or newer, without --no-experimental-sqlite';
 
 /**
- * Takes the lock of a file, which is made if it is not there and is never removed by whoever holds it: another process
- * may have opened it already.
+ * Locks a file, creating it if necessary. The holder must never remove the file, because another process may already have opened
+ * it.
  *
- * @throws the system's error if the file cannot be made or written.
+ * @throws the system's error if the file cannot be created or written.
  */
 export function lockFile(file: string): FileLock {
   const sqlite = loadSqlite();
   if (sqlite === undefined) return { state: 'unsupported', why: NO_SQLITE };
   const lock = tryLock(sqlite, file);
   if (lock.state !== 'taken') return lock;
-  // Some systems say the same where a file system has no locks. Nobody has that of a file that nobody else knows.
+  // Some systems also report "busy" if the file system has no locks. To find out, lock a new file that no other process knows.
   const unknown = `${file}-${randomBytes(8).toString('hex')}`;
   try {
     const other = tryLock(sqlite, unknown);
@@ -63,14 +62,14 @@ function tryLock(sqlite: typeof import('node:sqlite'), file: string): FileLock {
     let database: DatabaseSync | undefined;
     try {
       database = new sqlite.DatabaseSync(file);
-      // Its journal stays in memory, where it is never written: a full disk is no matter, and nothing is left behind.
+      // Keep the journal in memory, so that locking works on a full disk and leaves no file behind.
       database.exec('PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE');
     } catch (error) {
       database?.close();
       return refusal(file, error as Error & { errcode?: number });
     }
     if (before !== null && before === inodeOf(file)) return hold(database);
-    // Somebody removed the file in between: what is locked is not what the next process will find.
+    // The file was removed or replaced meanwhile, so the next process would not see this lock. Try again.
     database.close();
   }
 }
@@ -92,10 +91,10 @@ function refusal(file: string, error: Error & { errcode?: number }): FileLock {
   throw new Error(`${file} is not empty, and should be: remove it while no process uses the directory`);
 }
 
-/** SQLite would open a file that cannot be written for reading, and lock nothing. */
+/** Ensures that the file exists and is writable. SQLite would open an unwritable file read-only, and lock nothing. */
 function makeFile(file: string): void {
   try {
-    // Closed at once, before anybody in this process can have locked what was not there until now.
+    // Closing is safe here: the file is new, so nothing in this process can have locked it yet.
     fs.closeSync(fs.openSync(file, 'wx', PRIVATE_FILE));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
@@ -107,10 +106,10 @@ function inodeOf(file: string): bigint | null {
   return fs.statSync(file, { bigint: true, throwIfNoEntry: false })?.ino ?? null;
 }
 
-/** Undefined where Node.js was built without it, or runs without it. */
+/** Loads `node:sqlite`. Returns undefined if Node.js was built or started without it. */
 function loadSqlite(): typeof import('node:sqlite') | undefined {
   const { emitWarning } = process;
-  // Older versions warn that its interface may change, which is our matter and not that of whoever runs the program.
+  // Older Node.js versions warn that node:sqlite is experimental. Users cannot act on that warning, so hide it.
   process.emitWarning = (warning: string | Error, ...more: unknown[]) => {
     if (more[0] === 'ExperimentalWarning' && String(warning).includes('SQLite')) return;
     Reflect.apply(emitWarning, process, [warning, ...more]);

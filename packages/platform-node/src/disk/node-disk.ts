@@ -19,34 +19,34 @@ import { PRIVATE_FILE, PRIVATE_FOLDER } from './private-modes.ts';
 import { type SystemCall, untilGranted } from './until-granted.ts';
 import { UntouchedDisk } from './untouched-disk.ts';
 
-/** How a disk is opened. */
+/** The options of {@link openDisk}. */
 export interface NodeDiskOptions {
   /**
-   * How a log waits for the device (`writeAndSync`).
+   * Where `writeAndSync` waits for the device.
    *
-   * - `pool` (default): in the thread pool of libuv. The event loop goes on when the device stalls, so timers that
-   *   watch it fire, and a leader on a bad disk steps down.
-   * - `inline`: on the main thread. A sync takes about half the time where the device is fast (0.11 ms instead of
-   *   0.19 ms, measured), and everything in the process, heartbeats included, stands still when it is not.
+   * - `pool` (default): in the libuv thread pool. The event loop keeps running if the device stalls, so watchdog timers fire and
+   * a leader with a bad disk steps down.
+   * - `inline`: on the main thread. On a fast device a sync takes about half the time (measured: 0.11 ms instead of 0.19 ms), but
+   * a slow device blocks the whole process, including heartbeats.
    */
   readonly sync?: SyncMode;
-  /** Makes the folder, and those above it, if it is not there. Default true, but for `readOnly`. */
+  /** Creates the directory and its parents if needed. The default is true, or false with `readOnly`. */
   readonly create?: boolean;
   /**
-   * For looking at what is somebody else's: files are opened for reading alone, and what whoever opens them changes stays in memory, which
-   * grows with each write. No folder is made. `shared` looks while others use it, too: a lock is given to whoever asks, and keeps
-   * nobody out. Default false.
+   * Opens files read-only, for inspecting another process's data. Changes are kept in memory, which grows with each write, and no
+   * directory is created. With `shared`, the directory may be in use at the same time: locking always succeeds and excludes no
+   * other process. The default is false.
    */
   readonly readOnly?: boolean | 'shared';
-  /** With `readOnly`: told how many bytes were read from files, each time. */
+  /** With `readOnly`, called after each read from a file with the number of bytes read. */
   readonly wasRead?: (bytes: number) => void;
 }
 
 /**
- * Opens a folder as a disk, and makes it if it is not there. Nothing in it is read or changed. Called once for each
- * folder that a store is to live in.
+ * Opens a directory as a disk, and creates it if needed. Nothing in the directory is read or changed. Call it once for each
+ * store's directory.
  *
- * @throws SmaltiError `STORAGE_ACCESS` if the folder is not there and cannot be made; `STORAGE_FULL`; `STORAGE_FAILED`.
+ * @throws SmaltiError `STORAGE_ACCESS` if the directory does not exist and cannot be created; `STORAGE_FULL`; `STORAGE_FAILED`.
  */
 export async function openDisk(directory: string, options: NodeDiskOptions = {}): Promise<Disk> {
   const location = resolve(directory);
@@ -67,13 +67,13 @@ function lockNothing(_path: string, done: DiskCallback<DiskLock>): void {
   setImmediate(() => done(null, { release: (released) => setImmediate(() => released(null)) }));
 }
 
-/** A folder that file systems such as ext4 have in their root: a fresh volume is an empty directory. */
+/** File systems such as ext4 have this directory in their root. It is ignored, so a fresh volume counts as empty. */
 const LOST_AND_FOUND = 'lost+found';
 
 class NodeDisk implements Disk {
   readonly location: string;
   readonly #mode: SyncMode;
-  /** How files are opened that are there. */
+  /** The flag with which existing files are opened. */
   readonly #existing: 'r' | 'r+';
 
   constructor(location: string, mode: SyncMode, existing: 'r' | 'r+') {
@@ -130,7 +130,7 @@ class NodeDisk implements Disk {
           return;
         }
         fs.fsync(descriptor, (syncError) => {
-          // Windows cannot sync a folder; NTFS keeps names in its own journal.
+          // Windows cannot sync a directory, and NTFS journals directory entries itself.
           const error = process.platform === 'win32' ? null : syncError;
           fs.close(descriptor, () => done(error ? toSyncError(error, path) : null));
         });
@@ -143,7 +143,7 @@ class NodeDisk implements Disk {
     const slash = path.lastIndexOf('/');
     const [folder, name] = [this.#at(path.slice(0, Math.max(0, slash))), path.slice(slash + 1)];
     lockDirectory(folder, name, (error, lock) => {
-      // Who holds it is said in the file of that name, and may be known.
+      // The file `name` only identifies the holder, which is no secret.
       if (error === null) void warnIfExposed(folder, name);
       done(error, lock);
     });
@@ -163,7 +163,7 @@ function change(path: string, call: SystemCall<void>, done: DiskCallback): void 
   untilGranted(call, (error) => done(error === null ? null : toDiskError(error, path)));
 }
 
-/** Makes a folder durably: each new name is synced in the folder that it is in. */
+/** Creates a directory durably, by syncing the parent of each new directory. */
 async function makeFolder(location: string): Promise<void> {
   const first = await mkdir(location, { recursive: true, mode: PRIVATE_FOLDER });
   if (first === undefined || process.platform === 'win32') return;

@@ -9,7 +9,7 @@ export type SyncMode = 'pool' | 'inline';
 
 const ZEROS = new Uint8Array(1024 * 1024);
 
-/** A file by its descriptor. Calls go to the thread pool of libuv, except those that are inline. */
+/** An open file. Calls run in the libuv thread pool, except for inline syncs. */
 export class NodeFile implements DiskFile {
   readonly path: string;
   readonly #descriptor: number;
@@ -18,9 +18,9 @@ export class NodeFile implements DiskFile {
   #closing: (() => void) | null = null;
   #closed = false;
   #syncFailed: DiskError | null = null;
-  /** Counts what was begun, and what was done, of which a sync has to see to it that it lasts. */
+  /** Incremented at the start and at the end of every change that a later sync must cover. */
   #changes = 0;
-  /** What that was when the last good sync was submitted. */
+  /** The value of `#changes` when the last successful sync was submitted. */
   #lasting = -1;
   readonly #synced: SyncedWriter;
 
@@ -71,13 +71,13 @@ export class NodeFile implements DiskFile {
         if (error !== null) finished(error);
         else this.#sync(finished);
       });
-    // In one call, unless there is more to be synced than these bytes.
+    // Use a single synced write, unless other unsynced changes also need to be covered.
     const isClean = this.#changes === this.#lasting && this.#syncFailed === null;
     const underWay =
       isClean &&
       this.#synced.write(offset, bytes, (error) => {
         if (error === null) finished(this.#syncFailed);
-        // All of it is written again, and nothing else was to be synced.
+        // Retrying is safe: all the bytes are written again, and nothing else was waiting for a sync.
         else if (isLacking(error)) inTwo();
         else finished(this.#failedSync(error));
       });
@@ -109,7 +109,7 @@ export class NodeFile implements DiskFile {
     fs.fstat(this.#descriptor, (error, stats) => finished(this.#mapped(error), stats?.size ?? 0));
   }
 
-  /** What is under way completes first: a descriptor that is closed too early could be that of another file. */
+  /** Closes the file after all calls in flight have completed. A descriptor closed too early could be reused for another file. */
   close(done: DiskCallback): void {
     if (this.#closed) {
       setImmediate(() => done(this.#closedError()));
@@ -122,7 +122,7 @@ export class NodeFile implements DiskFile {
     else this.#closing = close;
   }
 
-  /** Counts an operation; null, and the caller is told, if the file is closed. */
+  /** Registers an operation and returns its wrapped callback. If the file is closed, fails `done` and returns null. */
   #begin<T>(done: DiskCallback<T>): DiskCallback<T> | null {
     if (this.#closed) {
       setImmediate(() => done(this.#closedError(), undefined as T));
@@ -158,8 +158,8 @@ export class NodeFile implements DiskFile {
   }
 
   /**
-   * A sync that failed is never tried again: the system may have dropped what was not written. For lack of room it says so
-   * once, and whoever writes that again may sync it.
+   * Syncs the file. A failure is permanent, because the kernel may have dropped the unwritten pages. The exception is a full
+   * disk, which is reported once: the caller may then write the data again and sync it.
    */
   #sync(done: (error: DiskError | null) => void): void {
     if (this.#syncFailed !== null) {
@@ -193,13 +193,13 @@ export class NodeFile implements DiskFile {
 
   #failedSync(cause: Error): DiskError {
     const error = toSyncError(cause, this.path);
-    // Whatever was written has to be synced by the next one.
+    // The next sync must cover anything that was written.
     this.#changes += 1;
     if (error.code !== 'full') this.#syncFailed ??= error;
     return this.#syncFailed ?? error;
   }
 
-  /** Writes zeros from `at` on. Node.js has no fallocate; what is written has its blocks as well. */
+  /** Writes zeros from `at` up to `length`. Node.js has no fallocate, but writing allocates blocks too. */
   #fill(before: number, at: number, length: number, done: (error: DiskError | null) => void): void {
     if (at >= length) {
       done(null);
@@ -208,7 +208,7 @@ export class NodeFile implements DiskFile {
     const piece = ZEROS.subarray(0, Math.min(ZEROS.length, length - at));
     this.#write(at, piece, (error) => {
       if (error === null) this.#fill(before, at + piece.length, length, done);
-      // Gives back what it took in vain; the first error is the one to tell.
+      // Release the blocks allocated so far, and report the original error.
       else {
         fs.ftruncate(this.#descriptor, before, () => {
           this.#changes += 1;

@@ -1,3 +1,3 @@
-/** Of all that is made here: what a group keeps is for the user alone whose node it is, whoever made the folder it is in. */
+/** The modes of all files and directories created here. A node's data is private to its user, whatever the parent directory allows. */
 export const PRIVATE_FILE = 0o600;
 export const PRIVATE_FOLDER = 0o700;

@@ -6,14 +6,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /*
- * What a process holds exactly as long as it lives, on any file system, is a socket that it listens on. Its name is made
- * of device and inode of the folder, so that every path to the folder gives the same:
- * - Linux: a name in the abstract namespace, which belongs to no file system: to listen is to hold the lock;
- * - Windows: a named pipe, likewise;
- * - elsewhere: a socket file, which outlives its process; one that nobody answers on is removed.
+ * A listening socket is a lock that lasts exactly as long as its process, on any file system. Its name is derived from the
+ * directory's device and inode, so every path to the directory gives the same name. The kind of socket depends on the system:
+ * - Linux: a name in the abstract namespace, outside any file system. Listening on it holds the lock.
+ * - Windows: a named pipe, which works in the same way.
+ * - Elsewhere: a socket file. It outlives its process, so it is removed if nothing accepts connections on it.
  *
- * Abstract names are those of a network namespace: containers with networks of their own that share a volume do not
- * see each other's.
+ * Abstract names belong to a network namespace, so containers that share a volume but not a network do not see each other's
+ * locks.
  */
 
 /** How long the owner of a socket file has to answer. */
@@ -27,9 +27,9 @@ export interface SocketLock {
 }
 
 /**
- * Takes the lock of that name in a folder, or gives null if another process, or another open of this one, has it.
+ * Acquires the lock `name` for a directory. Returns null if another process, or another caller in this one, holds it.
  *
- * @throws the system's error if no socket can be made.
+ * @throws the system's error if no socket can be created.
  */
 export async function lockSocket(folder: BigIntStats, name: string): Promise<SocketLock | null> {
   const address = addressOf(folder, name);
@@ -37,7 +37,7 @@ export async function lockSocket(folder: BigIntStats, name: string): Promise<Soc
   return server && { release: () => new Promise((resolve) => server.close(() => resolve())) };
 }
 
-/** True if somebody has the lock of that name in a folder. Whoever has it notices nothing. */
+/** Returns true if the lock `name` for a directory is held. The check does not affect the holder. */
 export async function isSocketHeld(folder: BigIntStats, name: string): Promise<boolean> {
   return await answers(addressOf(folder, name));
 }
@@ -51,7 +51,7 @@ function addressOf(folder: BigIntStats, name: string): string {
   return Buffer.byteLength(path) <= MAX_SOCKET_PATH_BYTES ? path : join('/tmp', file);
 }
 
-/** Null if the address is in use. */
+/** Listens on `address`. Returns null if it is in use. */
 function listen(address: string): Promise<Server | null> {
   const server = createServer((socket) => socket.destroy());
   return new Promise((resolve, reject) => {
@@ -69,7 +69,7 @@ function listen(address: string): Promise<Server | null> {
   });
 }
 
-/** Takes the place of a socket file whose process is gone. Null if there is none, or it lives. */
+/** Replaces a stale socket file and listens on it. Returns null if the address is not a file, or its owner is alive. */
 async function removeDead(address: string): Promise<Server | null> {
   const isFile = !address.startsWith('\0') && process.platform !== 'win32';
   if (!isFile || (await answers(address))) return null;

@@ -1,12 +1,12 @@
 import * as fs from 'node:fs';
 
-/** After so many writes it is worth a descriptor: most files are written and synced once or twice. */
+/** The number of writes after which a second descriptor pays off. Most files are written and synced only once or twice. */
 const WORTH = 4;
 
 /**
- * Writes that are on the disk when they end: by a second descriptor of the same file, opened with `O_DSYNC`. That is one call of the
- * system, and one way to the thread pool and back, where `write` and `fdatasync` are two. It syncs what it writes, and nothing
- * else. On Linux alone: elsewhere the flag promises less, or is not there.
+ * Makes durable writes through a second descriptor of the file, opened with `O_DSYNC`. That takes one system call and one round
+ * trip to the thread pool, where `write` and `fdatasync` take two. It syncs only the bytes that it writes. It is used only on
+ * Linux, because elsewhere the flag is weaker or missing.
  */
 export class SyncedWriter {
   readonly #of: number;
@@ -19,7 +19,7 @@ export class SyncedWriter {
     this.#of = descriptor;
   }
 
-  /** False if it cannot be done so, now or at all, and nothing was done. The error may be of the write or of the sync. */
+  /** Starts a synced write, or returns false without writing if that is not possible. An error may come from the write or the sync. */
   write(offset: number, bytes: Uint8Array, done: (error: Error | null) => void): boolean {
     const descriptor = this.#descriptor;
     if (descriptor === null) {
@@ -39,7 +39,7 @@ export class SyncedWriter {
     return true;
   }
 
-  /** What is under way must have ended. */
+  /** Closes the second descriptor. No write may be in flight. */
   close(done: () => void): void {
     if (this.#opening) {
       this.#whenOpened = () => this.close(done);
@@ -51,7 +51,7 @@ export class SyncedWriter {
     else fs.close(descriptor, () => done());
   }
 
-  /** By the descriptor, as the file may have another name by now. Where that is not possible, writes go on in two calls. */
+  /** Reopens the file through its descriptor, because it may have been renamed. On failure, writes keep using two calls. */
   #open(): void {
     this.#opening = true;
     fs.open(

@@ -7,32 +7,32 @@ import {
   type OpenMode,
 } from '@smalti/core';
 
-/** A file as whoever opens it sees it. */
+/** A file's contents as callers see them: the real file with in-memory changes on top. */
 interface Content {
-  /** The file on the disk that shows through; null for one that is not there. */
+  /** The path of the underlying real file, or null for a file that exists only in memory. */
   readonly origin: string | null;
-  /** So many bytes of it show through. */
+  /** The number of leading bytes of the real file that are still visible. */
   shown: number;
   length: number;
-  /** What was written, the newest at the end. */
+  /** The writes made in memory, oldest first. */
   patches: { readonly at: number; readonly bytes: Uint8Array }[];
 }
 
-/** The part of a disk that reading takes. */
+/** The methods of a disk that reading requires. */
 type Below = Pick<Disk, 'location' | 'open' | 'list' | 'lock'>;
 
 /**
- * A folder in which stores can be opened, and all that they change stays in memory: the files remain as they are. For what is
- * read, and hardly written: memory grows with every write.
+ * A copy-on-write overlay for a directory. Stores can be opened on it, but all their changes stay in memory and the real files
+ * are untouched. It is meant for reading, because memory use grows with every write.
  */
 export class UntouchedDisk implements Disk {
   readonly location: string;
   readonly #disk: Below;
   readonly #wasRead: (bytes: number) => void;
-  /** Files that were opened, made, renamed or removed; null for those that are gone. */
+  /** The files that have been opened, created, renamed or removed. Null marks a removed file. */
   readonly #changed = new Map<string, Content | null>();
 
-  /** @param wasRead is told of all that is read from the files themselves. */
+  /** @param wasRead called with the size of each read from a real file. */
   constructor(disk: Below, wasRead: (bytes: number) => void) {
     this.location = disk.location;
     this.#disk = disk;
@@ -112,7 +112,7 @@ export class UntouchedDisk implements Disk {
       if (known !== undefined) return done(null, this.#fileOf(path, known, file));
       file.size((unknown, length) => {
         if (unknown !== null) return file.close(() => refuse(unknown, done));
-        // Somebody else may have opened it meanwhile.
+        // Another caller may have opened the file meanwhile.
         const content = this.#changed.get(path) ?? { origin: path, shown: length, length, patches: [] };
         this.#changed.set(path, content);
         done(null, this.#fileOf(path, content, file));
@@ -128,7 +128,7 @@ export class UntouchedDisk implements Disk {
 class UntouchedFile implements DiskFile {
   readonly path: string;
   readonly #content: Content;
-  /** What shows through; null if nothing does. */
+  /** The underlying real file, or null if there is none. */
   readonly #file: DiskFile | null;
   readonly #wasRead: (bytes: number) => void;
 
@@ -201,7 +201,7 @@ class UntouchedFile implements DiskFile {
   }
 }
 
-/** Callbacks never come within the call. */
+/** Defers a callback, which must never run synchronously. */
 function later(work: () => void): void {
   setImmediate(work);
 }

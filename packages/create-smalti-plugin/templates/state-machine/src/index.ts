@@ -15,7 +15,10 @@ export interface CountWord {
 
 const json = jsonCodec<Partial<CountWord> | null>();
 
-/** What it reads may come from anywhere: it throws at what is no command, so that `apply` gets none that it cannot take. */
+/**
+ * Commands are untrusted input. Decoding throws on anything malformed, so that `apply` receives only well-formed
+ * commands.
+ */
 const countWordCodec: Codec<CountWord> = {
   encode: ({ word, times }) => json.encode({ word, times }),
   decode(bytes) {
@@ -27,20 +30,20 @@ const countWordCodec: Codec<CountWord> = {
 };
 
 /**
- * Counts words. Every node applies the same commands in the same order, and has to come to the same: by no clock, no chance, and
- * nothing else from outside.
+ * Counts words. Every node applies the same commands in the same order and must reach the same state, so the machine
+ * must be deterministic: it may not use clocks, randomness or any other outside input.
  */
 export function wordCounter(): StateMachine<CountWord, string, number> {
   const counts = new Map<string, number>();
   return {
     descriptor: { name: 'word-counter', version: '0.1.0', contract: 'state-machine', contractVersion: 1 },
-    // It says what commands mean: nodes with another signature are another group.
+    // The signature identifies the meaning of commands. Nodes with different signatures form different groups.
     signature: 'example.com/word-counter/1',
     commands: countWordCodec,
     queries: textCodec,
     results: jsonCodec<number>(),
     apply({ word, times }) {
-      // The caller is told so, and nothing has changed.
+      // A rejection is reported to the caller. Throw it before changing any state.
       if (!Number.isSafeInteger(times) || times < 1)
         throw new RejectCommand('BAD_COUNT', 'times is no number from 1 on');
       const count = (counts.get(word) ?? 0) + times;

@@ -4,7 +4,7 @@ import { wordCounter } from '../src/index.ts';
 
 const words = ['glass', 'gold', 'stone'];
 
-// Few words, so that commands meet; and some commands that are refused.
+// Use few words so that commands conflict, and include some commands that are rejected.
 const cases = stateMachineSuite({
   abilities: ['rejects'],
   create: wordCounter,

@@ -17,8 +17,9 @@ import {
 import { type AsyncSessionContext, asyncSession } from '@smalti/sync-kit';
 
 /**
- * A `pull` asks for committed entries, from `first` on and none after `last`. It is answered with a `run` of frames, as
- * they lie in the log; or with `nothing` and what can be read there instead: no entry if `last` is `first - 1`.
+ * A `pull` requests the committed entries from `first` to at most `last`. The reply is either a `run` of frames as
+ * stored in the log, or `nothing` with the range that the peer can serve instead. That range is empty if `last` is
+ * `first - 1`.
  */
 export type MirrorMessage =
   | Readonly<{ kind: 'pull' | 'nothing'; nonce: number; first: number; last: number }>
@@ -26,7 +27,10 @@ export type MirrorMessage =
 
 const KINDS = ['pull', 'run', 'nothing'] as const;
 
-/** Version 1. What it decodes came from a peer: it takes what `encode` writes, and throws on everything else. */
+/**
+ * The codec for wire version 1. Its input comes from peers, so it accepts only what `encode` writes and throws on
+ * anything else.
+ */
 export const mirrorCodec: Codec<MirrorMessage> = {
   encode(message) {
     const writer = new ByteWriter();
@@ -41,41 +45,41 @@ export const mirrorCodec: Codec<MirrorMessage> = {
     if (kind === 'run') return { kind, nonce, frames: reader.raw(reader.remaining) };
     const [first, last] = [reader.varint(), reader.varint()];
     if (kind === undefined || first < 1 || last < first - 1) throw new DecodeError('no message of mirror', 0);
-    reader.end(); // Nothing may be left over.
+    reader.end(); // Reject trailing bytes.
     return { kind, nonce, first, last };
   },
 };
 
 type ProviderContext = SyncProviderContext<AnyStateMachine, MirrorMessage>;
 
-/** Bytes of entries in one answer, and of a message around them, at most. */
+/** The maximum bytes of entries in one reply, and the maximum overhead of the message around them. */
 const RUN_BYTES = 256 * 1024;
 const OVERHEAD_BYTES = 32;
 
 /**
- * Lives on every node. It has one answer for each peer at a time: that is the bound of its memory. It needs the log, and so has no
- * `safeToPrunePrefix`: where no strategy says how much may go, nothing goes.
+ * Runs on every node. It holds at most one reply per peer, which bounds its memory. It needs the whole log, so it has
+ * no `safeToPrunePrefix`: unless some strategy allows pruning, nothing is pruned.
  */
 class MirrorProvider implements SyncProvider<AnyStateMachine, MirrorMessage> {
-  /** What has found no room yet; null while the log is being read. */
+  /** The unsent reply for each peer, or null while the log is being read. */
   readonly #answers = new Map<PeerId, MirrorMessage | null>();
 
   receive(message: MirrorMessage, sender: PeerId, cx: ProviderContext): boolean {
-    if (message.kind !== 'pull') return false; // An answer: this node's session gets it.
-    if (this.#answers.get(sender) === null) return true; // Whoever asks twice at once waits in vain for one.
+    if (message.kind !== 'pull') return false; // Replies go to this node's session.
+    if (this.#answers.get(sender) === null) return true; // Drop a request while a read is in flight.
     const { nonce, first } = message;
     const here = committedRange(cx);
     const nothing: MirrorMessage = { kind: 'nothing', nonce, ...here };
     const last = Math.min(message.last, here.last);
     const readable = here.first <= first && first <= last;
     this.#answers.set(sender, readable ? null : nothing);
-    if (!readable) return true; // A poll follows each call.
+    if (!readable) return true; // The next poll sends the reply.
     const maxBytes = Math.min(RUN_BYTES, cx.maxMessageBytes - OVERHEAD_BYTES);
-    // Nothing waits here: the callback comes later, as a call of its own, and never after this provider's end.
+    // The read is asynchronous. Its callback never runs after this provider has stopped.
     cx.log.read(first as Index, last as Index, maxBytes, (error, entries) => {
-      if (this.#answers.get(sender) !== null) return; // The peer has left meanwhile.
+      if (this.#answers.get(sender) !== null) return; // The peer has disconnected meanwhile.
       const frames = error === null ? joinFrames(entries) : new Uint8Array();
-      // One entry is read whatever its size, and `sendTo` throws on what is too long.
+      // A read returns at least one entry, whatever its size, and `sendTo` throws on an oversized message.
       const fits = frames.length > 0 && frames.length <= cx.maxMessageBytes - OVERHEAD_BYTES;
       this.#answers.set(sender, fits ? { kind: 'run', nonce, frames } : nothing);
       cx.wakeAfter(0);
@@ -88,11 +92,11 @@ class MirrorProvider implements SyncProvider<AnyStateMachine, MirrorMessage> {
     for (const [peer, answer] of this.#answers) {
       if (!bonded.has(peer) || (answer !== null && cx.sendTo(peer, answer))) this.#answers.delete(peer);
     }
-    return 'pending'; // It is polled again when there is room to send.
+    return 'pending'; // The provider is polled again when it can send.
   }
 }
 
-/** Only what is committed may leave a node. */
+/** Returns the range that this node can serve. Only committed entries may be sent. */
 function committedRange({ log, committed }: ProviderContext): { first: number; last: number } {
   const { first, last } = log.available ?? { first: log.base.index + 1, last: log.base.index };
   return { first, last: Math.max(first - 1, Math.min(last, committed.index)) };
@@ -100,16 +104,16 @@ function committedRange({ log, committed }: ProviderContext): { first: number; l
 
 type SessionContext = AsyncSessionContext<AnyStateMachine, MirrorMessage>;
 
-/** What a peer did wrong, or did not do. Another one is tried. */
+/** A peer misbehaved or did not reply. The session tries another one. */
 class PeerFailed extends Error {}
 
-/** One episode on the node that lags. What it gives is how far it came; what it throws is why it failed. */
+/** Runs one sync session on the lagging node. Returns the position reached, or throws the reason for failure. */
 async function catchUp(cx: SessionContext): Promise<Cursor> {
-  /** Who has failed since something was copied last, and why. */
+  /** The peers that have failed since the last progress, with the reasons. */
   const failed = new Map<PeerId, string>();
   const sources = new Map<PeerId, number>();
   let bytesDone = 0;
-  // What is committed beyond the position the leader sends. Under load the ceiling would never be reached.
+  // Stop at `position`: the leader sends later entries itself, and under load the ceiling would never be reached.
   while (cx.verified.index < cx.position.index) {
     const peer = choose(cx, failed);
     try {
@@ -117,13 +121,13 @@ async function catchUp(cx: SessionContext): Promise<Cursor> {
         failed.clear();
         sources.set(peer, (sources.get(peer) ?? 0) + entries.length);
         for (const { frame } of entries) bytesDone += frame.length;
-        // For operators. More bytes, as entries that are appended, put off the deadline without progress.
+        // Report progress to operators. More bytes, like appended entries, also reset the no-progress timeout.
         const unknown = { bytesTotal: null, partsReused: 0, remainingMs: null };
         cx.report({ phase: 'copying', bytesDone, peers: [peer], sources, ...unknown });
       });
     } catch (error) {
       const refused = error instanceof SmaltiError && error.code === 'SYNC_REFUSED';
-      if (!refused && !(error instanceof PeerFailed)) throw error; // Its own bug, or the session's end.
+      if (!refused && !(error instanceof PeerFailed)) throw error; // A bug, or the session has ended.
       failed.set(peer, error.message);
       cx.logger.warn('a peer is given up', { peer, reason: error.message });
     }
@@ -131,7 +135,7 @@ async function catchUp(cx: SessionContext): Promise<Cursor> {
   return cx.verified;
 }
 
-/** Any follower; the leader, which has other work, when nobody else is left. */
+/** Chooses a random follower. The leader has other work, so it is the last resort. */
 function choose(cx: SessionContext, failed: ReadonlyMap<PeerId, string>): PeerId {
   const left = cx.bonds.map(({ id }) => id).filter((id) => !failed.has(id));
   const followers = left.filter((id) => id !== cx.leader());
@@ -142,19 +146,23 @@ function choose(cx: SessionContext, failed: ReadonlyMap<PeerId, string>): PeerId
   throw new SmaltiError('CANNOT_SYNC', `no peer gave ${what} (${why})`);
 }
 
-/** Ends when the position is reached. @throws PeerFailed, or SmaltiError `SYNC_REFUSED`: it is the peer's fault. */
+/**
+ * Copies entries until the position is reached. @throws PeerFailed, or SmaltiError `SYNC_REFUSED`, if the peer is at
+ * fault.
+ */
 async function copyFrom(peer: PeerId, cx: SessionContext, copied: (entries: readonly Entry[]) => void) {
   let first = cx.verified.index + 1;
   let asked: number | null = await ask(peer, first, cx);
   while (asked !== null) {
-    // Undamaged and committed; but so is an old run, which would be passed over for ever.
+    // `verify` also accepts an old run. Check the start, or a peer that repeats old runs would stall the session
+    // forever.
     const entries = cx.verify(await answerOf(peer, asked, cx));
     const end = entries.at(-1);
     if (entries[0]?.index !== first || end === undefined)
       throw new PeerFailed(`its run is not from ${first} on`);
     const durable = cx.append(entries);
     first = end.index + 1;
-    // The next run travels while this one is written.
+    // Request the next run while this one is being written.
     asked = end.index < cx.position.index ? await ask(peer, first, cx) : null;
     await durable;
     cx.setCommitted({ index: end.index, term: end.term });
@@ -162,11 +170,14 @@ async function copyFrom(peer: PeerId, cx: SessionContext, copied: (entries: read
   }
 }
 
-/** Gives the number of the question, which the answer repeats: nothing else, not even of an older session, matches. */
+/**
+ * Sends a request and returns its nonce. The reply repeats the nonce, so no stale reply matches, even from an older
+ * session.
+ */
 async function ask(peer: PeerId, first: number, cx: SessionContext): Promise<number> {
   const nonce = Math.floor(cx.random.next() * Number.MAX_SAFE_INTEGER);
   const until = cx.clock.now() + cx.timing.electionMs;
-  // A run that goes above the ceiling is refused as a whole, so that none is asked for.
+  // Request nothing above the ceiling, because a run that exceeds it is refused as a whole.
   while (!cx.sendTo(peer, { kind: 'pull', nonce, first, last: cx.ceiling })) {
     if (cx.clock.now() >= until) throw new PeerFailed('nothing can be sent to it');
     await cx.sleep(cx.timing.heartbeatMs);

@@ -2,7 +2,7 @@ import { describe, it } from 'node:test';
 import { registerCases, stateSyncSuite } from '@smalti/compliance';
 import { type MirrorMessage, mirror } from '../src/index.ts';
 
-// Whole nodes on virtual time. What they say to each other is lost, late, repeated, damaged and mixed up.
+// Runs whole nodes on virtual time. Their messages are dropped, delayed, duplicated, corrupted and reordered.
 const cases = stateSyncSuite<MirrorMessage>({
   abilities: ['tolerant', 'spares-leader', 'reports'],
   create: () => mirror(),

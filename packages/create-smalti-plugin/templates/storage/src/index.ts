@@ -24,15 +24,18 @@ import {
   toIncarnation,
 } from '@smalti/core';
 
-/** What the file holds. A log is the hex of its frames; before its entries comes what configures its base. */
+/**
+ * The contents of the file. Each log is its frames in hex: first the configuration in force at its base, then its
+ * entries.
+ */
 interface Saved extends StoreIdentity {
   readonly groups: readonly { group: GroupId; base: Cursor; hardState: HardState; log: string }[];
 }
 const savedCodec = jsonCodec<Saved>();
 
-/** Keeps the logs of a node in one file, which every change replaces: after a crash it is the old one or the new one. */
+/** Stores a node's logs in one file. Every change replaces the file, so a crash leaves either the old or the new version. */
 export async function openStore(disk: Disk, random: Random, node: PeerId): Promise<LogStore> {
-  // A second process must not even look.
+  // Lock first: a second process must not even read the data.
   const lock = await ask<DiskLock>((done) => disk.lock('lock', done)).catch(({ message }: Error) => {
     throw new SmaltiError('STORAGE_LOCKED', `${disk.location}: ${message}`);
   });
@@ -41,13 +44,14 @@ export async function openStore(disk: Disk, random: Random, node: PeerId): Promi
     await ask<void>((done) => lock.release(done));
     throw new SmaltiError('STORAGE_FOREIGN', `${disk.location} is ${saved.node}'s, and this is ${node}`);
   }
-  // A node that comes back with an empty disk is another one: nothing counts that the old one promised.
+  // A node that restarts with an empty disk gets a new incarnation, so the old one's votes and acknowledgements do not
+  // count.
   const identity = { node, incarnation: saved?.incarnation ?? toIncarnation(toHex(random.bytes(16))) };
   const states = new Map(saved?.groups.map((each) => [each.group, stateOf(each)]));
   let fault: SmaltiError | null = null;
   let saving = Promise.resolve();
 
-  /** Calls back when all that was changed until now is on the disk, in the order of the calls. */
+  /** Calls `done` once all changes so far are durable. Callbacks run in the order of the calls. */
   function save<T>(value: T, refused: SmaltiError | null, done: StoreCallback<T>): void {
     saving = saving.then(async () => {
       if (fault === null) await replace(disk, { ...identity, groups: [...states].map(savedOf) }).catch(fail);
@@ -55,7 +59,7 @@ export async function openStore(disk: Disk, random: Random, node: PeerId): Promi
     });
   }
 
-  /** What is on the disk is not known any more: the node stops. */
+  /** Fails the store permanently, because the state on disk is unknown. The node then stops. */
   function fail({ message }: Error): void {
     fault = new SmaltiError('STORAGE_FAILED', `${disk.location}: ${message}`, { outcome: 'unknown' });
   }
@@ -106,7 +110,7 @@ async function load(disk: Disk): Promise<Saved | null> {
   return savedCodec.decode(bytes);
 }
 
-/** Writes another file, and gives it the name of the old one. Only when the folder is synced is the new name durable. */
+/** Writes a new file and renames it over the old one. The rename is durable only after the directory is synced. */
 async function replace(disk: Disk, saved: Saved): Promise<void> {
   const open = (mode: OpenMode) => ask<DiskFile>((done) => disk.open('new', mode, done));
   const file = await open('existing').catch(() => open('create'));

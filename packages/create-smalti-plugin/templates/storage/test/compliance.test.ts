@@ -2,9 +2,9 @@ import { describe, it } from 'node:test';
 import { logStoreSuite, registerCases, simulatedLogStore } from '@smalti/compliance';
 import { openStore } from '../src/index.ts';
 
-// On a simulated disk: it loses power at every step, and then whatever was not synced.
+// Runs on a simulated disk, which loses power at every step and then loses unsynced data.
 const store = simulatedLogStore({
-  // Add 'full' when the store can go on after its disk was full.
+  // Add 'full' once the store can recover from a full disk.
   abilities: ['reopen', 'crash', 'failure', 'lock', 'foreign', 'files'],
   open: (ports, node) => openStore(ports.disk, ports.random, node),
 });

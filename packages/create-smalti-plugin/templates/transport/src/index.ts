@@ -13,24 +13,25 @@ import {
   type Transport,
 } from '@smalti/core';
 
-/** What a transport is made with: the ports of a platform, and where it listens. */
+/** The options of the transport: a platform's ports, and the address to listen on. */
 export interface TcpOptions extends Omit<SwitchboardParts, 'limits' | 'connect'> {
-  /** `host:port`, at which the others find this node. With port 0 any that is free. */
+  /** The `host:port` at which peers reach this node. Port 0 picks a free port. */
   readonly listen: string;
   readonly limits?: Partial<BondLimits>;
 }
 
-/** A frame is one byte for its lane, four for its length, and its bytes. */
+/** A frame is one byte for its lane, four bytes for its length, and then its payload. */
 const HEADER_BYTES = 5;
 const LANES: readonly Lane[] = ['control', 'bulk'];
-/** What comes before a message in a frame, at most. */
+/** The maximum overhead before the message in a frame. */
 const OVERHEAD_BYTES = 64;
-/** How long the end of a connection may take, in milliseconds. */
+/** The time allowed for closing a connection, in milliseconds. */
 const GOODBYE_MS = 1_000;
 
 /**
- * A transport over plain TCP. The switchboard does all that does not depend on how bytes travel: it proves the key of the group,
- * makes bonds, and dials again. What is left are links: whole frames on two lanes, each in order.
+ * Creates a transport over plain TCP. The switchboard does everything that is independent of the network: it
+ * authenticates with the group key, establishes bonds and redials. The transport only provides links, which deliver
+ * whole frames in order on each of two lanes.
  */
 export async function tcpTransport({ listen, limits: given, ...ports }: TcpOptions): Promise<Transport> {
   const limits = { ...DEFAULT_BOND_LIMITS, ...given };
@@ -72,11 +73,11 @@ export async function tcpTransport({ listen, limits: given, ...ports }: TcpOptio
   };
 }
 
-/** One connection. Nothing is told within a call to it: sockets tell all that happens later. */
+/** One connection. It never emits an event synchronously from one of its methods, because socket events are asynchronous. */
 class TcpLink implements Link {
   readonly address: string;
   readonly ended: Promise<unknown>;
-  /** Who hears of it. Set in the turn in which the link is made. */
+  /** The event listener. It is set in the turn in which the link is created. */
   events: LinkEvents | null = null;
   readonly #socket: Socket;
   readonly #limits: BondLimits;
@@ -142,7 +143,7 @@ class TcpLink implements Link {
     setTimeout(() => this.#socket.destroy(), GOODBYE_MS).unref();
   }
 
-  /** Gives the socket as much as it takes, and control first: a transfer must not hold up a heartbeat. */
+  /** Writes until the socket signals backpressure. Control frames go first, so that a transfer does not delay heartbeats. */
   #flush(): void {
     while (!this.#socket.writableNeedDrain) {
       const lane = this.#waiting.control.length > 0 ? 'control' : 'bulk';
@@ -161,7 +162,7 @@ class TcpLink implements Link {
 
   #take(chunk: Buffer): void {
     if (this.#reason !== null) return;
-    // A frame that is on its way is a sign of life, but for bulk.
+    // A partly received frame counts as a sign of life, unless it is a bulk frame.
     if (this.#read[0]?.[0] !== LANES.indexOf('bulk')) this.#received += chunk.length;
     this.#read.push(chunk);
     this.#missing -= chunk.length;
@@ -171,7 +172,7 @@ class TcpLink implements Link {
     while (end <= bytes.length && this.#reason === null) {
       const lane = LANES[bytes[0] ?? 0] ?? 'control';
       if (lane === 'control') this.#received += 1;
-      // The receiver gets memory that nobody else writes to.
+      // Copy the frame, so that the receiver owns its memory.
       this.events?.frame(lane, new Uint8Array(bytes.subarray(HEADER_BYTES, end)));
       bytes = bytes.subarray(end);
       end = this.#endOf(bytes);
@@ -180,7 +181,10 @@ class TcpLink implements Link {
     this.#missing = end - bytes.length;
   }
 
-  /** Where the frame ends that begins there, or its header, if that is not whole. A stranger may say little. */
+  /**
+   * Returns the end of the first frame, or of its header if that is incomplete. Unauthenticated peers may send only
+   * small frames.
+   */
   #endOf(bytes: Buffer): number {
     if (bytes.length < HEADER_BYTES) return HEADER_BYTES;
     const length = bytes.readUInt32BE(1);
@@ -196,7 +200,7 @@ class TcpLink implements Link {
   }
 }
 
-/** Of an address that is none, port 0: nobody is there. */
+/** Parses an address. An invalid one gets port 0, on which nothing listens. */
 function placeOf(address: string): { readonly host: string; readonly port: number } {
   const [, host = '', port = ''] = /^\[?([^\]]*)\]?:(\d+)$/.exec(address) ?? [];
   return { host: host || '127.0.0.1', port: Number(port) > 65_535 ? 0 : Number(port) };

@@ -7,7 +7,7 @@ import { tcpTransport } from '../src/index.ts';
 const ports = nodePlatform();
 
 const factory: TransportFactory = {
-  // Add 'kill' and 'break' when the harness can end nodes and connections without a word.
+  // Add 'kill' and 'break' once the harness can stop nodes and connections abruptly.
   abilities: [],
   async create() {
     const transports: Transport[] = [];
