@@ -11,30 +11,30 @@ import { Simulation } from '@smalti/simulator';
 import { memoryHub } from '@smalti/transport-memory';
 import type { TransportAbility, TransportFactory } from '../src/index.ts';
 
-/** What can be wrong with it. */
+/** The bugs that can be planted in the transport. */
 export interface Bugs {
   /** Loses every fiftieth message. */
   readonly loses?: boolean;
   readonly repeats?: boolean;
-  /** Every other message comes after the one that was sent after it. */
+  /** Swaps each pair of consecutive messages. */
   readonly swaps?: boolean;
   /** Changes a byte of long messages. */
   readonly damages?: boolean;
-  /** Gives the receiver the sender's bytes. */
+  /** Passes the sender's buffer to the receiver without copying it. */
   readonly shares?: boolean;
-  /** Takes messages that are too long, and loses them. */
+  /** Accepts oversized messages, and loses them. */
   readonly takesAnything?: boolean;
-  /** Never says that there is room again. */
+  /** Never emits `writable`. */
   readonly neverWritable?: boolean;
-  /** Speaks after the group was closed. */
+  /** Emits events after the group was closed. */
   readonly speaksAfterClose?: boolean;
-  /** Tells of an end within the call that made it. */
+  /** Reports the end of a bond synchronously, within the call that ended it. */
   readonly reenters?: boolean;
-  /** Does not tell that bonds end. */
+  /** Does not report the end of bonds. */
   readonly hidesEnds?: boolean;
-  /** Gives no reason that helps. */
+  /** Refuses without a useful reason. */
   readonly refusesDumbly?: boolean;
-  /** Says that it is a storage. */
+  /** Describes itself as a store. */
   readonly liesAboutItself?: boolean;
 }
 
@@ -77,7 +77,7 @@ export function brokenTransport(
   };
 }
 
-/** The bytes that were sent, by what they say: a receiver that shares them gets these very ones. */
+/** The sent buffers by content, so that the `shares` bug can hand the same buffer to the receiver. */
 const sentBytes = new Map<string, Uint8Array>();
 
 class Broken implements Transport {

@@ -3,19 +3,19 @@ import type { StateMachineFactory } from '../src/index.ts';
 import { type ShelfCommand, ShelfMachine } from './shelf-machine.ts';
 import { ABILITIES, shelves } from './shelves.ts';
 
-/** What can be wrong with shelves of two versions. */
+/** The bugs that can be planted in the two-version shelf machine. */
 export interface VersionBugs {
-  /** Does what is new before that is in force. */
+  /** Uses the new behaviour before its version is in force. */
   readonly actsAtOnce?: boolean;
-  /** Writes items in the new way before that is in force. */
+  /** Writes items in the new format before its version is in force. */
   readonly writesAtOnce?: boolean;
-  /** Takes items of the old way for new ones. */
+  /** Reads old-format items as new ones. */
   readonly misreadsOld?: boolean;
   readonly signature?: string;
   readonly oldestVersion?: number;
 }
 
-/** Shelves whose puts count twice from version 2 on; the count is an item of 8 bytes then. */
+/** A shelf machine in which, from version 2, puts count twice and the count is an 8-byte item. */
 class DatedShelves extends ShelfMachine {
   readonly version = 2;
   readonly oldestVersion: number;
@@ -81,7 +81,7 @@ function inOldWay(value: Uint8Array, key: Uint8Array): Uint8Array {
   return new ByteWriter().varint(new DataView(padded.buffer).getFloat64(0) | 0).finish();
 }
 
-/** Makes shelves of two versions, which follow those of one. */
+/** Returns a factory for the two-version shelf machine, with the single-version one as its older release. */
 export function datedShelves(bugs: VersionBugs = {}): StateMachineFactory<ShelfCommand, string, string> {
   const older = shelves();
   const abilities = [...ABILITIES, 'versions'] as const;

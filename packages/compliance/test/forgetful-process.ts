@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { memoryStore } from '@smalti/storage-memory';
 import { serveLogStore } from '../src/child-process/index.ts';
 
-// A process whose store says that it is durable, and keeps everything in memory.
+// A process whose store claims to be durable but keeps everything in memory.
 serveLogStore(async (_, node) => {
   const random = {
     next: () => Math.random(),

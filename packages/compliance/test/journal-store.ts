@@ -56,8 +56,8 @@ interface Queued {
 }
 
 /**
- * The simplest durable log store there is: one file, a record and a sync for each change, everything in memory. It is
- * right, unless bugs are planted, and shows that the suite finds them.
+ * A minimal durable log store: one file, one record and one sync per change, and all data in memory. It is correct unless bugs
+ * are planted, and is used to show that the suite finds them.
  */
 export async function openJournal(ports: SimPorts, node: PeerId, bugs: Bugs = {}): Promise<LogStore> {
   const { disk } = ports;
@@ -315,7 +315,7 @@ async function openIdentity(disk: Disk, { random }: SimPorts, node: PeerId): Pro
   return identity;
 }
 
-/** A record: length, CRC, length of what is JSON, JSON, frames. */
+/** Encodes a record: length, CRC, length of the JSON, the JSON, and the frames. */
 function encode(group: GroupId, change: Change): Uint8Array {
   const entries =
     change.kind === 'write'

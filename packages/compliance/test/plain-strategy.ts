@@ -18,44 +18,44 @@ import {
   type SyncSessionContext,
 } from '@smalti/core';
 
-/** What can be wrong with it. Without any of them it is a proper, plain strategy. */
+/** The bugs that can be planted. Without any, this is a simple, correct strategy. */
 export interface Bugs {
-  /** Asks each thing once. */
+  /** Never retries a request. */
   readonly asksOnce?: boolean;
-  /** Takes whatever is committed for what it asked for, and is content. */
+  /** Accepts any committed run as the one it requested. */
   readonly believesAnyRun?: boolean;
-  /** Dies of the first entry that is refused. */
+  /** Fails at the first rejected entry. */
   readonly diesOfDamage?: boolean;
-  /** Dies of the first message that cannot be read. */
+  /** Fails at the first undecodable message. */
   readonly diesOfGarbage?: boolean;
   readonly neverEnds?: boolean;
-  /** Says that it is done before everything is there. */
+  /** Finishes before it has all entries. */
   readonly doneEarly?: boolean;
-  /** Stays with the first peer that it chose. */
+  /** Never switches from the first peer that it chose. */
   readonly loyal?: boolean;
   /** Fetches everything before it appends anything. */
   readonly hoards?: boolean;
-  /** Goes on after its end. */
+  /** Keeps working after it is closed. */
   readonly ignoresClose?: boolean;
-  /** Has chance of its own. */
+  /** Uses randomness that is not injected. */
   readonly ownChance?: boolean;
-  /** Reports what goes back. */
+  /** Reports decreasing progress. */
   readonly countsBackwards?: boolean;
-  /** Asks for what is above the ceiling, and takes it. */
+  /** Requests and accepts entries above the ceiling. */
   readonly aboveCeiling?: boolean;
-  /** Reads whatever comes as a message. */
+  /** Decodes any bytes as a message. */
   readonly readsAnything?: boolean;
-  /** Its provider throws at a question that it cannot answer. */
+  /** Its provider throws on a request that it cannot serve. */
   readonly providerThrows?: boolean;
-  /** Asks as often as it can. */
+  /** Sends requests as often as it can. */
   readonly pesters?: boolean;
-  /** Does not look whether a message was sent. */
+  /** Does not check whether a message was sent. */
   readonly ignoresRefusals?: boolean;
-  /** Fails with an error of its own, and not with why it cannot sync. */
+  /** Fails with an arbitrary error instead of the reason it cannot sync. */
   readonly failsAnyhow?: boolean;
-  /** Asks two peers at once, and takes the answer of one: it may. */
+  /** Asks two peers at once and uses one reply. This is allowed. */
   readonly asksTwo?: boolean;
-  /** Calls itself another thing each time it is made. */
+  /** Has a different name each time it is created. */
   readonly changesItsName?: boolean;
 }
 
@@ -69,7 +69,7 @@ type ProviderContext = SyncProviderContext<AnyStateMachine, PlainMessage>;
 
 let made = 0;
 
-/** Copies from one peer after the other, the leader last, one run at a time. */
+/** Copies one run at a time, trying the peers in turn and the leader last. */
 export function plainStrategy(bugs: Bugs = {}): StateSync<AnyStateMachine, PlainMessage> {
   made += 1;
   return {
@@ -153,7 +153,7 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
     this.#bugs = bugs;
     if (!bugs.ignoresClose) return;
     const loop = async (): Promise<void> => {
-      // Whatever its signal says.
+      // Ignore the abort signal.
       for (let n = 0; n < 1_000_000; n++) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     };
     cx.start(loop, 'loop');
@@ -238,7 +238,7 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
 
   #rest(peer: PeerId, cx: Context): void {
     this.#asked = null;
-    // Long enough that everybody else has been asked by then, the leader too.
+    // Skip the peer long enough for all others to be asked, including the leader.
     this.#resting.set(peer, cx.clock.now() + 8 * cx.timing.electionMs);
   }
 

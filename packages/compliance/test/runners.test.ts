@@ -7,7 +7,7 @@ import { shelves } from './shelves.ts';
 /** Runs the suite under node:test, in a process of its own. */
 function underNodeTest(planted: object): Promise<{ readonly code: number; readonly output: string }> {
   const file = fileURLToPath(new URL('./under-node-test.ts', import.meta.url));
-  // It must not take itself for a part of this run.
+  // Use a clean environment, so that the child does not think it is part of this test run.
   const env = { PATH: process.env.PATH, SMALTI_PLANTED: JSON.stringify(planted) };
   return new Promise((resolve) => {
     execFile(process.execPath, ['--test', '--test-reporter=tap', file], { env }, (error, output) => {

@@ -11,14 +11,14 @@ import {
   textCodec,
 } from '@smalti/core';
 
-/** Puts something on a shelf, or takes it away: an empty shelf refuses that. `bytes` of a take are empty. */
+/** Puts bytes on a shelf, or takes them off. Taking from an empty shelf is rejected. A take has empty `bytes`. */
 export interface ShelfCommand {
   readonly op: 'put' | 'take';
   readonly shelf: string;
   readonly bytes: Uint8Array;
 }
 
-/** What can be wrong with it. */
+/** The bugs that can be planted in the shelf machine. */
 export interface Bugs {
   readonly ownChance?: boolean;
   readonly wallClock?: boolean;
@@ -26,20 +26,20 @@ export interface Bugs {
   readonly shared?: boolean;
   /** Snapshots come in the order in which shelves were filled. */
   readonly leaksOrder?: boolean;
-  /** Notes that somebody asked before it refuses. */
+  /** Changes its state before rejecting a command. */
   readonly changesOnReject?: boolean;
-  /** Keeps the bytes of its commands, as they were handed over. */
+  /** Keeps its commands' bytes without copying them. */
   readonly keepsBytes?: boolean;
   /** Counts queries. */
   readonly countsQueries?: boolean;
-  /** A batch stops at what is refused. */
+  /** Stops a batch at the first rejected command. */
   readonly batchesStop?: boolean;
   readonly readsAnything?: boolean;
-  /** Throws what is no RejectCommand. */
+  /** Throws an error other than RejectCommand. */
   readonly throwsAnyhow?: boolean;
-  /** A snapshot is the state itself. */
+  /** Returns the live state as its snapshot. */
   readonly snapshotsMove?: boolean;
-  /** An install leaves what was there. */
+  /** Installs a snapshot without clearing the old state. */
   readonly installsOver?: boolean;
   /** The count of puts is not in the snapshot. */
   readonly forgetsCount?: boolean;
@@ -99,7 +99,7 @@ class ShelfSnapshot implements Snapshot {
   release(): void {}
 }
 
-/** Shelves with bytes on them. */
+/** A state machine that stores bytes on named shelves. */
 export class ShelfMachine implements SnapshotStateMachine<ShelfCommand, string, string> {
   readonly descriptor = {
     name: 'shelves',

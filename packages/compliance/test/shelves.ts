@@ -4,7 +4,7 @@ import { type Bugs, type ShelfCommand, ShelfMachine } from './shelf-machine.ts';
 const NAMES = ['a', 'b', 'aa', 'é', ''];
 export const ABILITIES: readonly StateMachineAbility[] = ['rejects', 'batches', 'snapshot'];
 
-/** Makes shelves, with planted bugs or without. */
+/** Returns a factory for shelf machines, optionally with planted bugs. */
 export function shelves(
   bugs: Bugs = {},
   abilities = ABILITIES,

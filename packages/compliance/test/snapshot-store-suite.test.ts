@@ -77,9 +77,9 @@ registerCases(
   snapshotStoreSuite(inMemory(memory)),
 );
 
-/** A store in memory with something wrong. */
+/** The base class of in-memory stores with a planted bug. */
 abstract class Broken extends MemorySnapshotStore {
-  /** What it keeps, as it would be after a restart. */
+  /** Runs `work` in a microtask. */
   protected later(work: () => void): void {
     queueMicrotask(work);
   }

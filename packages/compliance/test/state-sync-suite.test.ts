@@ -15,7 +15,7 @@ function plain(bugs: Bugs = {}, abilities = ABILITIES): StateSyncFactory<PlainMe
   return { abilities, create: () => plainStrategy(bugs), heldBytes: 64 * 1024 };
 }
 
-/** The cases that find the bugs below pass without them. All of them are passed by the strategies of other packages. */
+/** The cases that detect the bugs below, and must pass without them. Other packages run the whole suite on their strategies. */
 const FINDERS = new Set(
   [
     ...['first-lost', 'lie-first', 'lie-damaged-end', 'lie-garbage', 'gap', 'provider-gone-50', 'bounded'],
@@ -34,7 +34,7 @@ const cases = stateSyncSuite(plain()).filter(({ id }) => THOROUGH || FINDERS.has
 registerCases({ describe, it }, 'a plain strategy', cases);
 
 describe('the suite of ways to catch up', () => {
-  /** Runs a case, and gives why it failed, or null. */
+  /** Runs a case, and returns the reason for its failure, or null. */
   const failure = async (factory: StateSyncFactory<PlainMessage>, id: string): Promise<string | null> => {
     const cases = stateSyncSuite(factory).filter((each) => each.id === `state-sync/${id}`);
     expect(cases, id).toHaveLength(1);

@@ -37,7 +37,7 @@ describe('HistoryRecorder', () => {
     recorder.begin('a', get).ok(null);
     const history = recorder.history();
     expect(history.map(({ call }) => call - start)).toEqual([0, expect.closeTo(0, 2)]);
-    // In a history without order within a moment the read might have come before the write.
+    // Without ordering within one clock tick, the read could have come before the write.
     expect(checkLinearizability(kvModel, history).outcome).toBe('violation');
   });
 

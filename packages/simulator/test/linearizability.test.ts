@@ -18,14 +18,14 @@ const get: KvInput = { op: 'get', key };
 const set = (value: string): KvInput => ({ op: 'set', key, value });
 const cas = (expected: string | null, value: string): KvInput => ({ op: 'cas', key, expected, value });
 
-/** An operation of a client per call: when, what, and what came back. Without a return it is open. */
+/** Creates an operation with its own client. Without a return time it is open. */
 function did(call: number, end: number | undefined, input: KvInput, output?: KvOutput): KvOperation {
   return { client: `at ${call}`, input, output, call, return: end };
 }
 
 const outcomeOf = (history: readonly KvOperation[]): string => checkLinearizability(kvModel, history).outcome;
 
-/** The model without what makes the search faster, which must not change what it finds. */
+/** The model without its optimization hints, which must not change any verdict. */
 const bareModel: typeof kvModel = {
   initial: kvModel.initial,
   step: kvModel.step,
@@ -228,7 +228,7 @@ describe('checkLinearizability', () => {
       did(1, 9, { op: 'mset', values: { b: '2', c: '2' } }),
     ];
     expect(outcomeOf([...apart, on('a', 10, '1'), on('b', 10, '2'), on('c', 10, '2')])).toBe('linearizable');
-    // No order of the two writes gives this, though each key by itself is right.
+    // No order of the two writes gives this result, although each key alone is linearizable.
     const torn = [
       did(1, 3, { op: 'mset', values: { a: '1', b: '1' } }),
       did(2, 4, { op: 'mset', values: { a: '2', b: '2' } }),
@@ -290,7 +290,7 @@ const smallInput: fc.Arbitrary<KvInput> = fc.oneof(
   fc.record({ op: fc.constant('mget' as const), keys: fc.constant(['k', 'l']) }),
 );
 
-/** Outputs are guessed from few values, so that a good part of the histories is linearizable. */
+/** Guesses outputs from a few values, so that a good share of the histories is linearizable. */
 function guess(input: KvInput, chosen: string | null, yes: boolean): KvOutput | undefined {
   switch (input.op) {
     case 'get':
@@ -330,12 +330,12 @@ const smallHistory: fc.Arbitrary<KvOperation[]> = fc.array(
 interface Observed {
   readonly operations: number;
   readonly clients: number;
-  /** The part of the operations that is open. */
+  /** The fraction of operations that are open. */
   readonly open: number;
   readonly kinds?: readonly ('get' | 'set' | 'cas' | 'append' | 'incr' | 'delete')[];
 }
 
-/** What clients see of one register that applies each operation at a moment of its time; open ones late, or never. */
+/** Generates the history of a correct register. Each operation takes effect between its call and return; open ones late, or never. */
 function observed(seed: number, { operations, clients, open, kinds }: Observed): KvOperation[] {
   const random = new SimRandom(seed);
   const free = Array.from({ length: clients }, () => random.next());

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { shrink } from '../src/index.ts';
 
-/** A predicate that keeps what it was asked. */
+/** Wraps a predicate, and records its arguments. */
 function watched<Item>(fails: (items: readonly Item[]) => boolean) {
   const asked: (readonly Item[])[] = [];
   return {
@@ -20,7 +20,7 @@ const needs =
   (items: readonly number[]): boolean =>
     wanted.every((item) => items.includes(item));
 
-/** Deterministic, and as far from monotone as can be: a hash of the list decides. */
+/** Returns a deterministic but completely non-monotonic predicate, based on a hash of the list. */
 function arbitraryFailure(seed: number, whole: readonly number[]): (items: readonly number[]) => boolean {
   return (items) => {
     if (items.length === whole.length) return true;
@@ -62,7 +62,7 @@ describe('shrink', () => {
   });
 
   it('makes items simpler, and removes those that are then needless', async () => {
-    // A pause of 5 is enough with a cut, and one of 20 without; but a short pause is what the cut was needed for.
+    // A pause of 5 fails only together with a cut, and a pause of 20 fails alone.
     const fails = async (
       items: readonly { readonly what: string; readonly lasts: number }[],
     ): Promise<boolean> => {

@@ -4,7 +4,7 @@ import type { DiskFile } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { type SimNode, SimRandom, Simulation, simHasher } from '../src/index.ts';
 
-/** A world that does a bit of everything, and what happened in it. */
+/** Runs a simulation that uses most features, and returns its digest and event count. */
 function busyWorld(seed: number): { digest: string; events: number } {
   const sim = new Simulation({ seed, network: { loss: 0.02 } });
   const nodes = ['a', 'b', 'c'].map((name) => sim.node(name));

@@ -4,8 +4,8 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { type ChildOptions, mailboxOf, packError, type Reply } from './protocol.ts';
 
 /**
- * A thread between a case and the child: the case can wait for an answer with its own event loop standing still,
- * because this one goes on.
+ * A worker thread between a test case and the child process. It keeps running while the case blocks its own event loop to wait
+ * for a reply.
  */
 const { shared, program, options } = workerData as {
   readonly shared: SharedArrayBuffer;
@@ -34,7 +34,7 @@ child.on('message', (message) => {
 });
 child.on('exit', (code, signal) => {
   const reply: Reply = { type: 'exited', code, signal };
-  // Whoever waits for an answer hears of it, too.
+  // Also wake a caller that is blocked on a reply.
   answer(reply);
   parentPort?.postMessage(reply);
   parentPort?.close();

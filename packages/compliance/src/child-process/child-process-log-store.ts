@@ -8,34 +8,34 @@ import type { LogStoreAbility, LogStoreFactory, LogStoreHarness } from '../log-s
 import { ComplianceError } from '../suite/expect.ts';
 import { ChildStore } from './child-store.ts';
 
-/** A store that lives in a process of its own. */
+/** The options for testing a store in a child process. */
 export interface ChildProcessLogStore {
   /**
-   * The program of the child, as the URL of a file: it calls `serveLogStore`. Node.js runs it as it is, so that a `.ts`
-   * file has to be one that it can strip of types.
+   * The file URL of the child's program, which must call `serveLogStore`. Node.js runs it directly, so a `.ts` file may use only
+   * syntax that Node.js can strip.
    */
   readonly program: URL;
-  /** What `open` is given besides; it has to survive JSON. */
+  /** An extra argument for `open`. It must be JSON-serializable. */
   readonly options?: unknown;
   /**
    * Default: `reopen`, `crash`, `lock`, `foreign`. Add `files` unless the store's library writes files, such as a diagnostic log,
    * at every start. The other abilities need control of the disk, and cannot be declared here.
    */
   readonly abilities?: readonly ('reopen' | 'crash' | 'lock' | 'foreign' | 'files')[];
-  /** Where directories are made. Default: the system's for temporary files. */
+  /** The parent of the test directories. The default is the system's temporary directory. */
   readonly directory?: string;
 }
 
-/** A write to a disk takes a few dozen of these, in milliseconds. */
+/** The length of one step in milliseconds. A disk write takes a few dozen steps. */
 const STEP_MS = 0.1;
 const ALL: readonly LogStoreAbility[] = ['reopen', 'crash', 'lock', 'foreign'];
 
 /**
- * A factory for stores on a real disk, over native libraries or not: each lives in a child process, is driven from
- * outside, and crashes by `kill -9`. What the kernel holds survives that, so that a store which never syncs is not
- * found out: stores that use the ports are tested further by `simulatedLogStore`.
+ * Creates a factory for stores on a real disk, including those built on native libraries. Each store runs in a child process and
+ * is crashed with `kill -9`. The page cache survives that, so a missing fsync is not detected; `simulatedLogStore` detects it for
+ * stores that use the ports.
  *
- * Processes take their time: run it with few seeds.
+ * Starting processes is slow, so use few seeds.
  *
  * @example
  * ```ts

@@ -12,7 +12,7 @@ import {
   unpackError,
 } from './protocol.ts';
 
-/** The longest that an answer is waited for, in milliseconds. */
+/** The timeout for a reply from the child, in milliseconds. */
 const ANSWER_MS = 30_000;
 const GETTERS: ReadonlySet<string> = new Set([
   'groups',
@@ -22,7 +22,7 @@ const SUBMITTED: ReadonlySet<string> = new Set([
   ...['openGroup', 'close', 'write', 'read', 'prunePrefix', 'resetTo', 'probe'],
 ]);
 
-/** The files of this package lie beside each other, as sources and as they are built. */
+/** The bridge thread's entry point, which is next to this file in both the sources and the build. */
 const THREAD = new URL(import.meta.url.endsWith('.ts') ? './bridge.ts' : './bridge.js', import.meta.url);
 
 interface Deferred {
@@ -37,12 +37,12 @@ function deferred(): Deferred {
   return { promise, resolve: () => ends.resolve?.(), reject: (error) => ends.reject?.(error) };
 }
 
-/** A store that lives in a process of its own. What it is asked is asked there, the getters too. */
+/** A proxy for a store in a child process. It forwards all calls, including getters. */
 export class ChildStore {
   readonly store: LogStore = this.#facade(0) as LogStore;
-  /** Resolves when the child is gone. */
+  /** Resolves when the child has exited. */
   readonly exited: Promise<void>;
-  /** Resolves when the store is open. Rejects with what opening it threw. */
+  /** Resolves when the store is open, or rejects with the error from opening it. */
   readonly opened: Promise<void>;
   readonly #worker: Worker;
   readonly #mailbox: Mailbox;
@@ -74,11 +74,11 @@ export class ChildStore {
       opened.reject(error);
       exited.resolve();
     });
-    // Whether it was opened may not interest anybody any more.
+    // Avoid an unhandled rejection if the caller no longer awaits this.
     this.opened.catch(() => {});
   }
 
-  /** As `kill -9`. Nothing of the store calls back any more. */
+  /** Kills the child with SIGKILL. No more of the store's callbacks run. */
   async kill(): Promise<void> {
     this.#dead = true;
     this.#waiting.clear();
@@ -114,12 +114,12 @@ export class ChildStore {
     throw unpackError(reply.error);
   }
 
-  /** Stands for the store (0), or for one of its logs. */
+  /** Returns a proxy for the store (target 0) or one of its logs. */
   #facade(target: number): LogStore | GroupLog {
     return new Proxy({} as LogStore & GroupLog, {
       get: (_, member) => {
         const name = String(member);
-        // A record is optional, and this store has none: it would be an object of its own.
+        // The node record is optional, and is not forwarded because it would need its own proxy.
         if (name === 'then' || name === 'record') return undefined;
         if (target === 0 && name in this.#facts) return this.#facts[name as keyof StoreFacts];
         if (GETTERS.has(name)) return this.#ask({ target, kind: 'get', name, args: [] });

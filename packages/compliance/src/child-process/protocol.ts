@@ -7,24 +7,24 @@ import {
   SmaltiError,
 } from '@smalti/core';
 
-/** What a child is started with. */
+/** The arguments of a child process. */
 export interface ChildOptions {
   readonly directory: string;
   readonly node: PeerId;
   readonly options: unknown;
 }
 
-/** Something that the parent asks of an object in the child: 0 is the store, others are logs. */
+/** A request to an object in the child. Target 0 is the store, and other targets are logs. */
 export interface Request {
   readonly id: number;
   readonly target: number;
-  /** `get` reads a member; `call` calls it; `submit` calls it with a callback at the end. */
+  /** `get` reads a member, `call` calls it, and `submit` calls it with a callback as the last argument. */
   readonly kind: 'get' | 'call' | 'submit';
   readonly name: string;
   readonly args: readonly unknown[];
 }
 
-/** An error on its way between processes. */
+/** An error serialized for another process. */
 export interface PackedError {
   readonly name: string;
   readonly message: string;
@@ -32,10 +32,10 @@ export interface PackedError {
   readonly facts?: ErrorFacts;
 }
 
-/** What never changes of a store: it can be asked when the child is gone, too. */
+/** A store's constant properties. They stay available after the child has exited. */
 export type StoreFacts = Pick<LogStore, 'descriptor' | 'identity' | 'durable'>;
 
-/** What the child says: it is open, the answer to a request, or that a callback was called. */
+/** A message from the child, such as the outcome of opening, a reply to a request, or the result of a callback. */
 export type Reply =
   | { readonly type: 'opened'; readonly facts: StoreFacts }
   | { readonly type: 'refused'; readonly error: PackedError }
@@ -69,10 +69,10 @@ export function unpackError({ name, message, code, facts }: PackedError): Error 
   return Object.assign(new Error(message), { name });
 }
 
-/** Bytes that an answer may have which the parent waits for without letting its event loop go on. */
+/** The maximum size of a reply that the parent waits for synchronously. */
 export const ANSWER_BYTES = 4 * 1024 * 1024;
 
-/** What the parent shares with its thread: whether an answer is there, how long it is, and the answer. */
+/** The memory shared by the parent and its bridge thread: a ready flag, the reply's length, and the reply. */
 export interface Mailbox {
   readonly state: Int32Array;
   readonly bytes: Uint8Array;

@@ -2,14 +2,14 @@ import type { GroupLog, LogStore, PeerId, SmaltiError } from '@smalti/core';
 import { type ChildOptions, packError, type Reply, type Request } from './protocol.ts';
 
 /**
- * Opens the store of the process. `directory` is there and belongs to this medium alone; a process that was killed may
- * have used it before. `options` is what the factory was given.
+ * Opens the child process's store. `directory` exists and belongs to this store alone, but a killed process may have used it
+ * before. `options` is the value passed to the factory.
  */
 export type OpenLogStore = (directory: string, node: PeerId, options: unknown) => Promise<LogStore>;
 
 /**
- * Makes this process the home of a log store: opens it, and does with it what `childProcessLogStore` asks, until it is
- * killed. The only thing that a program for `childProcessLogStore` has to do.
+ * Opens a log store and serves the requests of `childProcessLogStore` until the process is killed. The child program needs only
+ * this call.
  *
  * @example
  * ```ts
@@ -21,7 +21,7 @@ export type OpenLogStore = (directory: string, node: PeerId, options: unknown) =
  * ```
  */
 export function serveLogStore(open: OpenLogStore): void {
-  // Whoever asked is gone: nothing is left to do.
+  // Exit when the parent is gone.
   process.on('disconnect', () => process.exit());
   const { directory, node, options } = JSON.parse(process.argv[2] ?? '{}') as ChildOptions;
   new Promise<LogStore>((resolve) => resolve(open(directory, node, options))).then(serve, (error: unknown) =>

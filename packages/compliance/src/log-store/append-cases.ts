@@ -7,7 +7,7 @@ import { after, type Change, EMPTY, frameOf, submit } from './model.ts';
 
 const write = (entries: ReturnType<typeof commands>): Change => ({ kind: 'write', write: { entries } });
 
-/** Appending, reading, and the order of completions. */
+/** Cases for appending, reading and the order of completions. */
 export const appendCases: readonly LogStoreCase[] = [
   {
     id: 'empty',

@@ -24,11 +24,11 @@ import {
 
 const WHOLE = toIndex(Number.MAX_SAFE_INTEGER);
 
-/** The calls of a log store as promises, for the cases. */
+/** Wraps a log store's calls in promises, for the cases. */
 export class Bench {
   readonly harness: LogStoreHarness;
   readonly abilities: readonly LogStoreAbility[];
-  /** Whether the store keeps what it has when it is closed. */
+  /** Whether the store keeps its data after it is closed. */
   readonly reopens: boolean;
 
   constructor(harness: LogStoreHarness, abilities: readonly LogStoreAbility[]) {
@@ -55,7 +55,7 @@ export class Bench {
     return this.call((done) => store.close(done));
   }
 
-  /** Makes changes one after the other, each after the one before completed. */
+  /** Applies changes one at a time, waiting for each to complete. */
   async make(log: GroupLog, ...changes: readonly Change[]): Promise<void> {
     for (const change of changes) await this.call((done) => submit(log, change, done));
   }
@@ -73,7 +73,7 @@ export class Bench {
     return this.read(log, 1, WHOLE);
   }
 
-  /** States that the log is as the contract says, in every way that can be seen. */
+  /** Asserts that everything observable about the log matches `state`. */
   async expect(log: GroupLog, state: GroupState): Promise<void> {
     this.expectVisible(log, state);
     same(
@@ -84,7 +84,7 @@ export class Bench {
     same(contentOf(log.base, await this.readAll(log)), contentOf(state.base, state.entries), 'the log');
   }
 
-  /** The part that can be seen without reading, but for the hard state. */
+  /** Asserts that the log's getters, except the hard state, match `state`. */
   expectVisible(log: GroupLog, state: GroupState): void {
     const last = lastOf(state);
     same([log.base.index, log.base.term], [state.base.index, state.base.term], 'base');
@@ -101,7 +101,7 @@ export class Bench {
     for (const { index, term } of state.entries) same(log.termAt(index), term, `termAt(${index})`);
   }
 
-  /** Submits, and lets time go on until it has called back: once, and not within the call. */
+  /** Submits an operation and runs until it calls back. The callback must run once, and not synchronously. */
   call<T = void>(submitted: (done: StoreCallback<T>) => void): Promise<T> {
     const answer = new Promise<T>((resolve, reject) => {
       let within = true;
@@ -116,12 +116,12 @@ export class Bench {
   }
 }
 
-/** The hard state as a list, so that the order of its keys means nothing. */
+/** Returns the hard state as an array, so that comparisons ignore key order. */
 export function showHardState({ term, vote, commit, doubt }: HardState): unknown[] {
   return [term, vote, commit, doubt];
 }
 
-/** States that work throws an error of that name at once. */
+/** Asserts that `work` synchronously throws an error called `name`. */
 export function throwsNow(work: () => void, name: string, what: string): void {
   try {
     work();

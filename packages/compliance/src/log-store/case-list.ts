@@ -6,7 +6,7 @@ export interface LogStoreCase {
   readonly id: string;
   readonly title: string;
   readonly requires?: readonly LogStoreAbility[];
-  /** True if it is run with many seeds, each on a fresh harness. */
+  /** True if the case runs with many seeds, each on a fresh harness. */
   readonly seeded?: boolean;
   readonly run: (bench: Bench, seed: number) => Promise<void>;
 }

@@ -4,7 +4,7 @@ import type { LogStoreCase } from './case-list.ts';
 import { commands, configurationEntry, hardState } from './entries.ts';
 import { after, type Change, EMPTY } from './model.ts';
 
-/** 1 to 10: terms 1 1 1 2 2 2 3 3 3 3, with configurations at 2, 5 and 8. */
+/** Entries 1 to 10, with terms 1 1 1 2 2 2 3 3 3 3 and configurations at 2, 5 and 8. */
 const LOG: Change = {
   kind: 'write',
   write: {
@@ -23,7 +23,7 @@ const LOG: Change = {
   },
 };
 
-/** Makes the changes on the log above, and sees after each that the log is as the contract says. */
+/** Applies the changes to the log above, and checks the log against the model after each. */
 function steps(...changes: readonly Change[]): LogStoreCase['run'] {
   return async (bench) => {
     const { log } = await bench.openLog();
@@ -52,7 +52,7 @@ const truncate = (from: number, to: number, term: number): Change => ({
   write: { truncateFrom: toIndex(from), entries: commands(from, to, term) },
 });
 
-/** Truncating, pruning, resetting, and the hard state. */
+/** Cases for truncating, pruning, resetting and the hard state. */
 export const changeCases: readonly LogStoreCase[] = [
   {
     id: 'lists',

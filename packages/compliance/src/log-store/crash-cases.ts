@@ -5,7 +5,7 @@ import { commands, configurationEntry, hardState } from './entries.ts';
 import type { Change } from './model.ts';
 import { randomChange } from './workload.ts';
 
-/** What a store is after a crash. */
+/** Cases for the state of a store after a crash. */
 export const crashCases: readonly LogStoreCase[] = [
   {
     id: 'crash-completed',

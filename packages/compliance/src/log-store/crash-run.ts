@@ -5,11 +5,11 @@ import { type Bench, showHardState } from './bench.ts';
 import { groupOf, NODE } from './entries.ts';
 import { after, type Change, contentOf, EMPTY, type GroupState, nameOf, submit } from './model.ts';
 
-/** What is known of one group's log since the store was opened. */
+/** Tracks the changes to one group's log since the store was opened. */
 export class Expected {
   /** The states after 0, 1, 2, … submitted changes. */
   #states: GroupState[];
-  /** How many changes have completed. */
+  /** The number of changes that have completed. */
   #completed = 0;
   #submitted: Change[] = [];
 
@@ -25,7 +25,7 @@ export class Expected {
     return this.#states.length - 1 - this.#completed;
   }
 
-  /** Submits a change, and sees that completions come in order and without errors. */
+  /** Submits a change, and checks that changes complete in order and without errors. */
   submit(log: GroupLog, change: Change, problems: string[]): void {
     this.#states.push(after(this.now, change));
     this.#submitted.push(change);
@@ -39,9 +39,9 @@ export class Expected {
   }
 
   /**
-   * States that what was recovered is what the contract allows: all that completed, then a beginning of what was
-   * submitted after it, each change as a whole. The hard state may be ahead of the log, as it is kept twice, and never
-   * behind what completed. Goes on from there.
+   * Asserts that the recovered log holds all completed changes, followed by a prefix of the later ones, each applied atomically.
+   * The hard state may be ahead of the log because it is stored twice, but never behind the completed changes. Tracking then
+   * continues from the recovered state.
    */
   async recover(bench: Bench, log: GroupLog): Promise<void> {
     const entries = await bench.readAll(log);
@@ -50,7 +50,7 @@ export class Expected {
     const match = allowed.find(({ base, entries }) => contentOf(base, entries) === found);
     check(match !== undefined, this.#explain(found, allowed));
     const hardState = this.#recoverHardState(log.hardState, allowed);
-    // Where a group was lost or kept whole, so was its configuration; it shows in what the log says.
+    // The configurations must match the recovered entries, which the log's getters show.
     bench.expectVisible(log, match);
     this.#states = [{ ...match, hardState }];
     this.#completed = 0;
@@ -79,7 +79,7 @@ export class Expected {
   }
 }
 
-/** One medium with several groups through crashes and recoveries. */
+/** Runs several groups on one medium through crashes and recoveries. */
 export class CrashRun {
   readonly random: SimRandom;
   readonly #bench: Bench;
@@ -94,7 +94,7 @@ export class CrashRun {
     this.#groups = Array.from({ length: groups }, () => new Expected(EMPTY));
   }
 
-  /** The state of the group of that number, with all that was submitted. */
+  /** Returns a group's state, including all submitted changes. */
   state(group: number): GroupState {
     return (this.#groups[group] as Expected).now;
   }
@@ -103,7 +103,7 @@ export class CrashRun {
     return this.#groups.reduce((sum, { underWay }) => sum + underWay, 0);
   }
 
-  /** Opens the store, and sees that what is there may be there. */
+  /** Opens the store, and checks that the contract allows its contents. */
   async open(): Promise<void> {
     const before = this.#store?.identity;
     this.#store = await this.#bench.open();
@@ -124,7 +124,7 @@ export class CrashRun {
     (this.#groups[group] as Expected).submit(this.#logs[group] as GroupLog, change, this.#problems);
   }
 
-  /** Lets time go on until everything that was submitted has completed, and not a step longer. */
+  /** Runs exactly until all submitted changes have completed. */
   async complete(): Promise<void> {
     for (let passed = 0; this.underWay > 0; passed++) {
       check(passed < 100_000, `${this.underWay} changes never completed`);
@@ -137,7 +137,7 @@ export class CrashRun {
     await this.#bench.harness.crash(this.random.uint32());
   }
 
-  /** Begins to open the store, and crashes somewhere in the middle. */
+  /** Starts to open the store, and crashes after `steps` steps. */
   async crashWhileOpening(steps: number): Promise<void> {
     const opening = this.#bench.harness.open(NODE);
     opening.catch(() => {});

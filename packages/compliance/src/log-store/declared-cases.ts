@@ -2,7 +2,7 @@ import { checkDescriptor } from '@smalti/core';
 import { check } from '../suite/expect.ts';
 import type { LogStoreCase } from './case-list.ts';
 
-/** What a store says of itself. */
+/** Cases for a store's descriptor and declared abilities. */
 export const declaredCases: readonly LogStoreCase[] = [
   {
     id: 'descriptor',

@@ -1,7 +1,7 @@
 import { ComplianceError } from '../suite/expect.ts';
 import type { LogStoreAbility, LogStoreHarness } from './harness.ts';
 
-/** What a harness needs to have been declared for. */
+/** The ability that each harness method requires. */
 const NEEDS = {
   crash: 'crash',
   fill: 'full',
@@ -11,7 +11,7 @@ const NEEDS = {
   flipBit: 'files',
 } as const satisfies Partial<Record<keyof LogStoreHarness, LogStoreAbility>>;
 
-/** A harness that refuses what its factory has not declared: no case can lean on an ability that it does not name. */
+/** Wraps a harness so that it rejects the use of undeclared abilities. No case can then depend on an ability that it does not list. */
 export function declaredOnly(
   harness: LogStoreHarness,
   abilities: readonly LogStoreAbility[],

@@ -23,19 +23,19 @@ import { type SimRandom, simHasher } from '@smalti/simulator';
 const framer = new Framer(toClusterId('c0ffee00'.repeat(4)), simHasher);
 const incarnation = toIncarnation('0123456789abcdef'.repeat(2));
 
-/** One for all, so that an entry is the same whichever batch it was made in. */
+/** A fixed timestamp, so that an entry is the same whichever batch created it. */
 const STAMP = 1000;
 
-/** The node that the stores under test belong to, and another one. */
+/** The node that owns the stores under test, and a different node. */
 export const NODE = toPeerId('n1');
 export const OTHER_NODE = toPeerId('n2');
 
-/** The group of that number. */
+/** Returns the group id for a number. */
 export function groupOf(number: number): GroupId {
   return toGroupId(number.toString(16).padStart(2, '0').repeat(32));
 }
 
-/** Commands `first` to `last`, inclusive, of one term, `bytes` of payload each. */
+/** Returns commands `first` to `last`, inclusive, of one term and with `bytes` of payload each. */
 export function commands(first: number, last: number, term: number, bytes = 40): Entry[] {
   const drafts = Array.from({ length: last - first + 1 }, (_, i) => ({
     kind: EntryKind.command,
@@ -52,7 +52,7 @@ export function configurationEntry(index: number, term: number): Entry {
   return framer.seal([draft], index as Index, term as Term, STAMP)[0] as Entry;
 }
 
-/** Entries of random size and kind, in one frame buffer as a leader makes them. */
+/** Returns entries of random size and kind. They share one buffer, as a leader's do. */
 export function randomEntries(random: SimRandom, first: number, count: number, term: number): Entry[] {
   const longest = random.chance(0.05) ? 30_000 : random.chance(0.45) ? 3000 : 200;
   const drafts = Array.from({ length: count }, (_, i) =>
@@ -63,7 +63,7 @@ export function randomEntries(random: SimRandom, first: number, count: number, t
   return framer.seal(drafts, first as Index, term as Term, STAMP);
 }
 
-/** A hard state: the defaults, and what is given. */
+/** Returns a hard state with the given fields, and defaults for the rest. */
 export function hardState(term: number, vote: string | null = null, commit = 0): HardState {
   return {
     ...NO_HARD_STATE,

@@ -9,7 +9,7 @@ import { after, type Change, EMPTY, type GroupState } from './model.ts';
 const MOST_WRITES = 2000;
 const ENTRY_BYTES = 16_000;
 
-/** Media without space, media that fail, and directories that are not ours to open. */
+/** Cases for full media, failing media, and directories that are locked or belong to another node. */
 export const faultCases: readonly LogStoreCase[] = [
   {
     id: 'full',
@@ -155,7 +155,10 @@ export const faultCases: readonly LogStoreCase[] = [
   },
 ];
 
-/** Writes, several at a time, until one is refused; sees that those after it are refused too. Gives what was accepted. */
+/**
+ * Writes several changes at a time until one is refused, and checks that the later ones are refused too. Returns the accepted
+ * state.
+ */
 async function writeUntilFull(bench: Bench, log: GroupLog, start: GroupState): Promise<GroupState> {
   let state = start;
   for (let writes = 0; writes < MOST_WRITES; writes += 3) {

@@ -2,47 +2,44 @@ import type { LogStore, PeerId } from '@smalti/core';
 import type { StoreFiles } from '../suite/refusal.ts';
 
 /**
- * What a log store can be tested for.
+ * The optional behaviours that a log store can be tested for.
  *
- * - `reopen`: what completed is there when the store was closed and is opened again;
- * - `crash`: the harness can end the store without warning, with all that the store's medium may lose;
- * - `full`: the harness can leave the store without space, and give space back;
- * - `failure`: the harness can let the medium fail;
- * - `lock`: a second opening is refused;
- * - `foreign`: opening as another node is refused;
+ * - `reopen`: completed writes survive closing and reopening the store;
+ * - `crash`: the harness can stop the store abruptly, losing whatever its medium may lose;
+ * - `full`: the harness can fill the medium, and free space again;
+ * - `failure`: the harness can make the medium fail;
+ * - `lock`: opening the store a second time is refused;
+ * - `foreign`: opening the store as another node is refused;
  * - `files`: the harness can read and damage the files of a store that is not open.
  */
 export type LogStoreAbility = 'reopen' | 'crash' | 'full' | 'failure' | 'lock' | 'foreign' | 'files';
 
 /** A log store under test, on a fresh medium of its own. */
 export interface LogStoreHarness extends StoreFiles {
-  /**
-   * Opens the store on this medium, as that node. The store that was opened before was closed, or has crashed, except
-   * where `lock` is tested.
-   */
+  /** Opens the store on this medium as `node`. The previous store has been closed or has crashed, except when `lock` is tested. */
   open(node: PeerId): Promise<LogStore>;
-  /** Lets time go on until the work is settled. Where time is real, this is the work itself. */
+  /** Advances time until `work` settles. With real time, it can simply return `work`. */
   drive<T>(work: Promise<T>): Promise<T>;
   /**
-   * Lets a little happen: about `steps` of whatever the store has under way. It finds the moments at which to crash:
-   * the smaller the steps, the better.
+   * Advances the store's work in flight by about `steps` small steps. The suite uses this to choose crash points, so smaller
+   * steps give better coverage.
    */
   pass(steps: number): Promise<void>;
-  /** Ends the store, now. Equal seeds lose the same. Nothing of the old store may call back afterwards. */
+  /** Crashes the store immediately. The same seed must lose the same data, and no callback of the old store may run afterwards. */
   crash(seed: number): Promise<void>;
-  /** Leaves no space. It is all right if some hundred KiB still find room that had been set apart. */
+  /** Fills the medium. A few hundred KiB may still fit into space that the store has reserved. */
   fill(): Promise<void>;
-  /** Gives space back. */
+  /** Frees space again. */
   free(): Promise<void>;
-  /** Lets the medium fail from now on. */
+  /** Makes the medium fail from now on. */
   breakDown(seed: number): Promise<void>;
-  /** Ends the medium. */
+  /** Releases the medium. */
   dispose(): Promise<void>;
 }
 
-/** Makes what the suite tests. */
+/** Creates the harnesses that the suite tests. */
 export interface LogStoreFactory {
   readonly abilities: readonly LogStoreAbility[];
-  /** A fresh, isolated medium. Equal seeds behave the same, where that is possible. */
+  /** Creates a fresh, isolated medium. Where possible, the same seed should give the same behaviour. */
   create(seed: number): Promise<LogStoreHarness>;
 }

@@ -13,7 +13,7 @@ import {
 } from '@smalti/core';
 import { simHasher } from '@smalti/simulator';
 
-/** What the contract says is in the log of a group. Never changed in place. */
+/** The immutable model of a group's log, as the contract defines it. */
 export interface GroupState {
   readonly base: Cursor;
   readonly entries: readonly Entry[];
@@ -33,10 +33,10 @@ export type Change =
       readonly configuration: Entry | null;
     };
 
-/** A group that nothing was ever written to. */
+/** The state of a group that has never been written. */
 export const EMPTY: GroupState = { base: ORIGIN, entries: [], inForce: null, hardState: NO_HARD_STATE };
 
-/** The state after a change, by the contract. */
+/** Returns the state that the contract requires after a change. */
 export function after(state: GroupState, change: Change): GroupState {
   if (change.kind === 'write') return afterWrite(state, change.write);
   if (change.kind === 'prune') return afterPrune(state, change.through);
@@ -53,7 +53,7 @@ export function submit(log: GroupLog, change: Change, done: StoreCallback): void
   else log.resetTo(change.cursor, change.hardState, change.configuration, done);
 }
 
-/** The last entry, or the base. */
+/** Returns the cursor of the last entry, or the base if there are no entries. */
 export function lastOf(state: GroupState): Cursor {
   const entry = state.entries.at(-1);
   return entry === undefined ? state.base : { term: entry.term, index: entry.index };
@@ -65,7 +65,7 @@ export function termOf(state: GroupState, index: number): number | undefined {
   return index === state.base.index ? state.base.term : entryAt(state, index)?.term;
 }
 
-/** Where each run of one term begins. */
+/** Returns the first index of each term. */
 export function termsOf(state: GroupState): { first: number; term: number }[] {
   const runs: { first: number; term: number }[] = [];
   for (const { index, term } of state.entries) {
@@ -80,12 +80,12 @@ export function configurationsOf(state: GroupState): readonly Entry[] {
   return state.inForce === null ? later : [state.inForce, ...later];
 }
 
-/** Base and entries in one word: equal if and only if they are. */
+/** Renders a base and entries as a string that is equal exactly when they are. */
 export function contentOf(base: Cursor, entries: readonly Entry[]): string {
   return `${base.index}@${base.term} ${entries.map(nameOf).join(' ')}`;
 }
 
-/** An entry in one word: its name, and a checksum of its frame. */
+/** Renders an entry as its index, term and frame checksum. */
 export function nameOf({ index, term, frame }: Entry): string {
   return `${index}@${term}#${simHasher.crc32(frame).toString(16)}`;
 }
@@ -95,7 +95,7 @@ export function inForceAt(state: GroupState, index: number): Entry | null {
   return state.entries.findLast((entry) => isConfiguration(entry) && entry.index <= index) ?? state.inForce;
 }
 
-/** Hex of a frame, for comparisons byte by byte. */
+/** Returns a frame in hex, for exact comparisons. */
 export function frameOf({ frame }: Entry): string {
   return toHex(frame);
 }

@@ -5,7 +5,7 @@ import type { LogStoreCase } from './case-list.ts';
 import { commands, hardState } from './entries.ts';
 import type { Change } from './model.ts';
 
-/** What a node keeps of itself beside its logs. A store need not have that: then there is nothing to see. */
+/** Cases for the node record. It is optional, so these cases pass for a store without one. */
 export const recordCases: readonly LogStoreCase[] = [
   {
     id: 'record',

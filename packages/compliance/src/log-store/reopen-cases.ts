@@ -5,7 +5,7 @@ import { commands, groupOf, hardState } from './entries.ts';
 import { after, type Change, EMPTY, type GroupState } from './model.ts';
 import { randomChange } from './workload.ts';
 
-/** What a store is after it was closed and opened again. */
+/** Cases for the state of a store after it is closed and reopened. */
 export const reopenCases: readonly LogStoreCase[] = [
   {
     id: 'reopen-empty',

@@ -3,16 +3,13 @@ import { type SimDiskOptions, type SimPorts, SimRandom, Simulation } from '@smal
 import { simulatedFiles } from '../suite/refusal.ts';
 import type { LogStoreAbility, LogStoreFactory, LogStoreHarness } from './harness.ts';
 
-/** A log store that does everything through the ports. */
+/** The options for testing a log store that does all its I/O through the ports. */
 export interface SimulatedLogStore {
-  /** Opens the store on the ports of one process. The disk is as the process before left it. */
+  /** Opens the store on the ports of one process. The disk is as the previous process left it. */
   readonly open: (ports: SimPorts, node: PeerId) => Promise<LogStore>;
-  /** Default: all of them. */
+  /** The abilities to test. The default is all of them. */
   readonly abilities?: readonly LogStoreAbility[];
-  /**
-   * How the disk behaves. With `ignoreSync` the disk lies, and every store must fail: that shows that the suite can
-   * tell.
-   */
+  /** The options of the simulated disk. With `ignoreSync` every store must fail, which shows that the suite detects data loss. */
   readonly disk?: SimDiskOptions;
   /** Also tear sectors in crashes. Default false. */
   readonly tornSectors?: boolean;
@@ -20,7 +17,7 @@ export interface SimulatedLogStore {
 
 const ALL: readonly LogStoreAbility[] = ['reopen', 'crash', 'full', 'failure', 'lock', 'foreign', 'files'];
 
-/** A factory for stores over the ports: each on a simulated node, with virtual time and exact crashes. */
+/** Creates a factory that runs each store on a simulated node, with virtual time and an exact crash model. */
 export function simulatedLogStore(store: SimulatedLogStore): LogStoreFactory {
   return {
     abilities: store.abilities ?? ALL,

@@ -3,7 +3,7 @@ import type { SimRandom } from '@smalti/simulator';
 import { configurationEntry, hardState, randomEntries } from './entries.ts';
 import { type Change, type GroupState, inForceAt, lastOf, termOf } from './model.ts';
 
-/** A change that a runtime could make in that state: nothing committed is cut, terms do not go back. */
+/** Returns a random change that a runtime could make in `state`: it never truncates committed entries or lowers the term. */
 export function randomChange(random: SimRandom, state: GroupState): Change {
   const last = lastOf(state);
   const { commit, term } = state.hardState;
@@ -58,18 +58,21 @@ function reset(random: SimRandom, state: GroupState): Change {
   return { kind: 'reset', cursor: cursor(term, index), hardState: raised, configuration };
 }
 
-/** A hard state of at least that term: another vote only in another term, a commit that does not go back. */
+/**
+ * Returns a hard state with a term of at least `atLeast`. The vote changes only with the term, and the commit index never
+ * decreases.
+ */
 function nextHardState(random: SimRandom, state: GroupState, atLeast: number): HardState {
   const before = state.hardState;
   const term = Math.max(before.term, atLeast);
   const vote =
     term === before.term ? before.vote : hardState(term, random.pick(['n1', 'n2', 'n3', null])).vote;
   const commit = toIndex(between(random, before.commit, Math.max(before.commit, lastOf(state).index)));
-  // Within what is not committed a later change may cut: so that this goes on, commits are kept low.
+  // Advance the commit index only half the time, so that later changes still have entries to truncate.
   return { ...before, term: toTerm(term), vote, commit: random.chance(0.5) ? commit : before.commit };
 }
 
-/** A whole number from `low` to `high`, inclusive. */
+/** Returns an integer from `low` to `high`, inclusive. */
 function between(random: SimRandom, low: number, high: number): number {
   return low + random.below(Math.max(0, high - low) + 1);
 }

@@ -3,10 +3,10 @@ import { ComplianceError, check, same } from '../suite/expect.ts';
 import type { Checkpoint } from './checkpoints.ts';
 import type { SnapshotStoreHarness } from './harness.ts';
 
-/** Longer than any store may take to collect what nobody needs, as long as there is little of it. */
+/** Longer than any store may take to collect a small amount of garbage. */
 const COLLECTED_MS = 120_000;
 
-/** The calls of a snapshot store as promises, for the cases. */
+/** Wraps a snapshot store's calls in promises, for the cases. */
 export class Bench {
   readonly harness: SnapshotStoreHarness;
 
@@ -50,7 +50,7 @@ export class Bench {
     return this.harness.wait(COLLECTED_MS);
   }
 
-  /** States that a checkpoint is there, whole, as it was put. */
+  /** Asserts that a checkpoint is stored completely and unchanged. */
   async expectWhole(store: SnapshotStore, { manifest, parts }: Checkpoint): Promise<void> {
     const shown = store.manifests().find(({ root }) => root === manifest.root);
     check(shown !== undefined, `the checkpoint at ${manifest.anchor.index} is not there`);
@@ -62,12 +62,12 @@ export class Bench {
     }
   }
 
-  /** States which checkpoints there are. */
+  /** Asserts that the store has exactly these manifests. */
   expectManifests(store: SnapshotStore, manifests: readonly Manifest[]): void {
     same(store.manifests().map(showManifest), manifests.map(showManifest), 'the manifests, oldest first');
   }
 
-  /** Submits, and lets time go on until it has called back: once, and not within the call. */
+  /** Submits an operation and runs until it calls back. The callback must run once, and not synchronously. */
   call<T = void>(submitted: (done: StoreCallback<T>) => void): Promise<T> {
     const answer = new Promise<T>((resolve, reject) => {
       let within = true;

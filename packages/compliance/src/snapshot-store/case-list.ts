@@ -6,7 +6,7 @@ export interface SnapshotStoreCase {
   readonly id: string;
   readonly title: string;
   readonly requires?: readonly SnapshotStoreAbility[];
-  /** True if it is run with many seeds, each on a fresh harness. */
+  /** True if the case runs with many seeds, each on a fresh harness. */
   readonly seeded?: boolean;
   readonly run: (bench: Bench, seed: number) => Promise<void>;
 }

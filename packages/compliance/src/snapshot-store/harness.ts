@@ -2,13 +2,13 @@ import type { SnapshotStore } from '@smalti/core';
 import type { StoreFiles } from '../suite/refusal.ts';
 
 /**
- * What a snapshot store can be tested for.
+ * The optional behaviours that a snapshot store can be tested for.
  *
- * - `reopen`: what completed is there when the store was closed and is opened again;
- * - `crash`: the harness can end the store without warning, with all that the store's medium may lose;
- * - `full`: the harness can leave the store without space, and give space back;
- * - `failure`: the harness can let the medium fail;
- * - `lock`: a second opening is refused;
+ * - `reopen`: completed writes survive closing and reopening the store;
+ * - `crash`: the harness can stop the store abruptly, losing whatever its medium may lose;
+ * - `full`: the harness can fill the medium, and free space again;
+ * - `failure`: the harness can make the medium fail;
+ * - `lock`: opening the store a second time is refused;
  * - `damage`: the harness can damage bytes on the medium;
  * - `files`: the harness can read and damage the files of a store that is not open.
  */
@@ -16,33 +16,33 @@ export type SnapshotStoreAbility = 'reopen' | 'crash' | 'full' | 'failure' | 'lo
 
 /** A snapshot store under test, on a fresh medium of its own. */
 export interface SnapshotStoreHarness extends StoreFiles {
-  /** Opens the store on this medium. The one before was closed, or has crashed, except where `lock` is tested. */
+  /** Opens the store on this medium. The previous store has been closed or has crashed, except when `lock` is tested. */
   open(): Promise<SnapshotStore>;
-  /** Lets time go on until the work is settled. */
+  /** Advances time until `work` settles. */
   drive<T>(work: Promise<T>): Promise<T>;
-  /** Lets a little happen: about `steps` of whatever the store has under way. */
+  /** Advances the store's work in flight by about `steps` small steps. */
   pass(steps: number): Promise<void>;
-  /** Lets that many milliseconds of the store's clock go by. */
+  /** Advances the store's clock by `ms` milliseconds. */
   wait(ms: number): Promise<void>;
   /** The store's clock, in milliseconds. */
   now(): number;
-  /** Ends the store, now. Equal seeds lose the same. Nothing of the old store may call back afterwards. */
+  /** Crashes the store immediately. The same seed must lose the same data, and no callback of the old store may run afterwards. */
   crash(seed: number): Promise<void>;
-  /** Leaves no space. It is all right if some hundred KiB still find room that had been set apart. */
+  /** Fills the medium. A few hundred KiB may still fit into space that the store has reserved. */
   fill(): Promise<void>;
-  /** Gives space back. */
+  /** Frees space again. */
   free(): Promise<void>;
-  /** Lets the medium fail from now on. */
+  /** Makes the medium fail from now on. */
   breakDown(): Promise<void>;
-  /** Damages each copy of these bytes that is on the medium. The store is open. */
+  /** Damages every copy of `bytes` on the medium, while the store is open. */
   damage(bytes: Uint8Array): Promise<void>;
-  /** Ends the medium. */
+  /** Releases the medium. */
   dispose(): Promise<void>;
 }
 
-/** Makes what the suite tests. */
+/** Creates the harnesses that the suite tests. */
 export interface SnapshotStoreFactory {
   readonly abilities: readonly SnapshotStoreAbility[];
-  /** A fresh, isolated medium. Equal seeds behave the same. */
+  /** Creates a fresh, isolated medium. The same seed must give the same behaviour. */
   create(seed: number): Promise<SnapshotStoreHarness>;
 }

@@ -5,7 +5,7 @@ import type { Bench } from './bench.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import { type Checkpoint, checkpoint } from './checkpoints.ts';
 
-/** What a store does with a medium that forgets, fails, is full or rots. */
+/** Cases for a medium that loses data, fails, fills up or corrupts data. */
 export const mediumCases: readonly SnapshotStoreCase[] = [
   {
     id: 'reopen',
@@ -136,11 +136,11 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
   },
 ];
 
-/** Does things at random, and crashes at random, several times on one medium. */
+/** Runs random operations and random crashes on one medium, several times. */
 async function crashRun(bench: Bench, seed: number): Promise<void> {
   const random = new SimRandom(`crash ${seed}`);
   const known = new Map<number, Checkpoint>();
-  /** What is committed for certain; and what may be, or may be gone. */
+  /** The checkpoints that must exist, and those that may or may not. */
   const certain = new Set<number>();
   const doubtful = new Set<number>();
   for (let life = 0, index = 1; life < 6; life++) {
@@ -193,7 +193,7 @@ async function crashRun(bench: Bench, seed: number): Promise<void> {
   }
 }
 
-/** Submits a change, which may not fail. */
+/** Submits a change that must succeed. */
 function watch(submit: (done: (error: Error | null) => void) => void, completed: () => void): void {
   submit((error) => {
     check(error === null, `a change failed: ${String(error)}`);

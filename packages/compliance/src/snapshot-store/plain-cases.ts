@@ -6,7 +6,7 @@ import { checkpoint } from './checkpoints.ts';
 
 const unknown = '00'.repeat(32) as PartName;
 
-/** What parts and manifests are, and who keeps them. */
+/** Cases for storing and retaining parts and manifests. */
 export const plainCases: readonly SnapshotStoreCase[] = [
   {
     id: 'put-get',

@@ -3,13 +3,13 @@ import { type SimDiskOptions, type SimPorts, SimRandom, Simulation } from '@smal
 import { simulatedFiles } from '../suite/refusal.ts';
 import type { SnapshotStoreAbility, SnapshotStoreFactory, SnapshotStoreHarness } from './harness.ts';
 
-/** A snapshot store that does everything through the ports. */
+/** The options for testing a snapshot store that does all its I/O through the ports. */
 export interface SimulatedSnapshotStore {
-  /** Opens the store on the ports of one process. The disk is as the process before left it. */
+  /** Opens the store on the ports of one process. The disk is as the previous process left it. */
   readonly open: (ports: SimPorts) => Promise<SnapshotStore>;
-  /** Default: all of them. Without `damage` for a store that does not keep parts as they are. */
+  /** The abilities to test. The default is all of them. Omit `damage` if the store does not write parts verbatim. */
   readonly abilities?: readonly SnapshotStoreAbility[];
-  /** How the disk behaves. */
+  /** The options of the simulated disk. */
   readonly disk?: SimDiskOptions;
   /** Also tear sectors in crashes. Default false. */
   readonly tornSectors?: boolean;
@@ -25,7 +25,7 @@ const ALL: readonly SnapshotStoreAbility[] = [
   'files',
 ];
 
-/** A factory for stores over the ports: each on a simulated node, with virtual time and exact crashes. */
+/** Creates a factory that runs each store on a simulated node, with virtual time and an exact crash model. */
 export function simulatedSnapshotStore(store: SimulatedSnapshotStore): SnapshotStoreFactory {
   return {
     abilities: store.abilities ?? ALL,
@@ -49,7 +49,7 @@ function harnessOf(store: SimulatedSnapshotStore, seed: number): SnapshotStoreHa
     wait: (ms) => sim.runFor(ms),
     now: () => node.clock.now(),
     async crash(crashSeed) {
-      // Of all ends of a process, one in four leaves the cache as it was.
+      // One crash in four kills only the process, and keeps the page cache.
       const random = new SimRandom(crashSeed);
       if (random.chance(0.25)) node.kill();
       else node.crash({ random, tornSectors });

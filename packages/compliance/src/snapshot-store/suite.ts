@@ -17,18 +17,18 @@ const ABILITIES: readonly SnapshotStoreAbility[] = [
   'files',
 ];
 
-/** How thorough the suite is. */
+/** Controls how thorough the suite is. */
 export interface SnapshotStoreSuiteOptions {
-  /** How many seeds each random case is run with. Default 25. */
+  /** The number of seeds for each randomized case. The default is 25. */
   readonly seeds?: number;
-  /** The first of them. Default 1. */
+  /** The first seed. The default is 1. */
   readonly firstSeed?: number;
 }
 
 /**
- * The suite of snapshot stores: everything that the `SnapshotStore` contract promises and that can be seen from
- * outside. Cases of abilities that the factory does not declare do not apply. A failure of a random case names its
- * seed: run it alone with `{ firstSeed: seed, seeds: 1 }`.
+ * Returns the snapshot store suite, which tests every externally visible guarantee of the `SnapshotStore` contract. Cases that
+ * need an undeclared ability are skipped. A failing randomized case names its seed; rerun it with `{ firstSeed: seed, seeds: 1
+ * }`.
  *
  * @example
  * ```ts

@@ -8,7 +8,7 @@ export interface MachineCase {
   readonly id: string;
   readonly title: string;
   readonly requires?: readonly StateMachineAbility[];
-  /** True if it is run with many seeds. */
+  /** True if the case runs with many seeds. */
   readonly seeded?: boolean;
   readonly run: (factory: AnyMachineFactory, seed: number) => void;
 }

@@ -1,7 +1,7 @@
-/** Days by which clocks are ahead there. */
+/** The clock offset of the imitated machine: 40 days. */
 const AHEAD_MS = 40 * 86_400_000;
 
-/** Runs work as on another machine: on which every clock that can be asked without a port shows something else. */
+/** Runs `work` as if on another machine, by shifting every global clock that can be read without a port. */
 export function elsewhere<T>(work: () => T): T {
   const world = globalThis as unknown as { Date: DateConstructor; performance?: { now(): number } };
   const { Date: here, performance } = world;

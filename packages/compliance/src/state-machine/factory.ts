@@ -2,39 +2,41 @@ import type { StateMachine } from '@smalti/core';
 import type { SimRandom } from '@smalti/simulator';
 
 /**
- * What a machine has beyond the least. Declared and there, or neither: what is there and not declared would not be
- * tested.
+ * The optional features of a state machine. A machine must declare exactly those it has, so that none goes untested.
  *
- * - `rejects`: some of the commands that the factory draws are refused with `RejectCommand`;
+ * - `rejects`: some of the factory's commands are rejected with `RejectCommand`;
  * - `batches`: it has `applyBatch`;
  * - `time`: it has `tick` or `nextDeadline`;
  * - `snapshot`: it is a `SnapshotStateMachine`;
- * - `versions`: it knows more than one version. What it does is compared with `older`.
+ * - `versions`: it supports more than one version, and is compared with `older`.
  */
 export type StateMachineAbility = 'rejects' | 'batches' | 'time' | 'snapshot' | 'versions';
 
-/** Makes what the suite tests. */
+/** Creates the machines, commands and queries that the suite uses. */
 export interface StateMachineFactory<Command, Query, Result> {
   readonly abilities: readonly StateMachineAbility[];
-  /** A fresh machine with an empty state, which shares nothing with others. */
+  /** Creates an empty machine that shares no state with others. */
   create(): StateMachine<Command, Query, Result>;
   /**
-   * A command, drawn by that chance and nothing else. From few keys, so that commands meet; of every kind, and some
-   * that are refused, if there are such.
+   * Generates a command, using only `random`. Use few keys so that commands conflict, and cover every kind of command, including
+   * any that are rejected.
    */
   command(random: SimRandom): Command;
-  /** A query, drawn likewise. States are compared by what a hundred of them answer: together they should see all. */
+  /**
+   * Generates a query in the same way. States are compared by the results of 100 queries, which together should cover the whole
+   * state.
+   */
   query(random: SimRandom): Query;
   /**
-   * The code that the machine's code follows, which knows fewer versions: what is still at work on other nodes while one
-   * after the other is upgraded. Needed with `versions`.
+   * The previous release of the machine, which supports fewer versions and still runs on other nodes during a rolling upgrade.
+   * Required with `versions`.
    */
   readonly older?: OlderMachine<Command, Query, Result>;
 }
 
-/** Older code of the same machine. */
+/** An older release of the same machine. */
 export interface OlderMachine<Command, Query, Result> {
   create(): StateMachine<Command, Query, Result>;
-  /** A command as that code writes it, drawn as those of the factory are. */
+  /** Generates a command as the older release would, following the same rules as the factory's `command`. */
   command(random: SimRandom): Command;
 }

@@ -2,7 +2,7 @@ import { type ApplyContext, type Index, type Term, toGroupId, toNetworkId, versi
 import { SimRandom } from '@smalti/simulator';
 import type { StateMachineFactory } from './factory.ts';
 
-/** One entry of a log: a command as it was encoded, or a tick. */
+/** One log entry: an encoded command, or a tick. */
 export interface Step {
   readonly command: Uint8Array | null;
   readonly context: ApplyContext;
@@ -10,14 +10,16 @@ export interface Step {
 
 const GROUP = toGroupId('5a'.repeat(32));
 const NETWORK = toNetworkId('compliance');
-/** Of every ten steps one is a tick, where the machine knows of time. */
+/** The fraction of steps that are ticks, for machines that use time. */
 const TICKS = 0.1;
 
-/** How often a newer version comes into force before a step, where there is one. */
+/** The probability that the version is raised before a step, if a newer one exists. */
 const RAISES = 0.02;
 
-/** A log that the factory's commands make, drawn by chance. Group time never goes back, and often stands still; newer
- * versions of the machine come into force, if it knows more than one. */
+/**
+ * Generates a random log from the factory's commands. Group time never decreases, and often stays the same. If the machine
+ * supports several versions, the version is raised along the way.
+ */
 export function historyOf<C, Q, R>(
   factory: StateMachineFactory<C, Q, R>,
   seed: number,
@@ -27,7 +29,7 @@ export function historyOf<C, Q, R>(
   const machine = factory.create();
   const { commands } = machine;
   const { oldest, newest } = versionsOf(machine);
-  // Drawn by a chance of its own: a machine of one version has the history that it always had.
+  // Use a separate generator, so that version changes do not affect the history of a single-version machine.
   const raises = new SimRandom(`versions ${seed}`);
   let version = oldest;
   let time = 1_700_000_000_000;
@@ -39,7 +41,7 @@ export function historyOf<C, Q, R>(
     const at = { index: (i + 1) as Index, term: term as Term };
     const context = { at, time, group: GROUP, network: NETWORK, version };
     const tick = factory.abilities.includes('time') && random.chance(TICKS);
-    // A copy: what is encoded may lie in memory that the codec uses again.
+    // Copy the bytes, because the codec may reuse its buffer.
     return { command: tick ? null : Uint8Array.from(commands.encode(factory.command(random))), context };
   });
 }

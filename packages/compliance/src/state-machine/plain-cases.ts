@@ -22,7 +22,7 @@ function isOfVersions(machine: AnyStateMachine): boolean {
   return oldest < newest;
 }
 
-/** What every machine has to be. */
+/** Cases that every machine must pass. */
 export const plainCases: readonly MachineCase[] = [
   {
     id: 'descriptor',
@@ -102,7 +102,7 @@ export const plainCases: readonly MachineCase[] = [
       for (const step of historyOf(factory, seed, LENGTH)) {
         const { rejected } = replica;
         if (step.context.version !== replica.version) {
-          // The same state may be shown in another way.
+          // A new version may present the same state differently.
           replica.version = step.context.version;
           before = replica.look(seed);
         }

@@ -16,15 +16,15 @@ import type { Step } from './history.ts';
 
 const QUERIES = 100;
 
-/** What a case does with the command and the result of a step, once it was applied. */
+/** A callback that receives a step's command and result after it is applied. */
 export type Afterwards = (command: unknown, result: unknown) => void;
 
 /** One machine, driven as the runtime drives it. */
 export class Replica<C, Q, R> {
   readonly machine: StateMachine<C, Q, R>;
-  /** The version that is in force at what it applied last. */
+  /** The version in force at the last applied step. */
   version: number;
-  /** How many commands were refused. */
+  /** The number of rejected commands. */
   rejected = 0;
   readonly #factory: StateMachineFactory<C, Q, R>;
 
@@ -34,12 +34,12 @@ export class Replica<C, Q, R> {
     this.version = versionsOf(this.machine).oldest;
   }
 
-  /** Applies steps one by one, and gives what became of each, as text. */
+  /** Applies steps one by one, and returns each outcome as text. */
   run(steps: readonly Step[], afterwards: Afterwards = () => {}): string[] {
     return steps.map((step) => this.#step(step, afterwards));
   }
 
-  /** Applies steps in batches of up to so many commands. */
+  /** Applies steps in batches of up to `most` commands. */
   runInBatches(steps: readonly Step[], most: number, random: SimRandom): string[] {
     const outcomes: string[] = [];
     for (let at = 0; at < steps.length; ) {
@@ -50,7 +50,7 @@ export class Replica<C, Q, R> {
         continue;
       }
       const wanted = steps.slice(at, at + 1 + random.below(most));
-      // A batch is of one term and version, and ends where a tick is.
+      // A batch has one term and one version, and ends before a tick.
       const ends = wanted.findIndex(
         ({ command, context: { at, version } }) =>
           command === null || at.term !== step?.context.at.term || version !== step.context.version,
@@ -62,7 +62,7 @@ export class Replica<C, Q, R> {
     return outcomes;
   }
 
-  /** Everything of its state that can be seen, as text. */
+  /** Renders all observable state as text. */
   look(seed: number): string {
     const random = new SimRandom(`queries ${seed}`);
     const answers = Array.from({ length: QUERIES }, () => this.#ask(this.#factory.query(random)));
@@ -71,7 +71,7 @@ export class Replica<C, Q, R> {
     return JSON.stringify([answers, deadline, items]);
   }
 
-  /** Its state as items. */
+  /** Returns the state as snapshot items. */
   items(): readonly SnapshotItem[] {
     const snapshot = this.capture();
     const items = itemsOf(snapshot);
@@ -79,18 +79,18 @@ export class Replica<C, Q, R> {
     return items;
   }
 
-  /** Its state, held still. */
+  /** Takes a snapshot of the state. */
   capture(): Snapshot {
     return this.snapshots.createSnapshot(this.version);
   }
 
-  /** Its state becomes what a replica had at that version. */
+  /** Installs a snapshot that was taken at `version`. */
   install(snapshot: Snapshot, version: number): void {
     this.snapshots.installSnapshot(snapshot);
     this.version = version;
   }
 
-  /** The machine, as one that can be captured. */
+  /** The machine, after checking that it supports snapshots. */
   get snapshots(): SnapshotStateMachine<C, Q, R> {
     const { machine } = this;
     check(
@@ -159,7 +159,7 @@ export class Replica<C, Q, R> {
 
 /** All items of a snapshot. */
 export function itemsOf(snapshot: Snapshot): readonly SnapshotItem[] {
-  // Copies: what the snapshot gives may be its own.
+  // Copy the bytes, because the snapshot may still own them.
   return snapshot.items(0, snapshot.length).map(({ key, value }) => ({
     key: Uint8Array.from(key),
     value: Uint8Array.from(value),

@@ -1,4 +1,4 @@
-/** Changes whatever can be changed in a value, to see who still looks at it. */
+/** Overwrites everything mutable in a value, to detect code that has kept a reference to it. */
 export function scramble(value: unknown): void {
   if (typeof value !== 'object' || value === null) return;
   if (ArrayBuffer.isView(value)) {
@@ -9,7 +9,7 @@ export function scramble(value: unknown): void {
   for (const [name, member] of Object.entries(value)) {
     scramble(member);
     const other = otherOf(member);
-    // Some members cannot be written, and need not be.
+    // Read-only members are skipped without an error.
     if (other !== undefined) Reflect.set(value, name, other);
   }
 }

@@ -40,7 +40,7 @@ export function built(
   return snapshot;
 }
 
-/** States of machines that can be captured. */
+/** Cases for machines that support snapshots. */
 export const snapshotCases: readonly MachineCase[] = [
   {
     id: 'snapshot-order',
@@ -104,7 +104,7 @@ export const snapshotCases: readonly MachineCase[] = [
       const original = new Replica<unknown, unknown, unknown>(factory);
       original.run(steps.slice(0, LENGTH));
       const items = original.items();
-      // It had another state before, of which nothing may be left.
+      // Start from a different state, which the install must replace completely.
       const copy = replicaAfter(factory, seed + 1000);
       const { version } = original;
       copy.install(built(copy, version, items, new SimRandom(`install ${seed}`)), version);
@@ -121,7 +121,7 @@ export const snapshotCases: readonly MachineCase[] = [
     requires: ['snapshot'],
     seeded: true,
     run(factory, seed) {
-      // One replica has lived through everything; others began with a snapshot, at each of several places.
+      // One replica applies the whole log. The others start from snapshots taken at several points.
       const original = new Replica<unknown, unknown, unknown>(factory);
       const joined: Replica<unknown, unknown, unknown>[] = [];
       for (const [i, step] of historyOf(factory, seed, LENGTH).entries()) {

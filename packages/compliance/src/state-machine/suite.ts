@@ -9,18 +9,17 @@ import { versionCases } from './version-cases.ts';
 
 const ABILITIES: readonly StateMachineAbility[] = ['rejects', 'batches', 'time', 'snapshot', 'versions'];
 
-/** How thorough the suite is. */
+/** Controls how thorough the suite is. */
 export interface StateMachineSuiteOptions {
-  /** How many seeds each random case is run with. Default 10. */
+  /** The number of seeds for each randomized case. The default is 10. */
   readonly seeds?: number;
-  /** The first of them. Default 1. */
+  /** The first seed. The default is 1. */
   readonly firstSeed?: number;
 }
 
 /**
- * The suite of state machines: that replicas of it do not come apart, that nothing that comes from outside stops one,
- * and that its snapshots are the same on all of them. A failure of a random case names its seed: run it alone with
- * `{ firstSeed: seed, seeds: 1 }`.
+ * Returns the state machine suite. It checks that replicas never diverge, that no input can crash one, and that all replicas
+ * produce identical snapshots. A failing randomized case names its seed; rerun it with `{ firstSeed: seed, seeds: 1 }`.
  *
  * @example
  * ```ts

@@ -8,13 +8,13 @@ import { built } from './snapshot-cases.ts';
 
 const LENGTH = 200;
 
-/** A factory of the older code, of which states are compared by the same queries. */
+/** Returns a factory for the older release that compares states with the same queries. */
 function olderOf(factory: AnyMachineFactory): AnyMachineFactory {
   check(factory.older !== undefined, 'it declares `versions`, and has no `older` to compare it with');
   return { ...factory, ...factory.older };
 }
 
-/** A log of what the older code writes, at the newest version that it knows. */
+/** Generates a log of the older release's commands, at the newest version that it supports. */
 function oldLog(older: AnyMachineFactory, seed: number): Step[] {
   const { newest: version } = versionsOf(older.create());
   return historyOf(older, seed, LENGTH).map(({ command, context }) => ({
@@ -23,12 +23,12 @@ function oldLog(older: AnyMachineFactory, seed: number): Step[] {
   }));
 }
 
-/** The same steps, after the raise of the version that all replicas find at the same place. */
+/** Returns the same steps at a higher version, as after an upgrade that all replicas apply at the same index. */
 function raised(steps: readonly Step[], version: number): Step[] {
   return steps.map(({ command, context }) => ({ command, context: { ...context, version } }));
 }
 
-/** Machines whose code changes while their groups go on. */
+/** Cases for rolling upgrades of a machine. */
 export const versionCases: readonly MachineCase[] = [
   {
     id: 'versions-overlap',

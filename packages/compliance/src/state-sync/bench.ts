@@ -3,20 +3,20 @@ import { type AnyFactory, type ClusterOptions, SyncCluster } from './cluster.ts'
 import type { StateSyncAbility } from './factory.ts';
 import { Writer } from './writer.ts';
 
-/** Virtual milliseconds within which a node has caught up, whatever was done to it: also if sessions fail meanwhile. */
+/** The virtual time within which a node must catch up under any fault, even if some sessions fail. */
 const PATIENCE_MS = 180_000;
 
-/** How a gap is made. */
+/** Describes the entries that a lagging node is missing. */
 export interface GapOptions extends ClusterOptions {
-  /** Entries that the node lacks. Default 240. */
+  /** The number of missing entries. The default is 240. */
   readonly entries?: number;
-  /** Bytes of each. Default 1,000. */
+  /** The size of each entry. The default is 1,000 bytes. */
   readonly bytes?: number;
-  /** How many nodes lack them. Default 1. */
+  /** The number of lagging nodes. The default is 1. */
   readonly joiners?: number;
 }
 
-/** What a case works with: clusters of the strategy under test. */
+/** Creates clusters that run the strategy under test, for the cases. */
 export class SyncBench {
   readonly factory: AnyFactory;
   readonly #scenes: Scene[] = [];
@@ -29,7 +29,7 @@ export class SyncBench {
     return this.factory.abilities.includes(ability);
   }
 
-  /** A cluster in which nobody lacks anything. */
+  /** Creates a cluster in which every node is up to date. */
   async cluster(options: ClusterOptions = {}): Promise<Scene> {
     const cluster = await new SyncCluster(this.factory, options).ready();
     const scene = new Scene(this, cluster);
@@ -37,7 +37,7 @@ export class SyncBench {
     return scene;
   }
 
-  /** A cluster of which one node is down, and lacks many entries. */
+  /** Creates a cluster in which a node is down and is missing many entries. */
   async gap(options: GapOptions = {}): Promise<Scene> {
     const { entries = 240, bytes = 1000, joiners = 1 } = options;
     const scene = await this.cluster(options);
@@ -47,20 +47,20 @@ export class SyncBench {
     return scene;
   }
 
-  /** What must be true of everything that a case has made, at its end. */
+  /** Checks the final invariants of every cluster that the case created. */
   async sound(): Promise<void> {
     for (const scene of this.#scenes) await scene.sound();
   }
 }
 
-/** A cluster, who lacks something in it, and what was written. */
+/** A cluster under test, with its lagging nodes and its writer. */
 export class Scene {
   readonly bench: SyncBench;
   readonly cluster: SyncCluster;
   readonly writer: Writer;
-  /** Who catches up. */
+  /** The lagging nodes. */
   joiners: readonly string[] = [];
-  /** How many entries each of them lacks. */
+  /** The number of entries that each lagging node is missing. */
   entries = 0;
   #carried = new Map<string, number>();
 
@@ -70,14 +70,14 @@ export class Scene {
     this.writer = new Writer(cluster);
   }
 
-  /** The first of those who catch up. */
+  /** The first lagging node. */
   get joiner(): string {
     const [joiner] = this.joiners;
     if (joiner === undefined) throw new Error('nobody catches up');
     return joiner;
   }
 
-  /** Kills nodes, by default one follower, and writes what they then lack. */
+  /** Kills nodes (one follower by default), and writes the entries that they will be missing. */
   async fallBehind(entries: number, bytes: number, who: number | readonly string[] = 1): Promise<void> {
     const leader = await this.cluster.untilLeader();
     const followers = this.cluster.running.map(({ id }) => id).filter((id) => id !== leader.id);
@@ -85,23 +85,23 @@ export class Scene {
     this.entries = entries;
     for (const id of this.joiners) this.cluster.kill(id);
     await this.writer.write(entries, bytes);
-    // Everybody else has everything, so that anybody can give it.
+    // Bring all other nodes up to date, so that any of them can serve the entries.
     await this.cluster.converge();
     this.#carried = new Map(this.cluster.tampering.carried);
   }
 
-  /** Starts who lacks something. */
+  /** Starts the lagging nodes. */
   async boot(): Promise<void> {
     for (const id of this.joiners) await this.cluster.boot(id);
   }
 
-  /** Bytes that a node has sent to who catches up, since that fell behind. */
+  /** Returns the bytes that a node has sent to the lagging node since that node fell behind. */
   bytesFrom(id: string): number {
     const way = `${id} ${this.joiner}`;
     return (this.cluster.tampering.carried.get(way) ?? 0) - (this.#carried.get(way) ?? 0);
   }
 
-  /** Starts who lacks something, and lets it fetch a share of it. */
+  /** Starts the lagging nodes, and runs until the first has fetched `share` of its missing entries. */
   async fetched(share: number): Promise<void> {
     await this.boot();
     const { cluster, joiner, entries } = this;
@@ -111,7 +111,7 @@ export class Scene {
     same(over(), false, `whether a session was over before ${share * 100} % of ${entries} entries`);
   }
 
-  /** The follower that has sent most to who catches up, or the leader if none has sent anything. */
+  /** Returns the follower that has sent the most to the lagging node, or the leader if no follower has sent anything. */
   provider(): string {
     const { leader, running } = this.cluster;
     const ids = running.map(({ id }) => id).filter((id) => !this.joiners.includes(id));
@@ -124,12 +124,12 @@ export class Scene {
     return leading;
   }
 
-  /** Every node but those who catch up. */
+  /** Returns all nodes except the lagging ones. */
   others(): string[] {
     return this.cluster.ids.filter((id) => !this.joiners.includes(id));
   }
 
-  /** Lets everybody come back, and waits until all are equal. */
+  /** Removes all faults, and waits until all nodes have the same state. */
   async recover(): Promise<void> {
     const { cluster } = this;
     this.writer.stop();
@@ -143,7 +143,7 @@ export class Scene {
     await this.equal();
   }
 
-  /** Waits until all are equal, and a command gets through after that. */
+  /** Waits until all nodes have the same state, and checks that a new command still commits. */
   async equal(limitMs = PATIENCE_MS): Promise<void> {
     await this.cluster.converge(limitMs);
     await this.writer.write(1, 10);
@@ -151,8 +151,8 @@ export class Scene {
   }
 
   /**
-   * States that who lacked something got it by a session; by the first one, if nothing was at fault but what the
-   * strategy says that it puts up with.
+   * Asserts that each lagging node caught up through a sync session. The first session must have succeeded, unless `fault` is one
+   * that the strategy does not claim to tolerate.
    */
   caughtUp(fault: 'nobody' | 'peers' | 'messages' | 'the node' = 'nobody'): void {
     const ability = fault === 'peers' ? 'tolerant' : 'asks-again';
@@ -167,11 +167,11 @@ export class Scene {
     }
   }
 
-  /** What must be true of every cluster at the end of a case. */
+  /** Checks the invariants that must hold at the end of every case. */
   async sound(): Promise<void> {
     const { cluster, writer } = this;
     writer.stop();
-    // What has ended has time to notice.
+    // Give closed sessions and providers time to stop their work.
     await cluster.sim.runFor(1000);
     this.proper();
     const faults = [...cluster.members.values()].flatMap((member) => member.faults);
@@ -179,7 +179,7 @@ export class Scene {
     same(writer.problems(), [], 'what is wrong with the states of nodes');
   }
 
-  /** States that strategies have done nothing that they may not. */
+  /** Asserts that no strategy has violated the contract. */
   proper(): void {
     const { problems, leftOvers } = this.cluster.observer;
     same([...new Set([...problems, ...leftOvers])], [], 'what strategies did that they may not');

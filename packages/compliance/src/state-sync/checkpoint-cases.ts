@@ -4,7 +4,7 @@ import type { SyncCase } from './case-list.ts';
 
 const requires = ['checkpoints'] as const;
 
-/** Who catches up lacks entries that are in nobody's log any more. */
+/** Creates a scene in which the lagging node is missing entries that every peer has pruned. */
 async function pruned(bench: SyncBench): Promise<Scene> {
   const scene = await bench.gap({ checkpoints: true, entries: 300, bytes: 400 });
   const { cluster } = scene;
@@ -20,7 +20,7 @@ function installed({ cluster, joiner }: Scene): void {
   check(base > 0, `${joiner} has installed nothing: its log begins at ${base + 1}\n${cluster.show()}`);
 }
 
-/** Where the log does not reach back, a checkpoint takes the place of the state. */
+/** Cases in which the log has been pruned, so that the lagging node must install a checkpoint. */
 export const checkpointCases: readonly SyncCase[] = [
   {
     id: 'pruned',

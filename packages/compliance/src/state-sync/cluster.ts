@@ -33,39 +33,39 @@ export type AnyFactory = StateSyncFactory<any>;
 export type AnyStrategy = StateSync<AnyStateMachine, any>;
 
 const KEY = new TextEncoder().encode('the key of a group of the suite');
-/** Quick elections, so that leaders can change often. */
+/** Short timeouts, so that leaders can change often. */
 export const HEARTBEAT_MS = 50;
 const TIMING = { heartbeatMs: HEARTBEAT_MS, electionMinMs: 250, electionMaxMs: 500 };
-/** How often a case looks whether something holds, in virtual milliseconds. */
+/** The interval at which conditions are checked, in virtual milliseconds. */
 const LOOK_MS = 5;
-/** So that a strategy needs many messages for a gap, whatever its options. */
+/** A small message limit, so that every strategy needs many messages to catch up. */
 const MESSAGE_BYTES = 16 * 1024;
 
-/** How a cluster is made. */
+/** The options of a test cluster. */
 export interface ClusterOptions {
-  /** Default 1. */
+  /** The simulation's seed. The default is 1. */
   readonly seed?: number;
-  /** Default 5. */
+  /** The number of nodes. The default is 5. */
   readonly size?: number;
-  /** The longest message that the transport carries. Default 16 KiB. */
+  /** The transport's maximum message size. The default is 16 KiB. */
   readonly messageBytes?: number;
   readonly network?: SimNetworkOptions;
-  /** Milliseconds that a write of 1 KiB to a node's disk takes; none is faster than one. Default: no time. */
+  /** Returns a node's disk write time in milliseconds per KiB, which is also its minimum per write. By default writes take no time. */
   readonly diskMsPerKib?: (node: string) => number;
-  /** Whether nodes keep checkpoints, one for every 50 entries, and prune their logs. Default: they do not. */
+  /** Whether nodes take a checkpoint every 50 entries and prune their logs. The default is false. */
   readonly checkpoints?: boolean;
-  /** Another strategy than the factory's, for that node. */
+  /** Overrides the factory's strategy for a node. */
   readonly strategy?: (node: string, usual: AnyStrategy) => AnyStrategy;
 }
 
-/** One node: what it runs on outlives its processes. */
+/** One node of the cluster. Its simulated machine outlives its processes. */
 export interface ClusterMember {
   readonly id: string;
   readonly sim: SimNode;
   readonly machine: Ledger;
   readonly group: Group<Item, number, number>;
   readonly store: MemoryStore;
-  /** Null if it keeps no checkpoints. */
+  /** Null if the node keeps no checkpoints. */
   readonly snapshots: MemorySnapshotStore | null;
   readonly faults: string[];
   /** The logs that its store has opened. */
@@ -83,7 +83,7 @@ const NO_TOTALS: SyncTotals = {
   dropped: 0,
 };
 
-/** Whole nodes on virtual time, each with the strategy under test as its only way to catch up. */
+/** A cluster of complete nodes on virtual time, each with the strategy under test as its only sync strategy. */
 export class SyncCluster {
   readonly sim: Simulation;
   readonly observer: Observer;
@@ -120,7 +120,7 @@ export class SyncCluster {
     return Array.from({ length: this.#options.size ?? 5 }, (_, i) => `n${i + 1}`);
   }
 
-  /** Founds the cluster, and waits until every node is a member. */
+  /** Bootstraps the cluster, and waits until every node is a member. */
   async ready(): Promise<this> {
     for (const id of this.ids) await this.boot(id);
     await this.untilLeader();
@@ -146,7 +146,7 @@ export class SyncCluster {
     return this.status(id).sync?.totals ?? NO_TOTALS;
   }
 
-  /** The node of the highest term that leads. */
+  /** The leader with the highest term, or null if there is none. */
   get leader(): ClusterMember | null {
     const leaders = this.running.filter(({ id }) => this.status(id).role === 'leader');
     leaders.sort((a, b) => this.status(b.id).term - this.status(a.id).term);
@@ -164,7 +164,7 @@ export class SyncCluster {
     return this.leader;
   }
 
-  /** Starts a process, with what is on the node's disk. */
+  /** Starts a process on the node's existing data. */
   async boot(id: string): Promise<ClusterMember> {
     const sim = this.sim.node(id);
     const old = this.members.get(id);
@@ -190,7 +190,7 @@ export class SyncCluster {
         bootstrap: old === undefined && id === this.ids[0],
         ...(snapshots && { checkpoints: { store: snapshots, everyEntries: 50, keepBytes: 0 } }),
         timing: TIMING,
-        // Whatever is committed and is not the newest entry has to be fetched.
+        // Keep only the newest entry in memory, so that all other committed entries must be fetched by the strategy.
         limits: { windowBytes: 1, maxAppendBytes: MESSAGE_BYTES / 4 },
       }),
     );
@@ -214,7 +214,7 @@ export class SyncCluster {
     return this.#options.strategy?.(id, usual) ?? usual;
   }
 
-  /** As `kill -9`. */
+  /** Kills a node like `kill -9`. */
   kill(id: string): void {
     const { sim, store, snapshots } = this.member(id);
     if (!sim.running) return;
@@ -224,14 +224,14 @@ export class SyncCluster {
     snapshots?.crash();
   }
 
-  /** Kills it, and takes its disk: what starts next is a new machine under the old name. */
+  /** Kills a node and erases its disk. It restarts as a new incarnation under the same name. */
   wipe(id: string): void {
     this.kill(id);
     this.#disks.delete(id);
     this.#checkpoints.delete(id);
   }
 
-  /** Removes what the node has committed but for the newest entry, behind its back, as a pruning at the worst moment. */
+  /** Prunes all of a node's committed entries except the newest, bypassing its runtime, to imitate badly timed compaction. */
   async prune(id: string): Promise<void> {
     const [log] = this.member(id).logs;
     if (log === undefined) throw new Error(`${id} has no log`);
@@ -244,7 +244,7 @@ export class SyncCluster {
     );
   }
 
-  /** Lets time go on until it holds. @throws ComplianceError if it does not in that many virtual milliseconds. */
+  /** Runs until the condition holds. @throws ComplianceError if it does not hold within `limitMs` of virtual time. */
   async until(what: string, holds: () => boolean, limitMs = 20_000): Promise<void> {
     const end = this.sim.now + limitMs;
     while (!holds()) {
@@ -255,7 +255,7 @@ export class SyncCluster {
     }
   }
 
-  /** Until all that run hold and have applied the same. */
+  /** Waits until all running nodes have stored and applied the same entries. */
   async converge(limitMs = 20_000): Promise<void> {
     await this.until(
       'all nodes are equal',
@@ -268,7 +268,7 @@ export class SyncCluster {
     );
   }
 
-  /** For people. */
+  /** Describes the cluster's state, for error messages. */
   show(): string {
     const lines = [...this.members.values()].map(({ id, sim, faults, group }) => {
       const { role, term, log, committed, applied, trouble, sync } = group.status();
@@ -283,7 +283,7 @@ export class SyncCluster {
   }
 }
 
-/** A strategy as an object of its own members, to replace some of them. */
+/** Copies a strategy into a plain object, so that individual members can be replaced. */
 export function copyOf(strategy: AnyStrategy): AnyStrategy {
   const { descriptor, name, wireVersions, signature } = strategy;
   return {

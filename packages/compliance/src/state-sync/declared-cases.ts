@@ -3,7 +3,7 @@ import { check, refused } from '../suite/expect.ts';
 import type { SyncCase } from './case-list.ts';
 import { type ClusterOptions, copyOf } from './cluster.ts';
 
-/** What was not declared, or is not known, is refused. */
+/** Cases for a strategy's descriptor and declared abilities. */
 export const declaredCases: readonly SyncCase[] = [
   {
     id: 'descriptor',

@@ -1,16 +1,16 @@
 import type { AnyStateMachine, StateSync } from '@smalti/core';
 
 /**
- * What a strategy can be tested for beyond its contract.
+ * The behaviours beyond the contract that a strategy can be tested for.
  *
- * - `tolerant`: a peer that dies, lies, is silent or lacks what is missing costs its own answers, and not the session:
- *   as long as one peer gives, the session goes on. Without it a session may fail, and the next one has to get there;
- * - `asks-again`: a message that is lost on its way, or comes damaged, costs time and not the session;
- * - `several`: one session takes from several peers;
- * - `spares-leader`: it takes nothing from the leader while followers give;
- * - `slow-lines`: it gets there over lines on which its longest answer takes longer than an election timeout;
+ * - `tolerant`: a session survives peers that crash, send wrong data, do not reply or lack the entries, as long as one peer
+ * serves them. Without this ability a session may fail, and a later one must succeed;
+ * - `asks-again`: a lost or damaged message delays a session but does not fail it;
+ * - `several`: one session fetches from several peers;
+ * - `spares-leader`: it fetches nothing from the leader while followers can serve it;
+ * - `slow-lines`: it catches up over links on which its largest reply takes longer than an election timeout;
  * - `reports`: it reports its progress;
- * - `checkpoints`: where the log was pruned it installs a checkpoint, and it lets the log be pruned when there is one.
+ * - `checkpoints`: it installs a checkpoint if the log was pruned, and allows pruning once a checkpoint exists.
  */
 export type StateSyncAbility =
   | 'tolerant'
@@ -22,27 +22,27 @@ export type StateSyncAbility =
   | 'checkpoints';
 
 /**
- * A lie of a provider, for what can be said wrongly in messages of one strategy alone. Gets each message that the liar
- * sends to who catches up, and what it sent to it before, oldest first; gives what is sent instead.
+ * A strategy-specific way for a provider to send wrong data. It receives each message that the faulty peer sends to the lagging
+ * node, and the earlier ones (oldest first), and returns the messages to send instead.
  */
 export type Lie<Message> = (message: Message, earlier: readonly Message[]) => readonly Message[];
 
-/** Makes what the suite tests. */
+/** Creates the strategies that the suite tests. */
 export interface StateSyncFactory<Message> {
   readonly abilities: readonly StateSyncAbility[];
   /**
-   * The strategy, as a node of that name runs it. Called at each start of a node's process, and each time a fresh one:
-   * nothing may be shared with those that were made before, but for what all processes of a machine share.
+   * Creates the strategy for `node`. It is called each time the node's process starts, and must return a fresh instance that
+   * shares nothing with earlier ones, except what real processes on one machine would share.
    */
   create(node: string): StateSync<AnyStateMachine, Message>;
   /**
-   * Bytes that a session may hold of what has come and is not durable yet. Default 1 MiB. The suite fetches four times
-   * as much, so that a strategy with a small bound is tested sooner.
+   * The maximum bytes that a session may hold of data that it has received but not made durable. The default is 1 MiB. The suite
+   * fetches four times this amount, so a smaller limit makes the test faster.
    */
   readonly heldBytes?: number;
   /**
-   * Lies of its own, by name, for the version that the strategy's newest messages have. The suite has a dozen that fit
-   * any strategy: it damages, repeats, mixes up, cuts and drops the messages themselves.
+   * Extra faults by name, written for the strategy's newest message version. The suite has a dozen of its own that work for any
+   * strategy, because they corrupt, repeat, reorder, truncate and drop the encoded messages.
    */
   readonly lies?: Readonly<Record<string, Lie<Message>>>;
 }

@@ -7,13 +7,13 @@ import {
   type SnapshotStateMachine,
 } from '@smalti/core';
 
-/** A command of the suite: a number that no other has, and so many bytes besides. */
+/** A test command: a unique number, and the size of its padding. */
 export interface Item {
   readonly number: number;
   readonly bytes: number;
 }
 
-/** What lies in the log does not repeat, as it would not in earnest. */
+/** Generates padding that does not repeat, like real data. */
 function fillingOf(number: number, bytes: number): Uint8Array {
   let draw = Math.imul(number + 1, 0x9e3779b1) | 1;
   return new Uint8Array(bytes).map(() => {
@@ -39,7 +39,7 @@ const counts: Codec<number> = {
   decode: (bytes) => new ByteReader(bytes).varint(),
 };
 
-/** The first so many items of a list that only grows. */
+/** A snapshot of the first `length` items of an append-only list. */
 class LedgerSnapshot implements Snapshot {
   readonly list: Item[];
   #length: number;
@@ -71,7 +71,7 @@ class LedgerSnapshot implements Snapshot {
   release(): void {}
 }
 
-/** Keeps the numbers of all that it was given, in order. */
+/** A state machine that records the numbers of all applied commands, in order. */
 export class Ledger implements SnapshotStateMachine<Item, number, number> {
   readonly descriptor = {
     name: '@smalti/compliance',
@@ -85,7 +85,7 @@ export class Ledger implements SnapshotStateMachine<Item, number, number> {
   readonly results = counts;
   numbers: number[] = [];
   bytes = 0;
-  /** Only grows; another one takes its place when a checkpoint is installed. */
+  /** Append-only. Installing a checkpoint replaces the array. */
   #items: Item[] = [];
 
   apply({ number, bytes }: Item): number {
@@ -110,7 +110,7 @@ export class Ledger implements SnapshotStateMachine<Item, number, number> {
     this.bytes = this.#items.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** How many numbers there are. */
+  /** Returns the number of commands applied. */
   query(): number {
     return this.numbers.length;
   }

@@ -5,7 +5,7 @@ import type { SyncCase } from './case-list.ts';
 import type { Lie } from './factory.ts';
 import type { Instead, Passing } from './tampering.ts';
 
-/** What a liar says instead. `earlier` is what it has sent to who catches up before, oldest first. */
+/** Returns the messages that a faulty peer sends instead. `earlier` holds its previous messages to the lagging node, oldest first. */
 type ByteLie = (passing: Passing, earlier: readonly Passing[], random: SimRandom) => readonly Instead[];
 
 const only = (bytes: Uint8Array): readonly Instead[] => [{ bytes }];
@@ -59,7 +59,7 @@ const LIES: Readonly<Record<string, readonly [title: string, lie: ByteLie]>> = {
   ],
 };
 
-/** A liar's rule: what it sends to who catches up. */
+/** Applies `lie` to the messages that `liars` send to the lagging node. */
 function lying(scene: Scene, liars: readonly string[], lie: ByteLie): void {
   const { cluster, joiner } = scene;
   const random = new SimRandom(`lies ${cluster.sim.seed}`);
@@ -72,7 +72,7 @@ function lying(scene: Scene, liars: readonly string[], lie: ByteLie): void {
   });
 }
 
-/** One of the followers lies from some moment on, and then all of them. The leader does not. */
+/** Runs twice: with one follower that starts to lie during the session, and with all followers lying. The leader stays honest. */
 async function told(bench: SyncBench, lie: ByteLie): Promise<void> {
   for (const all of [false, true]) {
     const scene = await bench.gap({ entries: 200, seed: all ? 2 : 1 });
@@ -87,7 +87,7 @@ async function told(bench: SyncBench, lie: ByteLie): Promise<void> {
   }
 }
 
-/** A lie of the strategy's own, as one of bytes. */
+/** Adapts a strategy-specific lie to work on encoded messages. */
 export function ownLies(bench: SyncBench, lie: Lie<unknown>): ByteLie {
   const strategy = bench.factory.create('liar');
   return ({ version, bytes }, earlier) => {
@@ -100,7 +100,7 @@ export function ownLies(bench: SyncBench, lie: Lie<unknown>): ByteLie {
   };
 }
 
-/** The cases of lies that the factory has. */
+/** Returns one case for each of the factory's lies. */
 export function ownLieCases(lies: Readonly<Record<string, Lie<unknown>>>): readonly SyncCase[] {
   return Object.entries(lies).map(([name, lie]) => ({
     id: `own-lie/${name}`,
@@ -109,7 +109,7 @@ export function ownLieCases(lies: Readonly<Record<string, Lie<unknown>>>): reado
   }));
 }
 
-/** Peers that say what is not so. */
+/** Cases in which peers send wrong data. */
 export const lieCases: readonly SyncCase[] = [
   ...Object.entries(LIES).map(
     ([id, [title, lie]]): SyncCase => ({

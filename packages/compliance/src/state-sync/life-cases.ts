@@ -3,12 +3,12 @@ import type { Scene, SyncBench } from './bench.ts';
 import type { SyncCase } from './case-list.ts';
 import { copyOf, HEARTBEAT_MS } from './cluster.ts';
 
-/** Within which a session that gets nowhere has to be over: the host's 30 seconds, and a little. */
+/** The time within which a stalled session must end: the host's timeout of 30 seconds, plus a margin. */
 const DEADLINE_MS = 35_000;
 const WHILE_MS = 20_000;
 const HELD_BYTES = 1024 * 1024;
 
-/** Sessions get nowhere, say why, and go on when they can. */
+/** Stalls a session with `hinder`, and checks that it fails with a reason. */
 async function hopeless(bench: SyncBench, hinder: (scene: Scene) => Promise<void> | void): Promise<Scene> {
   const scene = await bench.gap({ entries: 200 });
   await scene.fetched(0.2);
@@ -27,7 +27,7 @@ async function hopeless(bench: SyncBench, hinder: (scene: Scene) => Promise<void
   return scene;
 }
 
-/** A session is ended from outside in its middle; nothing of it goes on. */
+/** Ends a session externally while it is running, and checks that none of its work continues. */
 async function ended(bench: SyncBench, end: (scene: Scene) => Promise<void>): Promise<Scene> {
   const scene = await bench.gap();
   await scene.fetched(0.4);
@@ -39,7 +39,7 @@ async function ended(bench: SyncBench, end: (scene: Scene) => Promise<void>): Pr
   return scene;
 }
 
-/** The digest of a run in which much happens. */
+/** Returns the digest of a run with load and faults. */
 async function digestOf(bench: SyncBench, seed: number): Promise<string> {
   const scene = await bench.gap({ seed, entries: 150 });
   const { cluster } = scene;
@@ -54,7 +54,7 @@ async function digestOf(bench: SyncBench, seed: number): Promise<string> {
   return cluster.sim.digest;
 }
 
-/** How sessions live and end. */
+/** Cases for the lifecycle of sessions. */
 export const lifeCases: readonly SyncCase[] = [
   {
     id: 'deadline',
@@ -106,7 +106,7 @@ export const lifeCases: readonly SyncCase[] = [
       await cluster.sim.runFor(WHILE_MS);
       check(cluster.totals(joiner).sessions > sessions, 'no further session has begun');
       const more = asked() - before;
-      // Two in each heartbeat for each of the four peers are plenty for questions that nobody answers.
+      // Allow two unanswered requests per heartbeat for each of the four peers.
       const plenty = 2 * 4 * (WHILE_MS / HEARTBEAT_MS);
       check(more < plenty, `${more} questions were sent in ${WHILE_MS} ms, in vain`);
       await scene.recover();
@@ -120,7 +120,7 @@ export const lifeCases: readonly SyncCase[] = [
       const { cluster, joiner } = await ended(bench, (scene) =>
         scene.cluster.sim.complete(scene.cluster.member(scene.joiner).group.close()),
       );
-      // It is a member no more, and need not be equal to the others.
+      // The node is no longer a member, so it need not match the others.
       cluster.kill(joiner);
     },
   },

@@ -6,11 +6,11 @@ import type { SyncBench } from './bench.ts';
 import type { SyncCase } from './case-list.ts';
 import type { Passing } from './tampering.ts';
 
-/** Messages of each length that are looked at; runs are long and alike. */
+/** The number of messages sampled for each length. Runs of entries are long and similar. */
 const PER_LENGTH = 2;
 const MOST = 80;
 
-/** What strategies said to each other while a node caught up: each length a few times. */
+/** Returns a sample of the messages exchanged while a node catches up, with a few of each length. */
 async function messagesOf(bench: SyncBench): Promise<readonly Passing[]> {
   const scene = await bench.gap({ entries: 150 });
   await scene.boot();
@@ -25,7 +25,7 @@ async function messagesOf(bench: SyncBench): Promise<readonly Passing[]> {
   return chosen.slice(0, MOST);
 }
 
-/** What a strategy says of itself, and how its messages are written. */
+/** Cases for a strategy's identity and message encoding. */
 export const messageCases: readonly SyncCase[] = [
   {
     id: 'identity',

@@ -3,7 +3,7 @@ import type { Scene, SyncBench } from './bench.ts';
 import type { SyncCase } from './case-list.ts';
 import type { Rule } from './tampering.ts';
 
-/** Catches up under a rule. */
+/** Returns a case in which a node catches up while `rule` tampers with messages. */
 function under(rule: (scene: Scene) => Rule): SyncCase['run'] {
   return async (bench) => {
     const scene = await bench.gap();
@@ -17,7 +17,7 @@ function under(rule: (scene: Scene) => Rule): SyncCase['run'] {
   };
 }
 
-/** A share of the messages of a direction is lost: of questions, or of answers. */
+/** Returns a case that drops `share` of the requests, the replies, or both. */
 function lost(share: number, direction: 'questions' | 'answers' | 'both'): SyncCase['run'] {
   return under(({ cluster, joiner }) => ({ from, to, bytes }) => {
     const is = direction !== 'answers' && from === joiner;
@@ -27,7 +27,7 @@ function lost(share: number, direction: 'questions' | 'answers' | 'both'): SyncC
   });
 }
 
-/** Cuts ways while a node catches up. */
+/** Cuts network links while a node catches up. */
 async function cutting(bench: SyncBench, cut: (scene: Scene, provider: string) => void): Promise<void> {
   const scene = await bench.gap();
   await scene.fetched(0.3);
@@ -40,7 +40,7 @@ async function cutting(bench: SyncBench, cut: (scene: Scene, provider: string) =
   scene.caughtUp('peers');
 }
 
-/** Catches up under load over slow lines, while heartbeats get through. */
+/** Runs a catch-up under load over slow links, and checks that heartbeats still get through. */
 async function slowLine(bench: SyncBench, bytesPerMs: number): Promise<void> {
   const scene = await bench.gap({ entries: 300, bytes: 500 });
   const { cluster, joiner } = scene;
@@ -56,7 +56,7 @@ async function slowLine(bench: SyncBench, bytesPerMs: number): Promise<void> {
   same(cluster.status(leader.id).term, term, 'the term');
 }
 
-/** What networks do. */
+/** Cases for network faults. */
 export const networkCases: readonly SyncCase[] = [
   { id: 'questions-lost', title: 'asks again: half of the questions are lost', run: lost(0.5, 'questions') },
   { id: 'answers-lost', title: 'asks again: half of the answers are lost', run: lost(0.5, 'answers') },
@@ -151,7 +151,7 @@ export const networkCases: readonly SyncCase[] = [
       cluster.sim.network.heal();
       await cluster.until('a session is done', () => cluster.totals(joiner).done > 0, 120_000);
       await scene.recover();
-      // To give up when nobody is there is no fault.
+      // A session may fail while no peer is reachable.
       scene.caughtUp('the node');
     },
   },
@@ -182,7 +182,7 @@ export const networkCases: readonly SyncCase[] = [
   {
     id: 'slow-line',
     title: 'a slow line under load deposes nobody',
-    // An answer takes half an election timeout.
+    // A reply takes half an election timeout.
     run: (bench) => slowLine(bench, 128),
   },
   {

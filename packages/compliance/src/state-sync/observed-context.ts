@@ -1,17 +1,17 @@
-/** A provider or session, as far as its life is concerned. */
+/** The lifecycle state of a provider or session. */
 export interface Observed {
   readonly node: string;
   readonly role: 'provider' | 'session';
-  /** It was closed. */
+  /** True once it has been closed. */
   over: boolean;
-  /** Promises that it has started and that have not settled. */
+  /** The number of promises that it has started and that have not settled. */
   underWay: number;
 }
 
 /**
- * Gives a way to hand contexts on so that each use is seen. `instead` are members of its own.
+ * Returns a function that wraps contexts so that every use is observed. `instead` overrides some members.
  *
- * A context is one object for its owner's whole life, so what stands for it is one object, too.
+ * A context keeps its identity for its owner's whole life, so each context always gets the same wrapper.
  */
 export function observedContext<C extends object>(
   seen: Observed,

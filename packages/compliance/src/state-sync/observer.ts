@@ -21,19 +21,19 @@ type Session = SyncSession<AnyStateMachine, Any>;
 type Provider = SyncProvider<AnyStateMachine, Any>;
 type SessionContext = SyncSessionContext<AnyStateMachine, Any>;
 
-/** One session, as it was seen. */
+/** The observations of one session. */
 export class SessionSeen implements Observed {
   readonly node: string;
   readonly at: number;
   readonly role = 'session';
   over = false;
   underWay = 0;
-  /** Bytes of messages that it was given, without what had come before: who asks two peers holds one answer. */
+  /** The bytes received, excluding duplicates: a session that asks two peers for the same data holds only one reply. */
   received = 0;
   readonly #pieces = new Set<string>();
-  /** Bytes of frames that it has appended and that are durable. */
+  /** The bytes of frames that it has appended and that are durable. */
   durable = 0;
-  /** The most bytes that had come and were not durable. */
+  /** The peak bytes that were received but not yet durable. */
   held = 0;
   readonly reports: SyncProgress[] = [];
   readonly outcomes: string[] = [];
@@ -55,27 +55,27 @@ export class SessionSeen implements Observed {
 /** What an observer needs to know of its cluster. */
 export interface Surroundings {
   now(): number;
-  /** Ends with the process that runs on that node now. */
+  /** Returns a function that returns true while the node's current process is alive. */
   isAlive(node: string): () => boolean;
 }
 
 /**
- * Looks at every call between the host and the strategies of a cluster. Strategies are handed on as they are, their
- * contexts too; what a strategy may not do becomes a problem.
+ * Observes every call between the host and the strategies of a cluster. It forwards the calls unchanged, and records contract
+ * violations in `problems`.
  */
 export class Observer {
   readonly sessions: SessionSeen[] = [];
   readonly problems: string[] = [];
   readonly #surroundings: Surroundings;
   readonly #ended: { readonly seen: Observed; readonly isAlive: () => boolean }[] = [];
-  /** Of each message that came. */
+  /** The pieces of each received message. */
   readonly #pieces = new WeakMap<object, readonly Piece[]>();
 
   constructor(surroundings: Surroundings) {
     this.#surroundings = surroundings;
   }
 
-  /** The strategy, observed. */
+  /** Wraps a strategy for observation. */
   of(strategy: StateSync<AnyStateMachine, Any>, node: string): StateSync<AnyStateMachine, Any> {
     const isAlive = this.#surroundings.isAlive(node);
     return {
@@ -101,7 +101,7 @@ export class Observer {
     };
   }
 
-  /** States what is found once the owners that have ended had their time. */
+  /** Reports closed providers and sessions whose work is still running. Read it after they have had time to stop. */
   get leftOvers(): readonly string[] {
     return this.#ended.flatMap(({ seen, isAlive }) =>
       seen.underWay > 0 && isAlive()
@@ -206,7 +206,7 @@ export class Observer {
     this.problems.push(`a session on ${seen.node} says that it is done at ${where}`);
   }
 
-  /** What a session asks of the runtime. */
+  /** Wraps the calls that a session makes to the runtime. */
   #requests(cx: SessionContext, seen: SessionSeen): Readonly<Record<string, unknown>> {
     return {
       append: (entries: readonly Entry[], done: StoreCallback): void => {
@@ -228,7 +228,7 @@ export class Observer {
       report: (progress: SyncProgress): void => {
         const problem = progressProblem(seen.reports.at(-1), progress);
         if (problem !== null) this.problems.push(`a session on ${seen.node} reports ${problem}`);
-        // A copy: the maps of a report may be the strategy's own, and change.
+        // Copy the map, because the strategy may own it and change it later.
         seen.reports.push({ ...progress, sources: new Map(progress.sources) });
         cx.report(progress);
       },

@@ -1,6 +1,6 @@
 import type { Clock, GroupId, GroupLog, LogStore, LogWrite, StoreCallback } from '@smalti/core';
 
-/** A store whose logs are handed on as they are opened, and whose writes take their time. */
+/** Wraps a store so that writes take time, and each opened log is passed to `opened`. */
 export function pacedStore(
   store: LogStore,
   clock: Pick<Clock, 'now' | 'setTimer'>,
@@ -25,13 +25,13 @@ function pacedLog(log: GroupLog, clock: Pick<Clock, 'now' | 'setTimer'>, msPerKi
     const bytes = (change.entries ?? []).reduce((sum, { frame }) => sum + frame.length, 0);
     free = Math.max(free, clock.now()) + Math.ceil((bytes / 1024) * msPerKib);
     const at = free;
-    // In order: what is told later is told no sooner.
+    // Keep the callbacks in submission order.
     log.write(change, (error, value) => void clock.setTimer(at - clock.now(), () => done(error, value)));
   };
   return replacing(log, { write });
 }
 
-/** The same object, but for some members. */
+/** Returns a proxy for `target` with some members replaced. */
 function replacing<T extends object>(target: T, members: Partial<T>): T {
   return new Proxy(target, {
     get: (_, name) => {

@@ -2,7 +2,7 @@ import { check, same } from '../suite/expect.ts';
 import type { SyncBench } from './bench.ts';
 import type { SyncCase } from './case-list.ts';
 
-/** Fetches a gap while nobody does anything wrong. */
+/** Returns a case in which a node catches up without any faults. */
 function fetching(options: Parameters<SyncBench['gap']>[0]): SyncCase['run'] {
   return async (bench) => {
     const scene = await bench.gap(options);
@@ -12,7 +12,7 @@ function fetching(options: Parameters<SyncBench['gap']>[0]): SyncCase['run'] {
   };
 }
 
-/** Gaps of every kind, with peers that behave. */
+/** Cases for gaps of every kind, with well-behaved peers. */
 export const plainCases: readonly SyncCase[] = [
   { id: 'gap', title: 'fetches what a node lacks, in one session', run: fetching({}) },
   { id: 'gap-of-one', title: 'fetches a gap of two small entries', run: fetching({ entries: 2, bytes: 1 }) },
@@ -115,7 +115,7 @@ export const plainCases: readonly SyncCase[] = [
     async run(bench) {
       const scene = await bench.gap({ entries: 50, bytes: 10 });
       const { cluster, joiner } = scene;
-      // Followers hold more than who catches up has been told of: it hears its leader late.
+      // Delay the leader's messages, so that followers hold more than the lagging node knows about.
       const leader = await cluster.untilLeader();
       cluster.sim.network.setDirection(leader.id, joiner, { delay: [100, 100] });
       scene.writer.start(10, 5);
@@ -175,7 +175,7 @@ export const plainCases: readonly SyncCase[] = [
       await scene.writer.write(5, 100);
       const old = await cluster.untilLeader();
       cluster.sim.network.partition([[old.id]]);
-      // Nobody will ever acknowledge these.
+      // These commands will never be committed.
       for (let i = 0; i < 20; i++) {
         old.group.submit({ number: 1_000_000 + i, bytes: 50 }, () => {}, { timeoutMs: 500 });
       }

@@ -1,6 +1,6 @@
 import type { SyncProgress } from '@smalti/core';
 
-/** What is wrong with a report after the one before, or null. */
+/** Returns what is wrong with a progress report, given the previous one, or null if it is valid. */
 export function progressProblem(before: SyncProgress | undefined, now: SyncProgress): string | null {
   const { phase, bytesDone, bytesTotal, partsReused, remainingMs, sources } = now;
   if (typeof phase !== 'string' || phase === '') return 'no phase';

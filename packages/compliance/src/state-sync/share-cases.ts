@@ -2,11 +2,11 @@ import { check } from '../suite/expect.ts';
 import type { Scene, SyncBench } from './bench.ts';
 import type { SyncCase } from './case-list.ts';
 
-/** Something that happens when a share has been fetched. */
+/** A fault that is injected once a share of the gap has been fetched. */
 interface Event {
   readonly id: string;
   readonly title: string;
-  /** Whether whoever catches up is hit itself: its session ends with it. */
+  /** Whether the fault hits the peers or the lagging node itself, whose session then ends. */
   readonly hits: 'peers' | 'the node';
   readonly happen: (scene: Scene, provider: string) => Promise<void> | void;
 }
@@ -105,7 +105,7 @@ const EVENTS: readonly Event[] = [
   },
 ];
 
-/** What was fetched is there after the node has restarted: no more is fetched than was missing. */
+/** Checks that fetched entries survive a restart, so that only the missing ones are fetched afterwards. */
 async function keeps(bench: SyncBench, share: number): Promise<void> {
   const scene = await bench.gap();
   const { cluster, joiner, entries } = scene;
@@ -119,7 +119,7 @@ async function keeps(bench: SyncBench, share: number): Promise<void> {
   check(again <= entries - before + 10, `${again} entries came, and ${entries - before} were missing`);
 }
 
-/** Everything that can happen in the middle, at its beginning, in its middle, and near its end. */
+/** Cases that inject each fault near the start, in the middle and near the end of a session. */
 export const shareCases: readonly SyncCase[] = [0.1, 0.5, 0.9].flatMap((share) => [
   ...EVENTS.map(({ id, title, hits, happen }): SyncCase => {
     const percent = Math.round(share * 100);
@@ -135,7 +135,7 @@ export const shareCases: readonly SyncCase[] = [0.1, 0.5, 0.9].flatMap((share) =
         scene.writer.stop();
         const { joiner, cluster } = scene;
         if (hits === 'peers' && bench.has('tolerant')) {
-          // Nobody waits for who failed.
+          // The session must not wait for the failed peer.
           await cluster.until('a session is done', () => cluster.totals(joiner).done > 0, 20_000);
         }
         await scene.recover();

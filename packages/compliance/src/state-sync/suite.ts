@@ -22,9 +22,9 @@ const ABILITIES: readonly StateSyncAbility[] = [
 ];
 
 /**
- * The suite of ways to catch up. Each case puts the strategy into whole nodes, the real host among them, on virtual
- * time, with a store and a transport in memory. What strategies say to each other is lost, late, repeated, damaged and
- * mixed up on its way, so that nothing need be known of their messages.
+ * Returns the state sync suite. Each case runs the strategy in complete nodes with the real sync host, on virtual time and with
+ * an in-memory store and transport. It drops, delays, duplicates, corrupts and reorders the encoded messages, so it needs no
+ * knowledge of their format.
  *
  * @example
  * ```ts

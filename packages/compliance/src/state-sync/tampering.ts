@@ -2,38 +2,35 @@ import type { Bond, BondCredentials, BondEvents, Lane, Transport, TransportGroup
 import type { Simulation } from '@smalti/simulator';
 import { decodeMessage, encodeMessage } from '@smalti/wire';
 
-/** A message of a strategy, on its way from one node to another. */
+/** A strategy's message in transit between two nodes. */
 export interface Passing {
   readonly from: string;
   readonly to: string;
   readonly version: number;
-  /** As the strategy's codec has encoded it. */
+  /** The message as the strategy's codec encoded it. */
   readonly bytes: Uint8Array;
-  /** Virtual milliseconds. */
+  /** The time at which it was sent, in virtual milliseconds. */
   readonly at: number;
 }
 
-/** What is carried instead of a message; `lateMs` later than it would be. */
+/** A replacement for a message, delivered with an extra delay of `lateMs`. */
 export interface Instead {
   readonly bytes: Uint8Array;
   readonly lateMs?: number;
 }
 
-/** Says what is carried instead of a message. Null if it does not concern this one. */
+/** Returns the replacements for a message, or null if the rule does not apply to it. */
 export type Rule = (passing: Passing) => readonly Instead[] | null;
 
-/**
- * Stands between the nodes and their transports, and treats what strategies say to each other as the rules want it.
- * Everything else passes as it is.
- */
+/** Sits between the nodes and their transports, and applies rules to the messages of strategies. All other messages pass unchanged. */
 export class Tampering {
-  /** The first that a message concerns decides. */
+  /** The first rule that applies to a message is used. */
   readonly rules = new Set<Rule>();
-  /** Everything that strategies wanted to send, in order. */
+  /** Every message that strategies tried to send, in order. */
   readonly said: Passing[] = [];
-  /** Bytes of strategies that were really given to a transport, by direction: `n1 n2`. */
+  /** The bytes of strategy messages actually passed to a transport, keyed by direction, such as `n1 n2`. */
   readonly carried = new Map<string, number>();
-  /** Messages that rules have changed, held back, or added. */
+  /** The number of messages that rules have changed, withheld or added. */
   tampered = 0;
   readonly #sim: Simulation;
 
@@ -41,7 +38,7 @@ export class Tampering {
     this.#sim = sim;
   }
 
-  /** Adds a rule until what it gives is called. */
+  /** Adds a rule, and returns a function that removes it. */
   add(rule: Rule): () => void {
     this.rules.add(rule);
     return () => this.rules.delete(rule);
@@ -104,7 +101,7 @@ export class Tampering {
     const { cluster, body } = decodeMessage(whole);
     if (body.type !== 'sync') return bond.send('bulk', whole);
     const { version, strategy } = body;
-    // A copy, and one without ties: the slice of a Buffer shares its memory.
+    // Make a real copy: `slice` on a Buffer shares its memory.
     const passing = {
       from,
       to: bond.peer.id as string,
@@ -128,14 +125,14 @@ export class Tampering {
         if (lateMs === undefined) carry(bytes);
         else this.#sim.schedule(lateMs, `late ${from}>${passing.to}`, () => void carry(bytes));
       }
-      // Who sends does not learn of it.
+      // The sender sees a successful send.
       return true;
     }
     return carry(passing.bytes);
   }
 }
 
-/** Tells contents apart, for the digest of a run. */
+/** Hashes a message's contents, for the digest of a run. */
 function sum(bytes: Uint8Array): number {
   let hash = 0;
   for (const byte of bytes) hash = (Math.imul(hash, 31) + byte) | 0;

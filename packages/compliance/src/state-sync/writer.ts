@@ -1,12 +1,12 @@
 import type { SmaltiError } from '@smalti/core';
 import type { SyncCluster } from './cluster.ts';
 
-/** Commands that are under way at a time. */
+/** The number of commands in flight at a time. */
 const AT_ONCE = 200;
-/** Between two commands of a group that is busy, in virtual milliseconds, if nothing else is said. */
+/** The default pause between two background commands, in virtual milliseconds. */
 const PAUSE_MS = 20;
 
-/** Writes commands, each once, and knows which were acknowledged. */
+/** Writes unique commands, and tracks which were acknowledged. */
 export class Writer {
   readonly #cluster: SyncCluster;
   readonly #acknowledged = new Set<number>();
@@ -17,12 +17,12 @@ export class Writer {
     this.#cluster = cluster;
   }
 
-  /** How many commands were acknowledged. */
+  /** The number of acknowledged commands. */
   get acknowledged(): number {
     return this.#acknowledged.size;
   }
 
-  /** Writes so many commands of that many bytes, through the leader, and waits until they are applied. */
+  /** Writes `count` commands of `bytes` bytes through the leader, and waits until they are applied. */
   async write(count: number, bytes: number): Promise<void> {
     for (let left = count; left > 0; left -= AT_ONCE) {
       const leader = await this.#cluster.untilLeader();
@@ -35,7 +35,7 @@ export class Writer {
     }
   }
 
-  /** From now on one command after the other is written, by whoever leads, until `stop`. */
+  /** Writes commands one after another through the current leader, until `stop` is called. */
   start(bytes: number, pauseMs = PAUSE_MS): void {
     if (this.#busy) return;
     this.#busy = true;
@@ -46,7 +46,7 @@ export class Writer {
     this.#busy = false;
   }
 
-  /** What is wrong with what the nodes that run have applied, if anything. They have to be equal. */
+  /** Returns any problems with the commands that the running nodes have applied. All nodes must have applied the same ones. */
   problems(): string[] {
     const problems: string[] = [];
     const [first, ...others] = this.#cluster.running;

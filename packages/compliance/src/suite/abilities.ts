@@ -1,7 +1,7 @@
 import { check, same } from './expect.ts';
 import type { SuiteCase } from './suite-case.ts';
 
-/** Those of the abilities that a case is about which were not declared. */
+/** Returns the required abilities that were not declared. */
 export function missingOf<Ability extends string>(
   requires: readonly Ability[],
   declared: readonly Ability[],
@@ -10,8 +10,8 @@ export function missingOf<Ability extends string>(
 }
 
 /**
- * The case that what a factory declares is what a suite knows: a misspelt ability would leave its cases out without a
- * word.
+ * Returns a case that checks that the suite knows every declared ability. A misspelt ability would otherwise skip its cases
+ * silently.
  */
 export function abilityCase(suite: string, declared: readonly string[], known: readonly string[]): SuiteCase {
   return {

@@ -2,12 +2,12 @@ import type { Codec } from '@smalti/core';
 import type { SimRandom } from '@smalti/simulator';
 import { check, same } from './expect.ts';
 
-/** Bytes that are no message, or another one. */
+/** Returns damaged variants of an encoded message, such as truncations and bit flips. */
 export function damaged(bytes: Uint8Array, random: SimRandom): Uint8Array[] {
   const cuts = Array.from({ length: 12 }, (_, i) => (i < 6 ? i : random.below(bytes.length + 1)));
   const flipped = Array.from({ length: 12 }, (_, i) => {
     const copy = Uint8Array.from(bytes);
-    // Where a message begins is what says how to read the rest.
+    // Always damage the first bytes, because they determine how the rest is parsed.
     const at = i < 6 ? i : random.below(copy.length);
     if (at < copy.length) copy[at] = (copy[at] ?? 0) ^ (1 << random.below(8));
     return copy;
@@ -21,12 +21,12 @@ export function damaged(bytes: Uint8Array, random: SimRandom): Uint8Array[] {
   ];
 }
 
-/** States that what was written is read, and written again as the same. */
+/** Asserts that decoding and re-encoding gives the same bytes. */
 export function roundTrips<T>(codec: Codec<T>, bytes: Uint8Array, what: string): void {
   same([...codec.encode(codec.decode(Uint8Array.from(bytes)))], [...bytes], `${what}, read and written`);
 }
 
-/** States that it throws an error, or gives something that is written and read again as the same. */
+/** Asserts that decoding either throws an Error, or returns a value that survives a round trip. */
 export function readsOrThrows<T>(codec: Codec<T>, bytes: Uint8Array): void {
   let value: T;
   try {
@@ -39,7 +39,7 @@ export function readsOrThrows<T>(codec: Codec<T>, bytes: Uint8Array): void {
   same([...codec.encode(codec.decode(written))], [...written], 'what was decoded, written and read again');
 }
 
-/** True if it takes the bytes for something that it would write otherwise. */
+/** Returns true if the codec accepts the bytes but re-encodes them differently. */
 export function misreads<T>(codec: Codec<T>, bytes: Uint8Array): boolean {
   try {
     return String(codec.encode(codec.decode(bytes))) !== String(bytes);
@@ -48,7 +48,7 @@ export function misreads<T>(codec: Codec<T>, bytes: Uint8Array): boolean {
   }
 }
 
-/** States that random bytes are hardly ever taken for something else. */
+/** Asserts that the codec rarely misreads random bytes. */
 export function refusesChance<T>(codec: Codec<T>, random: SimRandom): void {
   let misread = 0;
   for (let i = 0; i < 500; i++) if (misreads(codec, random.bytes(random.below(64)))) misread += 1;

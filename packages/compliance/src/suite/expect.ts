@@ -1,6 +1,6 @@
 import { type ErrorCode, SmaltiError } from '@smalti/core';
 
-/** Thrown by a case: what the contract says, and what the plugin did. */
+/** The error thrown by a failing case. Its message states the contract's requirement and the plugin's actual behaviour. */
 export class ComplianceError extends Error {
   override readonly name = 'ComplianceError';
 }
@@ -16,7 +16,7 @@ export function same(actual: unknown, expected: unknown, what: string): void {
   check(is === shouldBe, `${what} is ${is}, and should be ${shouldBe}`);
 }
 
-/** States that the work fails with that code. @throws ComplianceError if it does not. */
+/** Asserts that `work` fails with `code`. @throws ComplianceError if it does not. */
 export async function refused(work: Promise<unknown>, code: ErrorCode, what: string): Promise<SmaltiError> {
   try {
     await work;

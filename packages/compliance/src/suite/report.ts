@@ -1,49 +1,48 @@
 import type { Clock, PluginDescriptor } from '@smalti/core';
 import type { SuiteCase } from './suite-case.ts';
 
-/** What became of a case. */
+/** The result of one case. */
 export interface CaseReport {
   readonly id: string;
   readonly title: string;
-  /** `skipped`: it is about an ability that was not declared. */
+  /** `skipped` means that the case requires an undeclared ability. */
   readonly outcome: 'passed' | 'failed' | 'skipped';
-  /** Abilities that it is about and that were not declared. */
+  /** The required abilities that were not declared. */
   readonly missing: readonly string[];
-  /** Why it failed: what should hold, and what was the case; with the seed, if it is a random one. Else null. */
+  /** The reason for a failure, with the expected and actual behaviour and any random seed. Null if the case did not fail. */
   readonly error: { readonly name: string; readonly message: string } | null;
-  /** Milliseconds that it took, rounded; null if it was skipped, or if there is no clock. */
+  /** The duration in whole milliseconds. Null if the case was skipped or no clock was given. */
   readonly ms: number | null;
 }
 
 /**
- * What a suite has found, to be kept and compared: plain data, the same as JSON. What is added later is added as
- * further members; if a member changes its meaning, `format` is another number.
+ * The results of a suite as JSON-compatible data, for storing and comparing. Later releases may add fields. If a field changes
+ * its meaning, `format` changes.
  */
 export interface ComplianceReport {
   readonly format: 1;
-  /** The suite's name: what the ids of its cases begin with. */
+  /** The suite's name, which is the prefix of its case ids. */
   readonly suite: string;
-  /** The plugin, as it describes itself, or null if it was not said. */
+  /** The plugin's descriptor, or null if none was given. */
   readonly plugin: PluginDescriptor | null;
   readonly passed: number;
   readonly failed: number;
   readonly skipped: number;
-  /** In the order of the suite. */
+  /** The results, in suite order. */
   readonly cases: readonly CaseReport[];
 }
 
-/** What a report says besides what became of the cases. */
+/** The options of {@link reportOf}. */
 export interface ReportOptions {
   readonly plugin?: PluginDescriptor;
-  /** Measures how long cases take. Default: nothing is measured, so that reports of equal runs are equal. */
+  /** The clock for timing cases. By default nothing is timed, so that identical runs give identical reports. */
   readonly clock?: Pick<Clock, 'now'>;
-  /** Called after each case, to show how far it is. */
+  /** Called after each case, for showing progress. */
   readonly onCase?: (report: CaseReport) => void;
 }
 
 /**
- * Runs a suite without a test runner, one case after the other, and gives its report. A case that fails does not end
- * it.
+ * Runs a suite sequentially without a test runner, and returns its report. It continues after a case fails.
  *
  * @example
  * ```ts
@@ -79,7 +78,7 @@ export async function reportOf(
   };
 }
 
-/** The report as JSON, for files and people. */
+/** Formats a report as indented JSON. */
 export function showReport(report: ComplianceReport): string {
   return `${JSON.stringify(report, null, 2)}\n`;
 }

@@ -1,18 +1,18 @@
 /** One test of a compliance suite: a plain function, which any test runner can run. */
 export interface SuiteCase {
-  /** Stable, e.g. `log-store/reset-keeps-suffix`. */
+  /** A stable identifier, such as `log-store/reset-keeps-suffix`. */
   readonly id: string;
-  /** What has to hold, as a sentence. */
+  /** The requirement that the case checks, as a sentence. */
   readonly title: string;
-  /** Abilities that the case is about. */
+  /** The abilities that the case requires. */
   readonly requires: readonly string[];
-  /** Those of them that the plugin did not declare: the case does not apply to it. */
+  /** The required abilities that the plugin did not declare. If there are any, the case is skipped. */
   readonly missing: readonly string[];
-  /** Rejects if it does not hold. Cases are independent of each other and may run in any order. */
+  /** Runs the case, and rejects if it fails. Cases are independent and may run in any order. */
   readonly run: () => Promise<void>;
 }
 
-/** The part of a test runner that is needed: those of Vitest, Jest, Mocha and node:test all fit. */
+/** The functions needed from a test runner. Those of Vitest, Jest, Mocha and node:test all work. */
 export interface Runner {
   describe(name: string, body: () => void): unknown;
   it: {
@@ -22,7 +22,7 @@ export interface Runner {
 }
 
 /**
- * Hands the cases to a test runner, under one name. Cases that do not apply are shown as skipped.
+ * Registers the cases with a test runner under one name. Cases that need an undeclared ability are shown as skipped.
  *
  * @example
  * ```ts
@@ -42,16 +42,13 @@ export function registerCases({ describe, it }: Runner, name: string, cases: rea
   });
 }
 
-/** A case that did not hold. */
+/** A failed case. */
 export interface CaseFailure {
   readonly id: string;
   readonly error: unknown;
 }
 
-/**
- * Runs the cases that apply, one after the other, and gives those that failed. For scripts, and to see that a plugin
- * with a planted bug is found out.
- */
+/** Runs the applicable cases sequentially, and returns the failures. Use it in scripts, or to check that a planted bug is detected. */
 export async function failuresOf(cases: readonly SuiteCase[]): Promise<readonly CaseFailure[]> {
   const failures: CaseFailure[] = [];
   for (const { id, missing, run } of cases) {

@@ -5,7 +5,7 @@ import { Member, type MemberOptions } from './member.ts';
 
 const DEADLINE_MS = 10_000;
 
-/** What a case works with: nodes, their members, and waits that end. */
+/** Provides the cases with nodes, group members and waits with timeouts. */
 export class TransportBench {
   readonly harness: TransportHarness;
   readonly abilities: readonly TransportAbility[];
@@ -25,7 +25,7 @@ export class TransportBench {
     return transport;
   }
 
-  /** The address of a node that runs. */
+  /** Returns the address of a running node. */
   at(name: string): string {
     return this.#node(name).address;
   }
@@ -35,7 +35,7 @@ export class TransportBench {
     return this.joinAs(name, name, options);
   }
 
-  /** Opens a group on a node, under another name. */
+  /** Opens a group on a node, with a member name that differs from the node's. */
   joinAs(node: string, name: string, options: MemberOptions): Member {
     const changed = (): void => {
       for (const look of [...this.#waiting]) look();
@@ -45,13 +45,13 @@ export class TransportBench {
     return member;
   }
 
-  /** A node with one member. */
+  /** Starts a node with one member. */
   async member(name: string, options: MemberOptions = {}, limits?: Partial<BondLimits>): Promise<Member> {
     await this.start(name, limits);
     return this.join(name, options);
   }
 
-  /** Two members with a bond, `b` having been dialled by `a`. */
+  /** Starts two members, and waits until `a` has dialled `b` and they have a bond. */
   async pair(limits?: Partial<BondLimits>): Promise<[a: Member, b: Member]> {
     const a = await this.member('a', {}, limits);
     const b = await this.member('b', {}, limits);
@@ -60,20 +60,20 @@ export class TransportBench {
     return [a, b];
   }
 
-  /** Ends every connection. @throws ComplianceError if `break` is not declared. */
+  /** Breaks every connection. @throws ComplianceError if `break` is not declared. */
   breakLinks(): void {
     this.#needs('break');
     this.harness.breakLinks();
   }
 
-  /** Ends a node without a word. @throws ComplianceError if `kill` is not declared. */
+  /** Stops a node abruptly. @throws ComplianceError if `kill` is not declared. */
   async kill(name: string): Promise<void> {
     this.#needs('kill');
     this.#transports.delete(name);
     await this.harness.drive(this.harness.kill(name));
   }
 
-  /** Waits until it holds, looking after each event. @throws ComplianceError if that takes too long. */
+  /** Waits until the condition holds, checking it after each event. @throws ComplianceError on timeout. */
   async until(what: string, holds: () => boolean, deadlineMs: number = DEADLINE_MS): Promise<void> {
     const wait = new Promise<void>((resolve, reject) => {
       const end = (settle: () => void): void => {
@@ -94,13 +94,13 @@ export class TransportBench {
     this.sound();
   }
 
-  /** Lets time pass, to see that nothing happens. */
+  /** Lets time pass, to check that nothing happens. */
   async pass(ms: number): Promise<void> {
     await this.harness.drive(new Promise<void>((resolve) => void this.harness.clock.setTimer(ms, resolve)));
     this.sound();
   }
 
-  /** @throws ComplianceError if an event broke a promise. */
+  /** @throws ComplianceError if an event has violated the contract. */
   sound(): void {
     for (const { broken } of this.members) check(broken === null, broken ?? '');
   }

@@ -5,7 +5,7 @@ import { groupNumber, type Member } from './member.ts';
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 
-/** How bonds come to be, and how they end. */
+/** Cases for establishing and closing bonds. */
 export const bondCases: readonly TransportCase[] = [
   {
     id: 'bond',
@@ -177,7 +177,7 @@ export const bondCases: readonly TransportCase[] = [
   },
 ];
 
-/** An acceptor's first bulk messages may have to wait until its peer knows of the bond. */
+/** Sends once that is possible: the accepting side's first bulk messages may have to wait until its peer knows of the bond. */
 async function sendSoon(
   bench: Parameters<TransportCase['run']>[0],
   member: Member,

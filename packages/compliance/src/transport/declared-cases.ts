@@ -1,7 +1,7 @@
 import { ComplianceError } from '../suite/expect.ts';
 import type { TransportCase } from './case-list.ts';
 
-/** What is asked of the harness of a transport. */
+/** Cases for a transport's harness and declarations. */
 export const declaredCases: readonly TransportCase[] = [
   {
     id: 'undeclared',

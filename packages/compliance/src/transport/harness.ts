@@ -1,33 +1,33 @@
 import type { BondLimits, Clock, Hasher, Random, Transport } from '@smalti/core';
 
 /**
- * What a transport can be tested for beyond its contract.
+ * The optional faults that a transport can be tested with.
  *
- * - `kill`: the harness can end a node without a word;
- * - `break`: the harness can end the connections that exist, and new ones can be made.
+ * - `kill`: the harness can stop a node abruptly;
+ * - `break`: the harness can break all existing connections, while allowing new ones.
  */
 export type TransportAbility = 'kill' | 'break';
 
-/** A network of its own, for one case. */
+/** An isolated network for one case. */
 export interface TransportHarness {
   readonly clock: Clock;
   readonly random: Random;
   readonly hasher: Hasher;
-  /** Starts a node, which listens by the time the promise settles. Names are unique among those that run. */
+  /** Starts a node, and resolves once it is listening. Running nodes have unique names. */
   start(name: string, limits?: Partial<BondLimits>): Promise<Transport>;
-  /** The address at which a node of that name will listen, if it is known before it starts; else null. */
+  /** Returns the address on which the node will listen, or null if that is unknown before it starts. */
   addressOf(name: string): string | null;
-  /** Ends a node as `kill -9` does. Its name can be started again. */
+  /** Stops a node like `kill -9`. It can be started again under the same name. */
   kill(name: string): Promise<void>;
-  /** Ends every connection that exists. */
+  /** Breaks every existing connection. */
   breakLinks(): void;
-  /** Lets time go on until the work is settled. Where time is real, this is the work itself. */
+  /** Advances time until `work` settles. With real time, it can simply return `work`. */
   drive<T>(work: Promise<T>): Promise<T>;
-  /** Ends all nodes and the network. */
+  /** Stops all nodes, and releases the network. */
   dispose(): Promise<void>;
 }
 
-/** Makes what the suite tests. */
+/** Creates the harnesses that the suite tests. */
 export interface TransportFactory {
   readonly abilities: readonly TransportAbility[];
   create(): Promise<TransportHarness>;

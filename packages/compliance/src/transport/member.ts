@@ -17,23 +17,23 @@ import {
 } from '@smalti/core';
 import { check } from '../suite/expect.ts';
 
-/** What a member of a group is, where it differs from the ordinary. */
+/** Overrides of a group member's default credentials. */
 export interface MemberOptions {
   readonly network?: string;
-  /** Numbers of groups, the member's own first. Default: 1. */
+  /** The numbers of the groups, with the member's own first. The default is group 1. */
   readonly groups?: readonly number[];
-  /** Numbers of keys, the preferred one first. Default: 1. */
+  /** The numbers of the keys, with the preferred one first. The default is key 1. */
   readonly keys?: readonly number[];
-  /** The number of its cluster; default: blank. */
+  /** The number of the member's cluster. By default it belongs to none. */
   readonly cluster?: number;
-  /** The number of its process; default: 1. */
+  /** The number of the member's process. The default is 1. */
   readonly boot?: number;
-  /** The number of its directory; default: one that belongs to its name. */
+  /** The number of the member's data directory. The default is derived from its name. */
   readonly incarnation?: number;
   readonly protocol?: { readonly min: number; readonly max: number };
 }
 
-/** Something that came over a bond. */
+/** A message received over a bond. */
 export interface Received {
   readonly bond: Bond;
   readonly lane: Lane;
@@ -47,7 +47,7 @@ export function groupNumber(number: number): GroupId {
   return toGroupId(hex(number, 64));
 }
 
-/** One node's part in one group: it notes everything, and sees to it that events keep their promises. */
+/** One node's membership of one group. It records all events, and checks them against the contract. */
 export class Member implements BondEvents {
   readonly name: string;
   readonly group: TransportGroup;
@@ -62,7 +62,7 @@ export class Member implements BondEvents {
   #inside = false;
   #calling = false;
   #closed = false;
-  /** What was wrong with an event. Reported when the case waits. */
+  /** The contract violation found in an event, or null. It is reported when the case next waits. */
   broken: string | null = null;
 
   constructor(transport: Transport, name: string, options: MemberOptions, changed: () => void) {
@@ -90,7 +90,7 @@ export class Member implements BondEvents {
     this.group = transport.attach(credentials, this);
   }
 
-  /** Names of those it has bonds with, sorted. */
+  /** The sorted names of the bonded peers. */
   get peers(): string[] {
     return this.group.bonds.map(({ peer }) => peer.id as string).sort();
   }
@@ -102,7 +102,7 @@ export class Member implements BondEvents {
     return bond;
   }
 
-  /** Calls the transport, and sees to it that no event comes within. */
+  /** Calls the transport, and checks that no event is emitted synchronously. */
   call<T>(work: (group: TransportGroup) => T): T {
     this.#calling = true;
     try {

@@ -33,7 +33,7 @@ function accepted(a: MemberOptions, b: MemberOptions, group: number): TransportC
   };
 }
 
-/** Who gets a bond, and who does not. */
+/** Cases for accepting and refusing bonds. */
 export const refusalCases: readonly TransportCase[] = [
   {
     id: 'wrong-network',
@@ -94,7 +94,7 @@ export const refusalCases: readonly TransportCase[] = [
       first.dial(bench.at('a'));
       await bench.until('a bond', () => a.peers.length === 1);
       await bench.start('b2');
-      // The same name and directory as the first one, which b1 stands for here.
+      // A second node uses the name of the first, b1.
       const second = bench.joinAs('b2', 'b1', { incarnation: 77, boot: 2 });
       second.dial(bench.at('a'));
       await bench.until('it was refused', () => second.refusals.length > 0 && a.refusals.length > 0);
@@ -103,10 +103,10 @@ export const refusalCases: readonly TransportCase[] = [
       check(told?.detail.includes('b1') === true, `the refusal should name both: ${told?.detail}`);
       await bench.pass(300);
       same([a.made.length, a.ended.length], [1, 0], 'bonds made and ended');
-      // It may be told with a proof, too: by bonds that end as soon as they are made.
+      // The refusal may also come after authentication, as bonds that close as soon as they are established.
       const codes = second.ended.map(({ reason }) => reason.code);
       same(codes, Array(second.made.length).fill('ALREADY_BONDED'), 'how the bonds of the second one ended');
-      // And the copy meets the first one itself.
+      // The duplicate also dials the first node directly.
       second.dial(bench.at('b1'));
       await bench.until('they notice each other', () => first.refusals.length > 0);
       same(first.refusals[0]?.code, 'ALREADY_BONDED', 'the code');

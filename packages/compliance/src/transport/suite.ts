@@ -10,7 +10,7 @@ import { refusalCases } from './refusal-cases.ts';
 const ABILITIES: readonly TransportAbility[] = ['kill', 'break'];
 
 /**
- * The cases that a transport has to pass, each on a network of its own.
+ * Returns the transport suite. Each case runs on its own network.
  *
  * @example
  * ```ts

@@ -4,7 +4,7 @@ import type { Hasher } from '@smalti/core';
 
 const CRC_TABLE = crcTable();
 
-/** The hashes in plain JavaScript, with the results of every other right `Hasher`. Stateless. */
+/** A stateless `Hasher` in plain JavaScript. It gives the same results as any other correct implementation. */
 export const simHasher: Hasher = Object.freeze({
   crc32(bytes: Uint8Array, seed = 0): number {
     let crc = ~seed;

@@ -1,8 +1,8 @@
 import { invariant, type Random } from '@smalti/core';
 
 /**
- * Seeded chance: equal seeds give equal sequences, on every machine. The generator is sfc32, which passes the usual
- * statistical batteries and keeps 128 bits of state; it can be guessed, so it is for tests alone.
+ * A seeded random generator: the same seed gives the same sequence on every machine. It uses sfc32, which has 128 bits of state
+ * and passes the usual statistical tests. It is predictable, so use it only in tests.
  */
 export class SimRandom implements Random {
   #a: number;
@@ -10,7 +10,7 @@ export class SimRandom implements Random {
   #c: number;
   #counter = 1;
 
-  /** Equal seeds give equal sequences; a seed is any number or text. */
+  /** The seed can be any number or string. */
   constructor(seed: number | string) {
     const words = seedWords(String(seed));
     this.#a = words[0];
@@ -19,7 +19,7 @@ export class SimRandom implements Random {
     for (let i = 0; i < 12; i++) this.uint32();
   }
 
-  /** An unsigned 32-bit number. */
+  /** Returns an unsigned 32-bit integer. */
   uint32(): number {
     const sum = (this.#a + this.#b + this.#counter) | 0;
     this.#counter = (this.#counter + 1) | 0;
@@ -42,28 +42,28 @@ export class SimRandom implements Random {
     return bytes;
   }
 
-  /** A number in [from, to). */
+  /** Returns a number in [from, to). */
   between(from: number, to: number): number {
     return from + this.next() * (to - from);
   }
 
-  /** A whole number from 0 to `bound - 1`. */
+  /** Returns an integer from 0 to `bound - 1`. */
   below(bound: number): number {
     return Math.floor(this.next() * bound);
   }
 
-  /** True with that probability. */
+  /** Returns true with the given probability. */
   chance(probability: number): boolean {
     return this.next() < probability;
   }
 
-  /** One of the choices. */
+  /** Returns a random element of `choices`. */
   pick<T>(choices: readonly T[]): T {
     invariant(choices.length > 0, 'a choice among nothing');
     return choices[this.below(choices.length)] as T;
   }
 
-  /** The items in another order, as a new list. */
+  /** Returns a shuffled copy of `items`. */
   shuffle<T>(items: readonly T[]): T[] {
     const list = [...items];
     for (let i = list.length - 1; i > 0; i--) {
@@ -75,13 +75,13 @@ export class SimRandom implements Random {
     return list;
   }
 
-  /** A generator of its own, so that what one part draws does not change what another gets. */
+  /** Derives an independent generator, so that one component's use of randomness does not affect another's. */
   fork(name: string): SimRandom {
     return new SimRandom(`${this.uint32()}/${this.uint32()}/${name}`);
   }
 }
 
-/** Spreads a text over three words: FNV-1a, then the finisher of MurmurHash3 at three offsets. */
+/** Hashes a string into three words: FNV-1a, followed by the MurmurHash3 finalizer at three offsets. */
 function seedWords(text: string): [number, number, number] {
   let hash = 0x811c9dc5;
   let other = text.length;

@@ -1,36 +1,39 @@
 import { invariant } from '@smalti/core';
 import type { SimRandom } from '../chance/sim-random.ts';
 
-/** One thing that a loss of power decides. */
+/** One piece of unsynced state whose fate a power loss decides. */
 export interface CrashItem {
   /**
-   * `pending`: an operation that was under way (0 never began, 1 reached the cache). `length`: which of a file's
-   * lengths. `sector`: which of a sector's contents. `name`: a change of a name (0 lost, 1 kept). `tear`: where a
-   * sector is torn (0: it is not).
+   * The kind of decision:
+   * - `pending`: whether an operation in flight reached the cache (0 no, 1 yes);
+   * - `length`: which of a file's lengths survives;
+   * - `sector`: which of a sector's contents survives;
+   * - `name`: whether a directory change survives (0 no, 1 yes);
+   * - `tear`: the offset at which a sector is torn (0 for no tear).
    */
   readonly kind: 'pending' | 'length' | 'sector' | 'name' | 'tear';
   readonly path: string;
-  /** Where in the file, for `sector` and `tear`. */
+  /** The file offset, for `sector` and `tear`. */
   readonly offset?: number;
 }
 
 /**
- * Says what of the unsynced state survives a loss of power. For each item there are `options` outcomes, 0 the oldest
- * (what the last sync left) and `options - 1` the newest.
+ * Decides which unsynced state survives a power loss. Each item has `options` outcomes, from 0 (the state at the last sync) to
+ * `options - 1` (the newest).
  */
 export type CrashChoice = (
-  | { /** Each item by chance, independently. */ readonly random: SimRandom }
-  | { /** Everything unsynced survives, or nothing of it. */ readonly keep: 'everything' | 'nothing' }
+  | { /** Decides each item randomly. */ readonly random: SimRandom }
+  | { /** Keeps all unsynced state, or none of it. */ readonly keep: 'everything' | 'nothing' }
   | { readonly choose: (item: CrashItem, options: number) => number }
 ) & {
-  /** Also tear sectors: the beginning of one content with the end of the one before. Default false: sectors are atomic. */
+  /** Also tears sectors, so that one starts with new contents and ends with the previous ones. By default sectors are atomic. */
   readonly tornSectors?: boolean;
 };
 
-/** Decides one item: a number from 0 to `options - 1`. */
+/** Decides one item by returning a number from 0 to `options - 1`. */
 export type Chooser = (item: CrashItem, options: number) => number;
 
-/** The function behind a choice. */
+/** Converts a `CrashChoice` to a function. */
 export function chooser(choice: CrashChoice): Chooser {
   const decide: Chooser =
     'random' in choice

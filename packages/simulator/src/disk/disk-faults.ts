@@ -1,20 +1,20 @@
 import { DiskError, type DiskErrorCode } from '@smalti/core';
 import type { DiskOperation, DiskOperationKind } from './disk-operation.ts';
 
-/** A failure to come. */
+/** A failure to inject into future disk operations. */
 export interface PlannedFault {
   readonly kind: DiskOperationKind;
-  /** Default `io`. */
+  /** The error code. The default is `io`. */
   readonly code?: DiskErrorCode;
-  /** Only for operations on this path. Default: any. */
+  /** Restricts the fault to operations on this path. By default any path matches. */
   readonly path?: string;
-  /** How many such operations succeed before. Default 0. */
+  /** The number of matching operations that succeed first. The default is 0. */
   readonly after?: number;
-  /** How many fail. Default 1; `Infinity` for all from then on. */
+  /** The number of operations that fail, or `Infinity` for all. The default is 1. */
   readonly times?: number;
 }
 
-/** Failures that a test has planned for a disk, taken as operations come by. */
+/** The faults that a test has planned for a disk. Matching operations consume them. */
 export class DiskFaults {
   #planned: { fault: PlannedFault; skip: number; left: number }[] = [];
 
@@ -22,7 +22,7 @@ export class DiskFaults {
     this.#planned.push({ fault, skip: fault.after ?? 0, left: fault.times ?? 1 });
   }
 
-  /** How many failures are still to come, as far as that is known; each is counted once. */
+  /** The number of planned faults that are not exhausted. Each counts once, whatever its `times`. */
   get left(): number {
     return this.#planned.filter(({ left }) => left > 0).length;
   }
@@ -31,7 +31,7 @@ export class DiskFaults {
     this.#planned = [];
   }
 
-  /** The error that the operation fails with, or null. */
+  /** Returns the error with which the operation should fail, or null. */
   take(operation: DiskOperation): DiskError | null {
     for (const planned of this.#planned) {
       const { fault } = planned;

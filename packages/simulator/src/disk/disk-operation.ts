@@ -1,4 +1,4 @@
-/** What a disk can be asked. `writeAndSync` is a `write` and then a `sync`. */
+/** The kinds of disk operation. `writeAndSync` is a `write` followed by a `sync`. */
 export type DiskOperationKind =
   | 'open'
   | 'create'
@@ -19,15 +19,15 @@ export type DiskOperationKind =
 
 /** One operation on a simulated disk. */
 export interface DiskOperation {
-  /** Counts the operations of a disk, from 1. */
+  /** The operation's number on its disk, starting at 1. */
   readonly sequence: number;
   readonly kind: DiskOperationKind;
   readonly path: string;
-  /** For reads and writes. */
+  /** The file offset, for reads and writes. */
   readonly offset: number;
-  /** For reads, writes, allocate and truncate: bytes. */
+  /** The length in bytes, for `read`, `write`, `allocate` and `truncate`. */
   readonly length: number;
 }
 
-/** The two moments of an operation: nothing of it has happened yet, or all of it has and nobody was told. */
+/** The two stages of an operation: before it has any effect, and after its effect but before its callback. */
 export type DiskStage = 'submitted' | 'applied';

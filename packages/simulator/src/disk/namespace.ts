@@ -2,7 +2,7 @@ import { DiskError, invariant } from '@smalti/core';
 import type { Chooser } from './crash-choice.ts';
 import { SectorFile } from './sector-file.ts';
 
-/** A folder: its names as processes see them, and as they are on the disk. */
+/** A directory, with its entries as processes see them and as they are on disk. */
 export class Folder {
   names = new Map<string, Folder | SectorFile>();
   durable = new Map<string, Folder | SectorFile>();
@@ -10,26 +10,26 @@ export class Folder {
 
 type Thing = Folder | SectorFile;
 
-/** A change of names that is not durable in all its folders yet. */
+/** A create, rename or unlink that is not yet durable in all the directories it affects. */
 interface NameChange {
   readonly id: number;
   readonly path: string;
-  /** Folders that were not synced since. */
+  /** The affected directories that have not been synced since the change. */
   readonly unsynced: Set<Folder>;
-  /** What appears, for a create and a rename. */
+  /** The entry that a create or rename adds. */
   readonly appears?: { readonly folder: Folder; readonly name: string };
-  /** What disappears, for an unlink and a rename. */
+  /** The entry that an unlink or rename removes. */
   readonly disappears?: { readonly folder: Folder; readonly name: string };
   readonly thing: Thing;
 }
 
-/** Folders and names of a disk. Synchronous and without faults; a change is durable when its folders were synced. */
+/** The directory tree of a disk. It is synchronous and injects no faults. A change is durable once its directories are synced. */
 export class Namespace {
   root = new Folder();
   #changes: NameChange[] = [];
   #lastChange = 0;
 
-  /** The change that was made last: what a directory sync that is submitted now covers. */
+  /** The id of the latest change. A directory sync submitted now covers all changes up to it. */
   get lastChange(): number {
     return this.#lastChange;
   }
@@ -55,7 +55,7 @@ export class Namespace {
     return folder;
   }
 
-  /** @throws DiskError `exists`, or that of the folder. */
+  /** @throws DiskError `exists`, or the error from looking up the parent directory. */
   create<T extends Thing>(path: string, thing: T): T {
     const { folder, name } = this.#place(path);
     if (folder.names.has(name)) throw new DiskError('exists', path, `${path} exists`);
@@ -89,7 +89,7 @@ export class Namespace {
     this.#add({ path, unsynced: new Set([disappears.folder]), disappears, thing });
   }
 
-  /** A directory sync that succeeded. */
+  /** Applies a successful directory sync, which covers the changes up to `upTo`. */
   commit(folder: Folder, upTo: number): void {
     this.#changes = this.#changes.filter((change) => {
       if (change.id <= upTo) change.unsynced.delete(folder);
@@ -99,7 +99,7 @@ export class Namespace {
     });
   }
 
-  /** A loss of power: each unsynced change of a name is kept or lost, and each file loses what it must. */
+  /** Applies a power loss: `choose` keeps or drops each unsynced directory change, and each file's unsynced data. */
   crash(choose: Chooser): void {
     for (const change of this.#changes) {
       if (choose({ kind: 'name', path: change.path }, 2) === 1) settle(change);
@@ -159,7 +159,7 @@ export class Namespace {
   }
 }
 
-/** Makes a change on the disk: as much of it as still makes sense, since changes before it may have been lost. */
+/** Makes a change durable as far as it still applies, since earlier changes may have been lost. */
 function settle({ appears, disappears, thing }: NameChange): void {
   if (disappears !== undefined && disappears.folder.durable.get(disappears.name) === thing) {
     disappears.folder.durable.delete(disappears.name);

@@ -11,7 +11,7 @@ import { SectorFile } from './sector-file.ts';
 import type { DiskUser, SimDisk } from './sim-disk.ts';
 import { SimFile } from './sim-file.ts';
 
-/** The port of one process to a {@link SimDisk}. */
+/** One process's view of a {@link SimDisk}. */
 export class ProcessDisk implements Disk {
   readonly #disk: SimDisk;
   readonly #user: DiskUser;
@@ -77,7 +77,7 @@ export class ProcessDisk implements Disk {
     const effect = (): DiskLock => {
       const { locks, names } = this.#disk;
       if (locks.has(path)) throw new DiskError('locked', path, `${path} is locked by another process`);
-      // As with a file that is locked: its name is there from then on.
+      // As with a real file lock, locking creates the file.
       if (!names.folder(folderOf(path)).names.has(nameOf(path))) names.create(path, new SectorFile());
       locks.set(path, this.#user);
       return { release: (released) => this.#release(path, released) };

@@ -1,28 +1,28 @@
 import type { Chooser } from './crash-choice.ts';
 
-/** The unit that a disk writes as a whole, in bytes. */
+/** The unit that a disk writes atomically, in bytes. */
 export const SECTOR_BYTES = 512;
-/** The unit in which space is given to files, in bytes. */
+/** The unit in which space is allocated to files, in bytes. */
 export const BLOCK_BYTES = 4096;
 
-/** Bytes of the blocks that a range touches. */
+/** Returns the total size of the blocks that a range touches. */
 export function blockBytes(offset: number, length: number): number {
   if (length === 0) return 0;
   const first = Math.floor(offset / BLOCK_BYTES);
   return (Math.ceil((offset + length) / BLOCK_BYTES) - first) * BLOCK_BYTES;
 }
 
-/** A content that a sector has had since the last sync that covered it. */
+/** One unsynced version of a sector's contents. */
 interface Version {
   readonly id: number;
   readonly bytes: Uint8Array;
-  /** It was zeroed by a truncate: on the disk it goes with that change of length, not by itself. */
+  /** True if a truncate zeroed the sector. This version survives a crash only together with that change of length. */
   readonly cut: boolean;
-  /** A sync of it failed: later syncs succeed without it, as on Linux. */
+  /** True if a sync of this version failed. As on Linux, later syncs succeed without writing it. */
   orphan: boolean;
 }
 
-/** A length that the file has had since the last sync that covered it. */
+/** One unsynced change of the file's length. */
 interface LengthChange {
   readonly id: number;
   readonly length: number;
@@ -32,8 +32,8 @@ interface LengthChange {
 const ZEROS = new Uint8Array(SECTOR_BYTES);
 
 /**
- * The content of one file: what is durable, and every unsynced change since, sector by sector. Synchronous and
- * without faults; contents are never changed in place, so that clones share them.
+ * The contents of one file: its durable state and every unsynced change, by sector. It is synchronous and injects no faults.
+ * Sector contents are immutable, so that clones can share them.
  */
 export class SectorFile {
   #durable = new Map<number, Uint8Array>();
@@ -47,17 +47,17 @@ export class SectorFile {
     return this.#lengths.at(-1)?.length ?? this.#durableLength;
   }
 
-  /** Bytes of the blocks that the file occupies. */
+  /** The total size of the file's allocated blocks. */
   get occupied(): number {
     return this.#blocks.size * BLOCK_BYTES;
   }
 
-  /** The change that was made last: what a sync that is submitted now covers. */
+  /** The id of the latest change. A sync submitted now covers all changes up to it. */
   get lastChange(): number {
     return this.#lastChange;
   }
 
-  /** Bytes of blocks that a write there would have to get. */
+  /** Returns the size of the new blocks that a write to this range would need. */
   lacking(offset: number, length: number): number {
     let missing = 0;
     for (let block = Math.floor(offset / BLOCK_BYTES); block * BLOCK_BYTES < offset + length; block++) {
@@ -66,7 +66,7 @@ export class SectorFile {
     return missing;
   }
 
-  /** Writes bytes; `keeps` says for each sector whether it is written, for writes that fail halfway. */
+  /** Writes bytes. To model a partly failed write, `keeps` decides for each sector whether it is written. */
   write(offset: number, bytes: Uint8Array, keeps: () => boolean = () => true): void {
     const id = ++this.#lastChange;
     const end = offset + bytes.length;
@@ -87,7 +87,7 @@ export class SectorFile {
     const bytes = new Uint8Array(Math.max(0, end - offset));
     for (let sector = Math.floor(offset / SECTOR_BYTES); sector * SECTOR_BYTES < end; sector++) {
       const content = this.#written(sector);
-      // Most of a file that was allocated ahead was never written, and is zero as it is.
+      // Most of a preallocated file has never been written, and the result is already zero-filled.
       if (content === undefined) continue;
       const start = sector * SECTOR_BYTES;
       const from = Math.max(start, offset);
@@ -98,7 +98,7 @@ export class SectorFile {
     return bytes;
   }
 
-  /** Occupies every block below `length`, and grows the file to it; a longer file stays as long as it is. */
+  /** Allocates every block below `length`, and grows the file to that length if it is shorter. */
   allocate(length: number): void {
     const id = ++this.#lastChange;
     this.#occupy(0, length);
@@ -120,7 +120,7 @@ export class SectorFile {
     this.#lengths.push({ id, length, orphan: false });
   }
 
-  /** A sync that succeeded: the changes up to that one are durable. */
+  /** Applies a successful sync: the changes up to `upTo` become durable. */
   commit(upTo: number): void {
     const covered = (change: { id: number; orphan: boolean }): boolean => change.id <= upTo && !change.orphan;
     for (const [sector, versions] of this.#unsynced) {
@@ -137,14 +137,14 @@ export class SectorFile {
     }
   }
 
-  /** A sync that failed: the changes up to that one are in the cache, and no later sync covers them. */
+  /** Applies a failed sync: the changes up to `upTo` stay in the cache, and no later sync writes them. */
   forsake(upTo: number): void {
     for (const change of [...this.#lengths, ...[...this.#unsynced.values()].flat()]) {
       if (change.id <= upTo) change.orphan = true;
     }
   }
 
-  /** A loss of power: for the length and for each sector one of the contents since the last sync remains. */
+  /** Applies a power loss: the length and each sector take one of the values they have had since the last sync. */
   crash(path: string, choose: Chooser): void {
     const { length, id: cutsKept } = this.#chooseLength(path, choose);
     for (const [sector, versions] of this.#unsynced) {
@@ -210,7 +210,7 @@ export class SectorFile {
     return copy;
   }
 
-  /** A file system keeps changes of lengths in order, so what remains is the state after one of them. */
+  /** File systems apply length changes in order, so a prefix of them survives. */
   #chooseLength(path: string, choose: Chooser): { length: number; id: number } {
     const before = { length: this.#durableLength, id: 0 };
     if (this.#lengths.length === 0) return { ...before, id: Number.POSITIVE_INFINITY };
@@ -222,7 +222,7 @@ export class SectorFile {
     return this.#written(sector) ?? ZEROS;
   }
 
-  /** Its content, or undefined if it was never written. */
+  /** Returns a sector's current contents, or undefined if it was never written. */
   #written(sector: number): Uint8Array | undefined {
     return this.#unsynced.get(sector)?.at(-1)?.bytes ?? this.#durable.get(sector);
   }

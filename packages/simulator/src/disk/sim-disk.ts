@@ -16,48 +16,48 @@ import { Namespace } from './namespace.ts';
 import { ProcessDisk } from './process-disk.ts';
 import { BLOCK_BYTES, type SectorFile } from './sector-file.ts';
 
-/** What a disk needs of the world: a `Simulation`. */
+/** The part of a `Simulation` that a disk needs. */
 export interface DiskHost {
   schedule(delayMs: number, label: string, run: () => void): Scheduled;
 }
 
-/** Who uses a disk: a `SimProcess`. Completions happen in it; once it is dead it has no effect any more. */
+/** A process that uses a disk, normally a `SimProcess`. Callbacks run in it, and once it is dead it has no further effect. */
 export interface DiskUser {
   readonly alive: boolean;
   post(delayMs: number, label: string, run: () => void): Scheduled;
-  /** As `post`, within the event under way. */
+  /** Like `post`, but runs within the current event. */
   run(label: string, work: () => void): void;
 }
 
-/** What a disk is made with. All but `name` and `random` can be changed later. */
+/** The options of a {@link SimDisk}. All except `name` and `random` can be changed later. */
 export interface SimDiskOptions {
-  /** For messages and traces. Default `disk:`. */
+  /** The name shown in messages and traces. The default is `disk:`. */
   readonly name?: string;
-  /** Chance for latencies, and for what of a failed write remains. */
+  /** The source of randomness for latencies, and for which sectors of a failed write reach the disk. */
   readonly random?: SimRandom;
-  /** Milliseconds that an operation takes. Default: 0.1 to 1 for a sync, 0.01 to 0.1 for all else, by chance. */
+  /** Returns an operation's duration in milliseconds. The default is random: 0.1 to 1 for a sync, and 0.01 to 0.1 otherwise. */
   readonly latency?: (operation: DiskOperation) => number;
-  /** Bytes of blocks. Default: no bound. */
+  /** The total size of all blocks, in bytes. The default is unlimited. */
   readonly capacity?: number;
   /**
-   * Nothing is written in place, as on btrfs: to write over what is there needs room, until the old blocks are free again, and
-   * so does each new name. Default false.
+   * Models a copy-on-write file system such as btrfs: overwrites temporarily need free space, and so does each new directory
+   * entry. The default is false.
    */
   readonly copyOnWrite?: boolean;
-  /** Syncs succeed at once and make nothing durable: a planted lie, for tests of tests. Default false. */
+  /** Makes file syncs succeed without making anything durable, to check that a test detects data loss. The default is false. */
   readonly ignoreSync?: boolean;
-  /** The same for syncs of folders. Default false. */
+  /** Does the same for directory syncs. The default is false. */
   readonly ignoreDirectorySync?: boolean;
 }
 
 interface Pending {
   readonly user: DiskUser;
   readonly operation: DiskOperation;
-  /** What it does to the cache if it happens; null if it does nothing there. */
+  /** The operation's effect on the cache, or null if it has none. */
   readonly effect: (() => void) | null;
 }
 
-/** What is submitted: an effect on the cache that gives a value, and what follows before the caller is told. */
+/** A disk operation to submit. `effect` applies it to the cache and returns its result. */
 export interface Submission<T> {
   readonly kind: DiskOperationKind;
   readonly path: string;
@@ -66,18 +66,18 @@ export interface Submission<T> {
   /** True if the operation changes the cache when it is applied. */
   readonly changes?: boolean;
   readonly effect: () => T;
-  /** Called instead of `effect` when a planned fault strikes. */
+  /** Called instead of `effect` if a planned fault applies. */
   readonly failed?: () => void;
 }
 
 /**
- * A disk with an exact model of what a crash leaves. Writes go to a cache at the moment they complete; a sync makes
- * durable what had completed when it was submitted, and nothing else; names are durable after a sync of their
- * folder. A loss of power keeps or drops, as its {@link CrashChoice} says, each unsynced 512-byte sector, each
- * unsynced length and name, and each operation under way.
+ * A simulated disk with an exact crash model. A write reaches the cache when it completes. A sync makes durable only the writes
+ * that had completed when it was submitted. A directory entry is durable once its directory is synced. A power loss keeps or
+ * drops each unsynced 512-byte sector, file length and directory change, and each operation in flight, as its {@link CrashChoice}
+ * decides.
  *
- * As a `Disk` it serves a process of its own that dies with `crash`. A node's code uses `node.ports.disk` instead,
- * which belongs to the node's process.
+ * Used directly as a `Disk`, it acts for a built-in process that dies on `crash`. A node's code should use `node.ports.disk`
+ * instead, which belongs to the node's process.
  */
 export class SimDisk implements Disk {
   readonly location: string;
@@ -117,17 +117,17 @@ export class SimDisk implements Disk {
     this.#own = new ProcessDisk(this, this.#user);
   }
 
-  /** How many operations were submitted so far. */
+  /** The number of operations submitted so far. */
   get operations(): number {
     return this.#operations;
   }
 
-  /** How many operations are under way. */
+  /** The number of operations in flight. */
   get underWay(): number {
     return this.#pending.size;
   }
 
-  /** Bytes of blocks in use, those of unlinked files that are still open included. */
+  /** The total size of the allocated blocks, including those of unlinked files that are still open. */
   get used(): number {
     let used = 0;
     for (const file of new Set([...this.#names.files().values(), ...this.#open.keys()]))
@@ -135,49 +135,49 @@ export class SimDisk implements Disk {
     return used;
   }
 
-  /** The port for one process: with it die its handles and locks. */
+  /** Returns the disk port for one process. Its handles and locks are released when the process dies. */
   forProcess(process: DiskUser): Disk {
     return new ProcessDisk(this, process);
   }
 
   /**
-   * Calls back at every boundary of an effect: before an operation, and after it before its caller is told. The
-   * listener may crash the node (or, where no node is, this disk); the operation that was just `submitted` then
-   * counts as under way.
+   * Calls `listener` before each operation, and again between its effect and its callback. Returns a function that unsubscribes.
+   * The listener may crash the node, or this disk if it has no node. An operation at the `submitted` stage then counts as in
+   * flight.
    */
   onOperation(listener: (operation: DiskOperation, stage: DiskStage) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Lets a coming operation fail. A failed sync leaves what it covered in doubt for good. */
+  /** Makes a future operation fail. The data covered by a failed sync is not made durable by any later sync. */
   fail(fault: PlannedFault): void {
     this.#faults.plan(fault);
   }
 
-  /** Failures that were planned and have not all happened. */
+  /** The number of planned faults that are not exhausted. */
   get plannedFaults(): number {
     return this.#faults.left;
   }
 
-  /** Forgets the failures that were planned. */
+  /** Cancels all planned faults. */
   clearFaults(): void {
     this.#faults.clear();
   }
 
-  /** From now on no sync completes, until `releaseSyncs`. */
+  /** Blocks all file syncs until `releaseSyncs` is called. */
   hangSyncs(): void {
     this.#hanging ??= [];
   }
 
-  /** Completes the syncs that hang, in order, and lets later ones through. */
+  /** Completes the blocked syncs in order, and stops blocking new ones. */
   releaseSyncs(): void {
     const hanging = this.#hanging ?? [];
     this.#hanging = null;
     for (const complete of hanging) this.#host.schedule(0, `${this.location} released sync`, complete);
   }
 
-  /** A loss of power. Every handle and lock is gone; operations under way never complete. */
+  /** Simulates a power loss. All handles and locks are released, and operations in flight never call back. */
   crash(choice: CrashChoice): void {
     const choose = chooser(choice);
     for (const { operation, effect } of this.#takePending(() => true)) {
@@ -192,8 +192,8 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * The end of a process without a loss of power: its handles and locks are gone, the cache stays. What it had under
-   * way happens or not, by chance.
+   * Simulates the death of a process without a power loss. Its handles and locks are released, and the cache survives. Each of
+   * its operations in flight randomly takes effect or not.
    */
   kill(process: DiskUser): void {
     for (const { effect } of this.#takePending(({ user }) => user === process)) {
@@ -204,7 +204,7 @@ export class SimDisk implements Disk {
       if (users.delete(process) && users.size === 0) this.#open.delete(file);
   }
 
-  /** An empty disk in the place of this one. No process may have it in use. */
+  /** Erases the disk. No process may be using it. */
   format(): void {
     invariant(this.#pending.size === 0 && this.#locks.size === 0, `${this.location} is in use`);
     this.#names = new Namespace();
@@ -212,16 +212,13 @@ export class SimDisk implements Disk {
     this.#misdirected = 0;
   }
 
-  /** A copy, made by `clone`, in the place of what is here. No process may have this disk in use. */
+  /** Restores the contents of a copy made by `clone`. No process may be using this disk. */
   putBack(copy: SimDisk): void {
     this.format();
     this.#names = copy.#names.clone();
   }
 
-  /**
-   * The next write goes so many bytes further (or, negative, back), within its file, and is said to have gone where it
-   * was to go.
-   */
+  /** Misdirects the next write by `byBytes` within its file (backwards if negative). The write still reports success. */
   misdirect(byBytes: number): void {
     this.#misdirected = byBytes;
   }
@@ -231,27 +228,27 @@ export class SimDisk implements Disk {
     this.#names.file(path).corrupt(offset, xor);
   }
 
-  /** A file is gone for good, whatever is synced later. @throws DiskError `missing`, or `denied` if it is a folder. */
+  /** Removes a file durably. @throws DiskError `missing`, or `denied` if it is a directory. */
   remove(path: string): void {
     this.#names.unlink(path);
     const folder = this.#names.folder(path.split('/').slice(0, -1).join('/'));
     this.#names.commit(folder, this.#names.lastChange);
   }
 
-  /** What a process would read now. @throws DiskError `missing`. */
+  /** Returns a file's contents as a process would read them now. @throws DiskError `missing`. */
   contents(path: string): Uint8Array {
     const file = this.#names.file(path);
     return file.read(0, file.length);
   }
 
-  /** Paths of all files, sorted. */
+  /** Returns the sorted paths of all files. */
   paths(): readonly string[] {
     return [...this.#names.files().keys()];
   }
 
   /**
-   * The same state, unsynced changes included, on a disk of its own, which no process uses. What is under way here
-   * is, there, as if it had not been submitted.
+   * Returns an independent copy of this disk, including unsynced changes, that no process is using. Operations in flight are not
+   * copied.
    */
   clone(host: DiskHost = this.#host, options: SimDiskOptions = {}): SimDisk {
     const copy = new SimDisk(host, {
@@ -293,7 +290,7 @@ export class SimDisk implements Disk {
     this.#own.lock(path, done);
   }
 
-  // What follows is for `ProcessDisk` and `SimFile`.
+  // The remaining members are for `ProcessDisk` and `SimFile`.
 
   /** @internal */
   get names(): Namespace {
@@ -318,19 +315,19 @@ export class SimDisk implements Disk {
     if (users?.delete(user) && users.size === 0) this.#open.delete(file);
   }
 
-  /** @internal Where a write goes that was to go to `offset`. */
+  /** @internal Returns the actual offset of a write to `offset`, after any misdirection. */
   placeOf(offset: number): number {
     const place = Math.max(0, offset + this.#misdirected);
     this.#misdirected = 0;
     return place;
   }
 
-  /** @internal True by chance, for each sector of a write that fails halfway. */
+  /** @internal Decides randomly whether a sector of a partly failed write is kept. */
   readonly keepsSector = (): boolean => this.#random.chance(0.5);
 
-  /** @internal @throws DiskError `full` if the file cannot get that many more bytes of blocks. */
+  /** @internal @throws DiskError `full` if there is no space for `bytes` more bytes of blocks. */
   reserve(path: string, bytes: number): void {
-    // To add up what is used takes a look at every file.
+    // Check `used` last, because computing it visits every file.
     if (bytes === 0 || this.capacity === Number.POSITIVE_INFINITY || bytes + this.used <= this.capacity)
       return;
     throw new DiskError(
@@ -340,12 +337,12 @@ export class SimDisk implements Disk {
     );
   }
 
-  /** @internal @throws DiskError `full` if a name needs room, and there is none. */
+  /** @internal @throws DiskError `full` if a new directory entry needs space and there is none. */
   reserveName(path: string): void {
     if (this.copyOnWrite) this.reserve(path, BLOCK_BYTES);
   }
 
-  /** @internal Submits an operation. `done` is called in the user's process, unless that dies before. */
+  /** @internal Submits an operation. `done` runs in the user's process, unless that process dies first. */
   submit<T>(user: DiskUser, submission: Submission<T>, done: DiskCallback<T>): void {
     if (!user.alive) return;
     const { kind, path, offset = 0, length = 0 } = submission;
@@ -411,7 +408,7 @@ export class SimDisk implements Disk {
   }
 }
 
-/** An operation that was under way may fail as well as it may be lost. */
+/** Applies an interrupted operation, ignoring disk errors: it may fail as well as be lost. */
 function attempt(effect: () => void): void {
   try {
     effect();

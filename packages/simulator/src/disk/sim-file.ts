@@ -2,7 +2,7 @@ import { type DiskCallback, DiskError, type DiskFile, invariant } from '@smalti/
 import { blockBytes, type SectorFile } from './sector-file.ts';
 import type { DiskUser, SimDisk, Submission } from './sim-disk.ts';
 
-/** A handle of one process. */
+/** A file handle that belongs to one process. */
 export class SimFile implements DiskFile {
   readonly path: string;
   readonly #disk: SimDisk;

@@ -1,4 +1,4 @@
-/** Sets without common members, over the numbers from 0 to `size - 1`; at first each is alone. */
+/** A union-find structure over the numbers from 0 to `size - 1`. Each starts in a set of its own. */
 export class DisjointSets {
   readonly #parent: Int32Array;
 
@@ -6,7 +6,7 @@ export class DisjointSets {
     this.#parent = Int32Array.from({ length: size }, (_, i) => i);
   }
 
-  /** The member that stands for the whole set: the least one. */
+  /** Returns the representative of a member's set, which is its smallest member. */
   find(member: number): number {
     const parent = this.#parent;
     let root = member;
@@ -19,7 +19,7 @@ export class DisjointSets {
     return root;
   }
 
-  /** Makes one set of the sets of both. */
+  /** Merges the sets that contain `a` and `b`. */
   merge(a: number, b: number): void {
     const [rootA, rootB] = [this.find(a), this.find(b)];
     this.#parent[Math.max(rootA, rootB)] = Math.min(rootA, rootB);

@@ -1,8 +1,8 @@
 import { type Operation, returnOf } from './operation.ts';
 
 /**
- * The calls and returns of operations that returned, in the order of time, as a list from which an operation can be
- * taken out and put back in constant time. Places are numbered from 1; place 0 is the end.
+ * The call and return events of completed operations, in time order. It is a linked list, so an operation can be removed and
+ * restored in constant time. Positions are numbered from 1, and 0 marks the end.
  */
 export class EventList {
   readonly #operationAt: Int32Array;
@@ -17,7 +17,7 @@ export class EventList {
       { at: operation.call, returns: false, number },
       { at: returnOf(operation), returns: true, number },
     ]);
-    // In one moment calls come before returns: operations that touch each other are concurrent.
+    // At equal times, calls come before returns, so operations that touch count as concurrent.
     events.sort((a, b) => a.at - b.at || Number(a.returns) - Number(b.returns) || a.number - b.number);
     const places = events.length + 1;
     this.#operationAt = new Int32Array(places);
@@ -31,7 +31,7 @@ export class EventList {
     this.#previous = Int32Array.from({ length: places }, (_, i) => (i + places - 1) % places);
   }
 
-  /** The earliest event that is left: a call, or 0 if none is. */
+  /** The position of the earliest remaining event, which is always a call, or 0 if the list is empty. */
   get first(): number {
     return this.#next[0] as number;
   }
@@ -44,7 +44,7 @@ export class EventList {
     return this.#returnAt[this.operationAt(place)] === place;
   }
 
-  /** The number of the operation whose event this is. */
+  /** Returns the number of the operation that an event belongs to. */
   operationAt(place: number): number {
     return this.#operationAt[place] as number;
   }
@@ -53,14 +53,14 @@ export class EventList {
     return this.#callAt[operation] as number;
   }
 
-  /** The first return that is left: whatever is called after it cannot come next. The list must not be empty. */
+  /** Returns the first remaining return event. Operations called after it cannot be linearized next. The list must not be empty. */
   firstReturn(): number {
     let place = this.first;
     while (!this.isReturn(place)) place = this.next(place);
     return place;
   }
 
-  /** The operations that are left and may come next, in the order of their calls. */
+  /** Returns the remaining operations that may be linearized next, in call order. */
   callable(): number[] {
     const operations: number[] = [];
     for (let place = this.first; place !== 0 && !this.isReturn(place); place = this.next(place)) {
@@ -74,7 +74,7 @@ export class EventList {
     this.#unlink(this.#returnAt[operation] as number);
   }
 
-  /** Undoes the last `takeOut` that was not undone, which must have been of this operation. */
+  /** Undoes the most recent `takeOut`, which must have been for this operation. */
   putBack(operation: number): void {
     this.#link(this.#returnAt[operation] as number);
     this.#link(this.callOf(operation));

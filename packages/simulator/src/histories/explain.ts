@@ -2,10 +2,10 @@ import { isOpen, type Operation } from './operation.ts';
 import type { Progress } from './order-search.ts';
 import type { SequentialModel } from './sequential-model.ts';
 
-/** How many of the operations before the one that has no place are shown. */
+/** The number of operations shown before the one that cannot be linearized. */
 const SHOWN = 12;
 
-/** Says in lines how far an order goes, and what has no place in it. */
+/** Describes the longest valid order found, and the operation that cannot follow it, as lines of text. */
 export function explain<State extends NonNullable<unknown>, Input, Output>(
   model: SequentialModel<State, Input, Output>,
   keys: readonly string[],
@@ -38,7 +38,7 @@ function describeOperation<Input, Output>(
   return `[${showTime(call)}, ${end}] client ${client}: ${what}`;
 }
 
-/** Thousandths are enough for people. */
+/** Formats a time with at most three decimal places. */
 function showTime(time: number): string {
   return String(Number(time.toFixed(3)));
 }

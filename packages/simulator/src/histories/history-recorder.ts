@@ -1,13 +1,13 @@
 import { type Clock, invariant } from '@smalti/core';
 import type { Operation } from './operation.ts';
 
-/** An operation that a client began. It is settled once, by one of the three methods, or stays open. */
+/** An operation that a client has started. Call one of the three methods once, or none to leave it open. */
 export interface OperationHandle<Output> {
-  /** The answer came. */
+  /** Records the operation's result. */
   ok(output: Output): void;
-  /** It is certain that the operation was not applied and never will be: the history forgets it. */
+  /** Records that the operation was definitely not applied and never will be. It is dropped from the history. */
   failed(): void;
-  /** Nobody knows, as after a timeout: it may take effect at any later time, or never. */
+  /** Records an unknown outcome, as after a timeout. The operation may take effect at any later time, or never. */
   unknown(): void;
 }
 
@@ -21,21 +21,20 @@ interface Recorded<Input, Output> {
 }
 
 /**
- * Records what clients did, for a checker. All clients of a history share one recorder: what it is told first
- * happened first, so operations that follow each other in one moment of the clock are still recorded as one after
- * the other.
+ * Records client operations for the linearizability checker. All clients of a history must share one recorder. It orders events
+ * by when they are recorded, so sequential operations stay sequential even if the clock has not advanced.
  */
 export class HistoryRecorder<Input, Output> {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #operations: Recorded<Input, Output>[] = [];
   #last = Number.NEGATIVE_INFINITY;
 
-  /** Times are those of the clock, plus next to nothing where it gives one twice. */
+  /** Timestamps come from `clock`, plus a tiny increment if it returns the same time twice. */
   constructor(clock: Pick<Clock, 'now'>) {
     this.#clock = clock;
   }
 
-  /** Call it just before the request is sent. */
+  /** Starts to record an operation. Call it just before the request is sent. */
   begin(client: string | number, input: Input): OperationHandle<Output> {
     const operation: Recorded<Input, Output> = { client, input, call: this.#tick() };
     this.#operations.push(operation);
@@ -57,7 +56,7 @@ export class HistoryRecorder<Input, Output> {
     };
   }
 
-  /** The operations so far, in the order of their calls. Those that are not settled are open. */
+  /** Returns the operations so far, in call order. Those without a result are open. */
   history(): Operation<Input, Output>[] {
     return this.#operations
       .filter(({ settled }) => settled !== 'failed')
@@ -68,7 +67,7 @@ export class HistoryRecorder<Input, Output> {
 
   #tick(): number {
     const now = this.#clock.now();
-    // The second term is more than half of the distance to the next number, so that the sum is greater.
+    // The increment exceeds half the gap to the next floating-point number, so the sum is strictly greater.
     const after = this.#last + Math.max(2 ** -30, Math.abs(this.#last) * 2 ** -52);
     this.#last = now > this.#last ? now : after;
     return this.#last;

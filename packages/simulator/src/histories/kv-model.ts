@@ -2,40 +2,40 @@ import { unreachable } from '@smalti/core';
 import { isOpen } from './operation.ts';
 import type { SequentialModel } from './sequential-model.ts';
 
-/** What a client may ask a key-value store. Values are texts, or null for a key that is not there. */
+/** An operation on a key-value store. Values are strings, and null stands for a missing key. */
 export type KvInput =
-  /** Gives the value. */
+  /** Returns the value. */
   | { readonly op: 'get'; readonly key: string }
-  /** Gives nothing that matters. */
+  /** The output is ignored. */
   | { readonly op: 'set'; readonly key: string; readonly value: string }
-  /** Gives whether the key was there. */
+  /** Returns whether the key existed. */
   | { readonly op: 'delete'; readonly key: string }
-  /** Sets the value, or deletes the key, if the value is the expected one; gives whether it was. */
+  /** Sets the value (or deletes the key, for null) if the current value is `expected`. Returns whether it was. */
   | {
       readonly op: 'cas';
       readonly key: string;
       readonly expected: string | null;
       readonly value: string | null;
     }
-  /** Gives the new length, in UTF-16 units. */
+  /** Returns the new length, in UTF-16 code units. */
   | { readonly op: 'append'; readonly key: string; readonly value: string }
-  /** Gives the new number. A key that is not there counts as 0; a value that is no safe integer is left alone. */
+  /** Returns the new number. A missing key counts as 0, and a value that is not a safe integer is left unchanged. */
   | { readonly op: 'incr'; readonly key: string; readonly by: number }
-  /** Gives the values, in the order of the keys. */
+  /** Returns the values, in the order of the keys. */
   | { readonly op: 'mget'; readonly keys: readonly string[] }
-  /** Sets several keys at once; gives nothing that matters. */
+  /** Sets several keys atomically. The output is ignored. */
   | { readonly op: 'mset'; readonly values: Readonly<Record<string, string>> };
 
-/** What came back. Where nothing is known of it, or nothing of it is of interest, it may be left out. */
+/** The result of an operation. It may be omitted if it is unknown or irrelevant. */
 export type KvOutput = string | number | boolean | null | readonly (string | null)[];
 
-/** The keys that are there, with their values. */
+/** The existing keys and their values. */
 export type KvState = ReadonlyMap<string, string>;
 
-/** A whole number as `incr` writes it. */
+/** Matches an integer in the form that `incr` writes. */
 const WHOLE = /^(0|-?[1-9]\d*)$/;
 
-/** A key-value store of registers, checked key by key. */
+/** A model of a key-value store. Independent keys are checked separately. */
 export const kvModel: SequentialModel<KvState, KvInput, KvOutput> = {
   initial: new Map(),
 
@@ -90,7 +90,7 @@ export const kvModel: SequentialModel<KvState, KvInput, KvOutput> = {
 
   mayServe(state, operation) {
     const { input, output } = operation;
-    // What is done to one key may be needed for the sake of another.
+    // With several keys, a change to one may be needed for the sake of another.
     if (state.size > 1) return true;
     switch (input.op) {
       case 'get':
@@ -101,7 +101,7 @@ export const kvModel: SequentialModel<KvState, KvInput, KvOutput> = {
       case 'set':
         return state.size > 0 && !state.has(input.key);
       default:
-        // What open ones of the other kinds lead to, mayBecome knows.
+        // `mayBecome` already accounts for the effects of other open operations.
         return !isOpen(operation);
     }
   },
@@ -120,7 +120,7 @@ function sameOrUnknown(output: KvOutput | undefined, right: KvOutput): boolean {
   return output.length === right.length && right.every((value, i) => output[i] === value);
 }
 
-/** Whether a value may become another by any number of `append` and `incr`, or is it already. */
+/** Returns true if `value` equals `other`, or might become it through any number of `append` and `incr` operations. */
 function mayBecome(value: string | undefined, other: KvOutput): boolean {
   if (value === undefined || typeof other !== 'string') return value === undefined || other === null;
   return other.startsWith(value) || (/^-?\d*$/.test(value) && /^-?\d/.test(other));

@@ -4,43 +4,43 @@ import { OrderSearch } from './order-search.ts';
 import { type HistoryPart, partitionHistory } from './partition.ts';
 import type { SequentialModel } from './sequential-model.ts';
 
-/** A part of a history for which there is no order, and how far one goes. */
+/** A partition of a history that is not linearizable, with the longest valid order that was found. */
 export interface Violation<Input, Output> {
   readonly outcome: 'violation';
-  /** The keys of the part, sorted; empty if the model knows none. Other parts may be wrong as well. */
+  /** The partition's sorted keys, or none if the model has no keys. Other partitions may have violations too. */
   readonly keys: readonly string[];
-  /** The order that reaches farthest: it places all that returned before {@link stuck} did, and maybe more. */
+  /** The longest valid order. It includes every operation that returned before {@link stuck} did, and possibly more. */
   readonly placed: readonly Operation<Input, Output>[];
-  /** The operation for which every order that reaches this far has no place. What returned later does not matter. */
+  /** The operation that no such order can include. Operations that returned later are irrelevant. */
   readonly stuck: Operation<Input, Output>;
-  /** What might also have taken effect before `stuck` returned, and has no place in `placed`. */
+  /** The operations outside `placed` that could also have taken effect before `stuck` returned. */
   readonly pending: readonly Operation<Input, Output>[];
-  /** All of this as lines for people. */
+  /** A human-readable explanation. */
   readonly lines: readonly string[];
   readonly steps: number;
 }
 
-/** What a checker says of a history. `steps` is what it took, the same in every run. */
+/** The result of a check. `steps` is the cost of the search, which is deterministic. */
 export type LinearizabilityVerdict<Input, Output> =
   | { readonly outcome: 'linearizable'; readonly steps: number }
   | Violation<Input, Output>
-  /** The budget was used up for the part of these keys, and nothing wrong was found elsewhere. */
+  /** The budget ran out on the partition with these keys, and no violation was found in the others. */
   | { readonly outcome: 'unknown'; readonly keys: readonly string[]; readonly steps: number };
 
-/** How a history is checked. */
+/** The options of {@link checkLinearizability}. */
 export interface LinearizabilityOptions {
-  /** How many steps the search may take for each part of the history, 1,000,000 by default: seconds at most. */
+  /** The maximum number of search steps for each partition. The default is 1,000,000, which takes a few seconds at most. */
   readonly budget?: number;
 }
 
 const DEFAULT_BUDGET = 1_000_000;
 
 /**
- * Whether each operation of a history may have taken effect at one moment between its call and its return, all of
- * them in an order that the model allows. Operations that touch in time, the call of one being the return of the
- * other, are concurrent. The order of the list does not matter.
+ * Checks whether a history is linearizable: whether each operation can be given one instant between its call and its return, such
+ * that the model allows the resulting order. Two operations are concurrent if one is called at the time the other returns. The
+ * order of `history` does not matter.
  *
- * @throws InvariantError if an operation returned before it was called, or has an output and never returned.
+ * @throws InvariantError if an operation returned before it was called, or has an output but never returned.
  */
 export function checkLinearizability<State extends NonNullable<unknown>, Input, Output>(
   model: SequentialModel<State, Input, Output>,
@@ -48,7 +48,7 @@ export function checkLinearizability<State extends NonNullable<unknown>, Input, 
   options: LinearizabilityOptions = {},
 ): LinearizabilityVerdict<Input, Output> {
   for (const operation of history) checkOperation(operation);
-  // Whether an open operation that changes nothing took effect, nobody can tell.
+  // Drop open read-only operations, because nothing can reveal whether they took effect.
   const telling = history.filter(
     (operation) => !isOpen(operation) || model.readOnly?.(operation.input, undefined) !== true,
   );

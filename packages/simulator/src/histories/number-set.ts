@@ -1,4 +1,4 @@
-/** A set of numbers from 0 to `size - 1`, as bits. */
+/** A bit set of the numbers from 0 to `size - 1`. */
 export class NumberSet {
   readonly #words: Int32Array;
 
@@ -18,7 +18,7 @@ export class NumberSet {
     (this.#words[member >>> 5] as number) &= ~(1 << (member & 31));
   }
 
-  /** Whether each member is one of the other set too, which has the same size. */
+  /** Returns true if this set is a subset of `other`, which must have the same size. */
   isWithin(other: NumberSet): boolean {
     return this.#words.every((word, i) => (word & ~(other.#words[i] as number)) === 0);
   }

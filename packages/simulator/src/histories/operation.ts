@@ -1,25 +1,24 @@
 import { invariant } from '@smalti/core';
 
 /**
- * One operation of a client, as the client saw it.
+ * One operation, as its client observed it.
  *
- * An operation that never returned is *open*: nobody knows its outcome, so it may have taken effect at any moment
- * after its call, may still do so after everything else, or never does. One that certainly did nothing does not
- * belong in a history.
+ * An operation that never returned is *open*. Its outcome is unknown: it may take effect at any time after its call, even after
+ * all other operations, or never. Operations that definitely had no effect do not belong in a history.
  */
 export interface Operation<Input, Output> {
-  /** Who asked; for people who read the history, the checker does not use it. */
+  /** Identifies the client in explanations. The check itself does not use it. */
   readonly client: string | number;
   readonly input: Input;
-  /** What came back. Absent if that is not known; an open operation has none. */
+  /** The result, or absent if it is unknown. An open operation has none. */
   readonly output?: Output | undefined;
-  /** When the client asked: a finite time, in any unit that all times of the history share. */
+  /** The time of the call. It must be finite, and may be in any unit that the whole history shares. */
   readonly call: number;
-  /** When the client had the answer, not before `call`. Absent or infinite for an open operation. */
+  /** The time at which the client received the result, not before `call`. Absent or infinite for an open operation. */
   readonly return?: number | undefined;
 }
 
-/** The moment from which the operation is over: `Infinity` for an open one. */
+/** Returns the time at which the operation returned, or `Infinity` if it is open. */
 export function returnOf(operation: Operation<unknown, unknown>): number {
   return operation.return ?? Number.POSITIVE_INFINITY;
 }
@@ -30,9 +29,9 @@ export function isOpen(operation: Operation<unknown, unknown>): boolean {
 }
 
 /**
- * Sees that the times and the output of an operation make sense together.
+ * Checks that an operation's times and output are consistent.
  *
- * @throws InvariantError if they do not: whoever recorded the history has a bug.
+ * @throws InvariantError if they are not, which means that the history was recorded incorrectly.
  */
 export function checkOperation(operation: Operation<unknown, unknown>): void {
   const { client, call, output } = operation;

@@ -4,55 +4,59 @@ import { isOpen, type Operation, returnOf } from './operation.ts';
 import { SearchMemory } from './search-memory.ts';
 import type { SequentialModel } from './sequential-model.ts';
 
-/** How far a search came at best. */
+/** The furthest point that a search reached. */
 export interface Progress<State, Input, Output> {
-  /** What was placed, in that order. */
+  /** The linearized operations, in order. */
   readonly placed: readonly Operation<Input, Output>[];
-  /** The state after it. */
+  /** The model's state after them. */
   readonly state: State;
-  /** The operation that has to come before anything later can, and for which there was no place. */
+  /** The operation that must be linearized before any later one, but does not fit. */
   readonly stuck: Operation<Input, Output>;
-  /** What might have been placed before it and was not, open operations last. */
+  /** The unplaced operations that could have come before `stuck`, with open operations last. */
   readonly pending: readonly Operation<Input, Output>[];
 }
 
-/** What a search found, and how many steps that took. */
+/** The result of a search, and the number of steps it took. */
 export type SearchResult<State, Input, Output> =
   | { readonly found: 'order' | 'out of steps'; readonly steps: number }
   | { readonly found: 'no order'; readonly steps: number; readonly progress: Progress<State, Input, Output> };
 
-/** What may come next in one situation: an operation that returned by its number, an open one by the complement. */
+/** The candidates for the next operation. A completed operation is given by its number, and an open one by the bitwise complement. */
 interface Choices {
   readonly list: readonly number[];
-  /** How many were tried. */
+  /** The number of candidates tried so far. */
   tried: number;
 }
 
-/** A decision of the search, with what undoes it. */
+/** A decision of the search, with the data needed to undo it. */
 interface Placement<State> {
-  /** The state before. */
+  /** The state before the decision. */
   readonly state: State;
   /** As in {@link Choices}. */
   readonly choice: number;
-  /** The choices that there were. None if no other can be better. */
+  /** The candidates at this point, or undefined if no alternative could be better. */
   readonly among: Choices | undefined;
 }
 
 /**
- * Searches for an order of operations that agrees with time and with a model, as Wing and Gong do, with the memory
- * of Lowe: it places what may come next until all that returned is placed, and goes back where it is stuck.
+ * Searches for an order of operations that is consistent with real time and with a model, using the algorithm of Wing and Gong
+ * with Lowe's memoization. It places one candidate at a time until all completed operations are placed, and backtracks at dead
+ * ends.
  *
- * Open operations need no place. Four rules that lose no order keep dozens of them cheap: a use of more of them is no
- * better than a use of fewer; those that do the same are used in the order of their calls; one is used as late as
- * possible, and not at all if what follows does as well without it; and the model may tell that nothing that follows
- * can need it. Likewise an operation that changes nothing is placed as soon as it fits.
+ * Open operations need not be placed. Four pruning rules, none of which loses a valid order, keep dozens of them cheap:
+ * - Using more open operations is never better than using a subset of them.
+ * - Equivalent open operations are used in call order.
+ * - An open operation is used as late as possible, and not at all if the next operation gives the same state without it.
+ * - The model may declare that no later operation can need it.
+ *
+ * In addition, a read-only operation is placed as soon as it fits.
  */
 export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   readonly #model: SequentialModel<State, Input, Output>;
   readonly #budget: number;
   readonly #closed: readonly Operation<Input, Output>[];
   readonly #open: readonly Operation<Input, Output>[];
-  /** For each open operation the one before it that does the same, or -1. */
+  /** For each open operation, the previous equivalent one, or -1. */
   readonly #twin: readonly number[];
   readonly #events: EventList;
   readonly #memory = new SearchMemory();
@@ -63,7 +67,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   #best: Progress<State, Input, Output> | undefined;
   #bestReturn = 0;
 
-  /** The search takes hardly more steps than the budget; a step is one question to the model or the memory. */
+  /** The search may exceed `budget` only slightly. A step is one call of the model, or one comparison with a memoized entry. */
   constructor(
     model: SequentialModel<State, Input, Output>,
     operations: readonly Operation<Input, Output>[],
@@ -102,7 +106,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
     return { found: 'order', steps: this.#steps };
   }
 
-  /** Places an operation that changes nothing and fits. It could come later as well, but nothing is won by that. */
+  /** Places a read-only operation that fits the current state. Placing it later could never be better. */
   #placeSurely(): boolean {
     for (const number of this.#events.callable()) {
       const operation = this.#operation(number);
@@ -115,8 +119,8 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   }
 
   /**
-   * What may come next, the most promising first: what lets the operation that returns first come after it if that
-   * does not fit yet; then those that returned, in the order of their returns; then open ones.
+   * Returns the candidates, most promising first. If the operation that returns earliest does not fit yet, candidates that make
+   * it fit come first. Then come completed operations in return order, and then open ones.
    */
   #choose(): number[] {
     const stuck = this.#events.operationAt(this.#events.firstReturn());
@@ -141,7 +145,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
     return [...helpful, ...all.filter((choice) => !helpful.has(choice))];
   }
 
-  /** Places the first that fits of the choices not tried yet. */
+  /** Places the first untried candidate that fits. */
   #place(choices: Choices): boolean {
     while (choices.tried < choices.list.length) {
       if (this.#try(choices.list[choices.tried++] as number, choices)) return true;
@@ -157,7 +161,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
     const key = this.#model.stateKey(state);
     if (this.#lastWasTooEarly(choice, key)) return false;
     this.#push({ state: before, choice, among }, state);
-    // Nothing left is the end of the search, not a situation.
+    // Once everything is placed the search is over, so there is nothing to memoize.
     if (this.#events.first === 0) return true;
     const { isNew, compared } = this.#memory.add(this.#events.callable(), key, this.#used);
     this.#steps += compared;
@@ -166,9 +170,8 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   }
 
   /**
-   * Whether the last placement was of an open operation that had better not come just before this choice: because
-   * the choice leads to the same state `key` without it, or if it comes after. Of two open operations that commute,
-   * the one that was called first comes first.
+   * Returns true if the last placement was an open operation that is pointless just before `choice`, because the same state `key`
+   * results without it or with the two swapped. Of two open operations that commute, the one called first goes first.
    */
   #lastWasTooEarly(choice: number, key: string): boolean {
     const last = this.#placements.at(-1);
@@ -181,7 +184,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
     return swapped !== null && this.#model.stateKey(swapped) === key;
   }
 
-  /** Whether an open operation that leads to this state may be needed by what can come after it. */
+  /** Returns true if an open operation that leads to `state` may be needed by one of the next candidates. */
   #mayServe(state: State): boolean {
     const model = this.#model;
     if (model.mayServe === undefined) return true;
@@ -193,7 +196,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
     });
   }
 
-  /** Undoes placements up to one that had alternatives. Returns these, or `undefined` if none had. */
+  /** Backtracks to the latest placement that had alternatives, and returns them. Returns `undefined` if there is none. */
   #goBack(): Choices | undefined {
     while (this.#placements.length > 0) {
       const { among } = this.#pop();
@@ -230,7 +233,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
     return this.#model.readOnly?.(input, output) ?? false;
   }
 
-  /** Keeps this situation if its first return is later than that of any other dead end, or more is placed. */
+  /** Records this dead end if it is the furthest so far: its first remaining return is later, or equal with more operations placed. */
   #noteProgress(): void {
     const firstReturn = this.#events.firstReturn();
     const placed = this.#best?.placed.length ?? -1;
@@ -249,7 +252,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   }
 }
 
-/** For each open operation the number of the last one before it that does the same, or -1. */
+/** Returns, for each open operation, the number of the previous equivalent one, or -1. */
 function twins<Input, Output>(
   open: readonly Operation<Input, Output>[],
   model: { inputKey?(input: Input): string },

@@ -2,17 +2,17 @@ import { DisjointSets } from './disjoint-sets.ts';
 import type { Operation } from './operation.ts';
 import type { SequentialModel } from './sequential-model.ts';
 
-/** Operations that must be checked together. */
+/** A partition of a history: operations that must be checked together. */
 export interface HistoryPart<Input, Output> {
-  /** The keys that they touch, sorted. Empty if the model knows no keys. */
+  /** The sorted keys that the operations touch. Empty if the model has no keys. */
   readonly keys: readonly string[];
-  /** In the order of the history. */
+  /** The operations, in the order of the history. */
   readonly operations: readonly Operation<Input, Output>[];
 }
 
 /**
- * Cuts a history into parts that have no key in common: linearizability is local, so the whole is linearizable if
- * each part is. Keys that one operation touches together are in one part.
+ * Splits a history into partitions with disjoint keys. Linearizability is a local property, so the history is linearizable if
+ * each partition is. Keys that one operation touches together are in the same partition.
  */
 export function partitionHistory<State extends NonNullable<unknown>, Input, Output>(
   model: SequentialModel<State, Input, Output>,
@@ -29,7 +29,7 @@ export function partitionHistory<State extends NonNullable<unknown>, Input, Outp
     for (const other of others) sets.merge(first as number, other);
   }
 
-  // What touches no key is a part of its own, under a number that no key has.
+  // Operations that touch no key form their own partition, under a number that no key has.
   const noKey = -1;
   const members = new Map<number, Operation<Input, Output>[]>();
   operations.forEach((operation, i) => {

@@ -1,22 +1,22 @@
 import type { NumberSet } from './number-set.ts';
 
 /**
- * The situations in which a search has been. A situation is what is left of the operations that returned, the state,
- * and the open operations that were used; who has used more of these, all else equal, can do nothing that the other
- * cannot, so that only situations of fewest uses are kept.
+ * Memoizes the configurations that a search has visited. A configuration consists of the remaining completed operations, the
+ * state, and the set of open operations used. With all else equal, using a superset of open operations allows nothing new, so
+ * only minimal sets are kept.
  */
 export class SearchMemory {
   readonly #seen = new Map<string, NumberSet[]>();
 
   /**
-   * Remembers a situation, unless it was seen before, or one that is at least as good.
+   * Records a configuration, unless the same or a better one has been seen.
    *
-   * @param left the operations that returned, are not placed and may come next; these determine all that are placed
-   * @param used the open operations that were used; it is copied
-   * @returns whether the situation is new, and how many others it was compared with
+   * @param left the unplaced completed operations that may come next, which determine the placed ones
+   * @param used the open operations used so far; the set is copied
+   * @returns whether the configuration is new, and how many others it was compared with
    */
   add(left: readonly number[], state: string, used: NumberSet): { isNew: boolean; compared: number } {
-    // Fifteen bits to a character, two to a number, and their count before them: no two situations look alike.
+    // Encode the count and then each number as two 15-bit characters, so that different configurations have different keys.
     const numbers = left.flatMap((number) => [number & 0x7fff, number >>> 15]);
     const key = String.fromCharCode(left.length & 0x7fff, left.length >>> 15, ...numbers) + state;
     const seen = this.#seen.get(key);

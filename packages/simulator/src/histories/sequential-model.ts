@@ -1,40 +1,41 @@
 import type { Operation } from './operation.ts';
 
 /**
- * What a right server does when operations come one at a time. Every method is pure and deterministic, and states
- * are never changed in place.
+ * The specification of a correct server that handles one operation at a time. Every method must be pure and deterministic, and
+ * must not modify a state in place.
  */
 export interface SequentialModel<State extends NonNullable<unknown>, Input, Output> {
-  /** The state before the first operation. With {@link keysOf}, that of each part of the history by itself. */
+  /** The state before the first operation. With {@link keysOf}, each partition of the history starts from it. */
   readonly initial: State;
   /**
-   * The state after the operation, or null if it cannot have had this output in this state. An output that is
-   * `undefined` is not known: any will do, and what the operation does must follow from state and input alone.
+   * Returns the state after the operation, or null if the operation cannot produce `output` in this state. An `undefined` output
+   * is unknown and matches anything. The operation's effect must then follow from the state and input alone.
    */
   step(state: State, input: Input, output: Output | undefined): State | null;
-  /** Equal texts for equal states, and for no others. Explanations show it. */
+  /** Returns a string that is equal exactly for equal states. It is shown in explanations. */
   stateKey(state: State): string;
   /**
-   * The keys that the operation reads or writes; `undefined` if it may touch any. Operations that share no key, not
-   * even through others, are checked apart from each other, which is much faster. A model without this method is
-   * checked as a whole.
+   * Returns the keys that the operation reads or writes, or `undefined` if it may touch any. Operations that share no key, even
+   * transitively, are checked separately, which is much faster. Without this method the history is checked as a whole.
    */
   keysOf?(input: Input): readonly string[] | undefined;
   /**
-   * Whether an operation of this output changes nothing, whatever the state. If the output is `undefined`: whether
-   * the operation never changes anything. The checker is much faster if it knows.
+   * Returns true if the operation changes no state whenever it has this output. For an `undefined` output, returns true if the
+   * operation never changes any state. This makes the check much faster.
    */
   readOnly?(input: Input, output: Output | undefined): boolean;
-  /** Equal texts for inputs that do the same. Of open operations that do the same, only one is tried at a time. */
+  /** Returns equal strings for equivalent inputs. Only one of several equivalent open operations is tried at a time. */
   inputKey?(input: Input): string;
   /**
-   * Whether an open operation that led to this state may be of use to the operation, which may come next or after
-   * other open ones. A returned operation is not served if its output will not fit, whatever open ones say false here and still
-   * come in between, nor if it replaces all that the state holds. Open operations are asked about as well: one
-   * that may lead on to where returned ones are served, in a way that these do not reckon with, must say true. True if in doubt, and
-   * by default. Open operations that serve nobody are not tried: histories with many of them need this.
+   * A pruning hint, needed for histories with many open operations. An open operation has just led to `state`; returns whether
+   * that state may be useful to `operation`, which would come next or after further open operations. An open operation whose
+   * state is useful to none is not tried. Return true if in doubt, which is also the default.
+   *
+   * For a completed operation, return false if it overwrites the whole state, or if its output cannot match even after any open
+   * operations for which this method returns false. For an open operation, return true if it may lead to a state that completed
+   * operations need, in a way that the answers for those do not account for.
    */
   mayServe?(state: State, operation: Operation<Input, Output>): boolean;
-  /** An operation in a few words, for explanations. By default its input and output as JSON. */
+  /** Describes an operation briefly, for explanations. The default is its input and output as JSON. */
   describe?(input: Input, output: Output | undefined): string;
 }

@@ -1,19 +1,16 @@
-/**
- * What carries bytes between nodes, as a transport sees it. Between two nodes there is one link in each direction,
- * and on it one or more lanes.
- */
+/** The network between nodes, as a transport sees it. Two nodes have one link in each direction, with one or more lanes. */
 export interface Medium {
   /**
-   * Carries something of so many bytes. `deliver` is called when it arrives, never within this call, and never if it
-   * is lost. What was sent in one direction and lane arrives in order, and after a loss nothing more arrives in that
-   * direction until the link was reset: there are no holes.
+   * Carries a message of `bytes` bytes. `deliver` is called on arrival, never synchronously, and never for a lost message.
+   * Messages in one direction and lane arrive in order. After a loss, nothing more arrives in that direction until the link is
+   * reset, so the stream has no gaps.
    *
-   * @returns false if the way is known to be cut or broken, and nothing was sent.
+   * @returns false if the route is known to be cut or broken, in which case nothing was sent.
    */
   carry(from: string, to: string, bytes: number, deliver: () => void, lane?: string): boolean;
   /**
-   * Calls back when the link between two nodes was reset: whatever connection they had is gone for both, as after a
-   * TCP timeout. Whatever was under way on it is lost. Returns what ends the listening.
+   * Calls `listener` when the link between two nodes is reset. As after a TCP timeout, both ends lose their connection and all
+   * messages in flight. Returns a function that unsubscribes.
    */
   onCut(listener: (a: string, b: string) => void): () => void;
 }

@@ -2,21 +2,21 @@ import { invariant } from '@smalti/core';
 import type { Scheduled, Simulation } from '../time/simulation.ts';
 import type { Medium } from './medium.ts';
 
-/** How the network behaves. All of it can be changed later, for the whole or for one direction. */
+/** The behaviour of the network. It can be changed at any time, for the whole network or for one direction. */
 export interface LinkConditions {
-  /** Milliseconds that something is on its way, drawn for each from [min, max). */
+  /** The latency of each message in milliseconds, sampled from [min, max). */
   readonly delay: readonly [min: number, max: number];
-  /** Bytes that a lane carries in a millisecond. */
+  /** The bandwidth of each lane, in bytes per millisecond. */
   readonly bytesPerMs: number;
-  /** The probability that something is lost, and the connection with it. */
+  /** The probability that a message is lost, which also breaks its connection. */
   readonly loss: number;
-  /** Whether what is sent in one direction and lane arrives in order. */
+  /** Whether the messages in one direction and lane arrive in order. */
   readonly ordered: boolean;
 }
 
-/** What a network is made with. */
+/** The options of a {@link SimNetwork}. */
 export interface SimNetworkOptions extends Partial<LinkConditions> {
-  /** Milliseconds until a connection that lost something, or whose way is cut, is given up. Default 1000. */
+  /** The time until a connection is reset after a loss or a cut. The default is 1,000 ms. */
   readonly detectionMs?: number;
 }
 
@@ -27,7 +27,7 @@ const DEFAULTS: LinkConditions = {
   ordered: true,
 };
 
-/** Something that was sent on a line which carries less than others. */
+/** A message in flight in a direction with reduced bandwidth. */
 interface Delayed {
   readonly bytes: number;
   readonly arrival: number;
@@ -35,11 +35,11 @@ interface Delayed {
   readonly arrive: () => void;
 }
 
-/** What goes from one node to another in its order. */
+/** The state of one ordered lane from one node to another. */
 interface LaneState {
-  /** When it is free to carry more. */
+  /** The time at which the lane can start to send another message. */
   free: number;
-  /** When what it carries last arrives. */
+  /** The arrival time of the lane's last message. */
   arrived: number;
   delayed: Delayed[];
 }
@@ -48,33 +48,32 @@ interface LaneState {
 interface Direction {
   readonly from: string;
   readonly to: string;
-  /** The name of its events, but for the number of bytes. */
+  /** The prefix of this direction's event labels. The message size is appended. */
   readonly label: string;
   conditions: Partial<LinkConditions>;
   cut: boolean;
-  /** Something was lost since the last reset: nothing more arrives before the next. */
+  /** True if a message has been lost since the last reset. Nothing more arrives until the next reset. */
   broken: boolean;
-  /** Counts resets: what was sent before one never arrives. */
+  /** Counts resets. A message sent before a reset never arrives. */
   epoch: number;
-  /** A reset is on its way. */
+  /** True if a reset check is scheduled. */
   resetting: boolean;
-  /** Where in the next thing that is sent the connection is reset: a share of its way; null if it is not. */
+  /** The fraction of the next message's transit time at which the connection is reset, or null for no reset. */
   resetAt: number | null;
   lanes: Map<string, LaneState>;
 }
 
 /**
- * A network between the nodes of a simulation, with delays, bandwidth, cuts in one or both directions, and loss.
+ * The network between the nodes of a simulation, with latency, bandwidth, one-way and two-way cuts, and loss.
  *
- * It never leaves a hole: what is sent on a way that is cut is lost, and so is everything after it in that
- * direction, until the connection is reset after the detection delay, as by a TCP timeout. A cut that is healed
- * before anything was lost has no effect.
+ * Like TCP, it never leaves a gap in a stream. A message sent across a cut is lost, and so is every later message in that
+ * direction, until the connection is reset after `detectionMs`. A cut that heals before any message is lost has no effect.
  */
 export class SimNetwork implements Medium {
   detectionMs: number;
   #conditions: LinkConditions;
   readonly #sim: Simulation;
-  /** By where they begin and where they end, and all of them in the order in which they were first used. */
+  /** The directions by source and destination, and as a list in order of first use. */
   readonly #directions = new Map<string, Map<string, Direction>>();
   readonly #ways: Direction[] = [];
   readonly #listeners = new Set<(a: string, b: string) => void>();
@@ -88,14 +87,14 @@ export class SimNetwork implements Medium {
     this.#conditions = { ...DEFAULTS, ...conditions };
   }
 
-  /** Changes how every direction behaves that was not set by itself. */
+  /** Changes the conditions of all directions, except where `setDirection` overrides them. */
   set(conditions: Partial<LinkConditions>): void {
     this.#conditions = { ...this.#conditions, ...conditions };
   }
 
   /**
-   * Changes how one direction behaves; an empty object makes it ordinary again. If it carries more from then on, what waits there arrives
-   * sooner.
+   * Overrides the conditions of one direction. An empty object removes the override. If the bandwidth increases, queued messages
+   * arrive sooner.
    */
   setDirection(from: string, to: string, conditions: Partial<LinkConditions>): void {
     const way = this.#direction(from, to);
@@ -104,7 +103,7 @@ export class SimNetwork implements Medium {
     for (const lane of way.lanes.values()) if (lane.delayed.length > 0) this.#hasten(lane, bytesPerMs);
   }
 
-  /** How that direction behaves now, but for cuts. */
+  /** Returns the current conditions of a direction, ignoring cuts. */
   conditionsOf(from: string, to: string): LinkConditions {
     return { ...this.#conditions, ...this.#find(from, to)?.conditions };
   }
@@ -157,7 +156,7 @@ export class SimNetwork implements Medium {
     return true;
   }
 
-  /** What has not arrived yet is carried as fast as that from now on, if that is sooner. */
+  /** Reschedules the messages in flight at the new bandwidth, if that makes them arrive sooner. */
   #hasten(lane: LaneState, bytesPerMs: number): void {
     const { now } = this.#sim;
     let free = now;
@@ -182,7 +181,7 @@ export class SimNetwork implements Medium {
     return () => this.#listeners.delete(listener);
   }
 
-  /** True if nothing gets from one to the other. */
+  /** Returns true if messages from `from` cannot reach `to`. */
   isCut(from: string, to: string): boolean {
     return this.#isCutOff(this.#find(from, to), from, to);
   }
@@ -193,15 +192,15 @@ export class SimNetwork implements Medium {
     this.cutOneWay(b, a);
   }
 
-  /** Cuts one direction; the other goes on until the connection is given up. */
+  /** Cuts one direction. The other keeps working until the connection is reset. */
   cutOneWay(from: string, to: string): void {
     this.#direction(from, to).cut = true;
     this.#detect(from, to);
   }
 
   /**
-   * Lets nodes of one group reach each other alone. Nodes that are named nowhere form one more group. It replaces
-   * an earlier partition, and leaves single cuts as they are.
+   * Partitions the network, so that nodes reach only those in their own group. Unlisted nodes form one more group. This replaces
+   * any earlier partition, and does not affect individual cuts.
    */
   partition(groups: readonly (readonly string[])[]): void {
     const member = new Map<string, number>();
@@ -210,7 +209,7 @@ export class SimNetwork implements Medium {
     for (const { from, to } of [...this.#ways]) if (this.isCut(from, to)) this.#detect(from, to);
   }
 
-  /** Ends every cut and the partition, or the cuts between two nodes alone. */
+  /** Removes all cuts and the partition. With two names, removes only the cuts between those nodes. */
   heal(a?: string, b?: string): void {
     if (a !== undefined && b !== undefined) {
       this.#direction(a, b).cut = false;
@@ -232,8 +231,8 @@ export class SimNetwork implements Medium {
   }
 
   /**
-   * Resets the connection while the next thing that is sent in that direction is under way, `at` being how much of its
-   * way it has behind it: from 0 to 1. What it is part of is lost whole.
+   * Resets the connection while the next message in this direction is in flight. `at` is the elapsed fraction of its transit
+   * time, from 0 to below 1. The whole message is lost.
    */
   resetInFrame(from: string, to: string, at: number): void {
     invariant(at >= 0 && at < 1, `a reset at ${at} of a frame`);
@@ -250,7 +249,7 @@ export class SimNetwork implements Medium {
     this.#detect(from, to);
   }
 
-  /** After the detection delay: if the way is still cut, or something was lost on it, the connection is given up. */
+  /** Resets the connection after the detection delay, if the direction is still cut or has lost a message. */
   #detect(from: string, to: string): void {
     const way = this.#direction(from, to);
     if (way.resetting) return;
@@ -262,7 +261,7 @@ export class SimNetwork implements Medium {
     });
   }
 
-  /** A node whose process ends loses its connections: the others notice after the detection delay. */
+  /** Breaks a node's connections when its process dies. Its peers notice after the detection delay. */
   #watch(name: string): void {
     if (this.#watched.has(name)) return;
     const node = this.#sim.findNode(name);

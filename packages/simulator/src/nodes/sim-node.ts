@@ -6,20 +6,20 @@ import { SimDisk, type SimDiskOptions } from '../disk/sim-disk.ts';
 import type { Simulation } from '../time/simulation.ts';
 import { SimProcess } from './sim-process.ts';
 
-/** How a node's wall clock differs from the true one. Both may be set at any time. */
+/** The error of a node's wall clock. Both fields may be changed at any time. */
 export interface WallClock {
-  /** Milliseconds ahead (or, negative, behind). */
+  /** The milliseconds by which the clock is ahead, or behind if negative. */
   offset: number;
-  /** How much faster it goes: 0.001 gains a millisecond each second. */
+  /** The rate error: 0.001 gains one millisecond per second. */
   drift: number;
 }
 
-/** What a node is made with. */
+/** The options of a {@link SimNode}. */
 export interface SimNodeOptions {
   readonly disk?: SimDiskOptions;
 }
 
-/** The ports of one process. They are dead when the process is. */
+/** The ports of one process. They stop working when the process dies. */
 export interface SimPorts {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -29,13 +29,13 @@ export interface SimPorts {
 }
 
 /**
- * A machine with a disk, and the process that runs on it. Code under test is given {@link ports}; after a crash and
- * a restart the ports are new ones, and those of the old process do nothing.
+ * A simulated machine with a disk and one process. Pass {@link ports} to the code under test. After a restart there are new
+ * ports, and those of the old process do nothing.
  */
 export class SimNode {
   readonly name: string;
   readonly wall: WallClock = { offset: 0, drift: 0 };
-  /** The device, with its faults; it outlives processes. As a port it acts for whatever process runs. */
+  /** The node's disk, with fault injection. It outlives the node's processes. */
   readonly disk: SimDisk;
   readonly #sim: Simulation;
   readonly #random: SimRandom;
@@ -52,7 +52,7 @@ export class SimNode {
     this.#ports = this.#makePorts();
   }
 
-  /** The process that runs, or the last one that ran. */
+  /** The current process, or the last one if the node is down. */
   get process(): SimProcess {
     return this.#process;
   }
@@ -61,7 +61,7 @@ export class SimNode {
     return this.#process.alive;
   }
 
-  /** The ports of the process that runs. */
+  /** The ports of the current process. */
   get ports(): SimPorts {
     return this.#ports;
   }
@@ -78,27 +78,27 @@ export class SimNode {
     return this.#ports.random;
   }
 
-  /** As SIGSTOP: timers, disk completions and deliveries are held. The disk itself goes on. */
+  /** Pauses the process like SIGSTOP. Timers, disk callbacks and deliveries are held back, but the disk keeps working. */
   pause(): void {
     this.#process.pause();
   }
 
-  /** As SIGCONT: what was held happens now, late and in order. */
+  /** Resumes the process like SIGCONT. The events that were held back run now, in order. */
   resume(): void {
     this.#process.resume();
   }
 
-  /** As `kill -9`: the process is gone, and what it wrote stays in the page cache. */
+  /** Kills the process like `kill -9`. Its writes stay in the page cache. */
   kill(): void {
     this.#end(() => this.disk.kill(this.#process));
   }
 
-  /** As a loss of power: the process is gone, and the disk keeps of what was not synced what `choice` says. */
+  /** Simulates a power loss. The process dies, and `choice` decides which unsynced data survives. */
   crash(choice: CrashChoice = { random: this.#random }): void {
     this.#end(() => this.disk.crash(choice));
   }
 
-  /** Starts a new process, after `kill` or `crash`; one that still runs is killed first. */
+  /** Starts a new process, and returns its ports. A running process is killed first. */
   restart(): SimPorts {
     if (this.#process.alive) this.kill();
     this.#process = new SimProcess(this.#sim, this.name, this.#process.epoch + 1, this.wall);
@@ -106,7 +106,7 @@ export class SimNode {
     return this.#ports;
   }
 
-  /** Calls back each time that a process of this node is killed. Returns what ends it. */
+  /** Calls `listener` each time a process of this node dies. Returns a function that unsubscribes. */
   onCrash(listener: () => void): () => void {
     this.#onCrash.add(listener);
     return () => this.#onCrash.delete(listener);

@@ -5,12 +5,12 @@ import type { WallClock } from './sim-node.ts';
 const DEAD: Timer = Object.freeze({ cancel: () => {} });
 
 /**
- * One run of a process on a node. Everything that is to happen in it comes through `post` or `run`: while it is paused that
- * is held, in order; once it is dead it is dropped, for ever.
+ * One lifetime of a node's process. All its events go through `post` or `run`. They are queued in order while the process is
+ * paused, and dropped once it is dead.
  */
 export class SimProcess {
   readonly node: string;
-  /** 1 for the node's first process, 2 after its first restart, … */
+  /** 1 for the node's first process, incremented at each restart. */
   readonly epoch: number;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -37,7 +37,7 @@ export class SimProcess {
     return this.#paused;
   }
 
-  /** Lets something happen in this process `delayMs` from now, or when it is resumed, or never if it dies. */
+  /** Schedules work in this process after `delayMs`. It waits while the process is paused, and is dropped if the process dies. */
   post(delayMs: number, label: string, run: () => void): Scheduled {
     return this.#post(delayMs, `${this.node} ${label}`, run);
   }
@@ -63,19 +63,19 @@ export class SimProcess {
     };
   }
 
-  /** Something happens in this process now, within the event under way; or when it is resumed, or never if it is dead. */
+  /** Runs work in this process within the current event. It waits if the process is paused, and is dropped if the process is dead. */
   run(label: string, work: () => void): void {
     if (!this.#alive) return;
     if (this.#paused) this.#held.push({ label: `${this.node} ${label}`, run: work });
     else work();
   }
 
-  /** As SIGSTOP: nothing happens in it until `resume`. */
+  /** Pauses the process like SIGSTOP, until `resume` is called. */
   pause(): void {
     this.#paused = true;
   }
 
-  /** As SIGCONT: what was held happens now, late, in order, each as an event of its own. */
+  /** Resumes the process like SIGCONT. Held work runs in order, each item as a separate event. */
   resume(): void {
     this.#paused = false;
     for (const { label, run } of this.#held.splice(0)) {
@@ -88,7 +88,7 @@ export class SimProcess {
     }
   }
 
-  /** Ends it: what was to happen in it never does. */
+  /** Kills the process, and drops all its pending work. */
   kill(): void {
     this.#alive = false;
     this.#held.length = 0;
@@ -113,7 +113,7 @@ export class SimProcess {
         if (!this.#alive) return;
         this.#sim.endOfTurn(() => {
           if (!this.#alive) return;
-          // A process that was paused in the middle of a turn ends the turn when it is resumed.
+          // A process paused in the middle of a turn finishes that turn when it is resumed.
           if (this.#paused) this.#held.push({ label: `${this.node} turn`, run: work });
           else work();
         });

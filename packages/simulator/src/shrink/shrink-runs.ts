@@ -1,4 +1,4 @@
-/** Runs lists of items, each list once, as long as there are runs left. */
+/** Runs candidate lists within a budget, and caches the results so that no list runs twice. */
 export class ShrinkRuns<Item> {
   readonly #run: (items: readonly Item[]) => Promise<boolean>;
   readonly #limit: number;
@@ -16,12 +16,12 @@ export class ShrinkRuns<Item> {
     return this.#count;
   }
 
-  /** Whether a run was asked for that was no longer possible. */
+  /** True if a run was requested after the budget was exhausted. */
   get usedUp(): boolean {
     return this.#usedUp;
   }
 
-  /** Whether the items fail. When the runs are used up, what was not run before is taken to pass. */
+  /** Returns whether the items reproduce the failure. Once the budget is exhausted, untried lists count as passing. */
   async fails(items: readonly Item[]): Promise<boolean> {
     const key = items.map((item) => this.#numberOf(item)).join();
     const known = this.#results.get(key);

@@ -1,43 +1,41 @@
 import { ShrinkRuns } from './shrink-runs.ts';
 
-/** What is shrunk, and how far. */
+/** The options of {@link shrink}. */
 export interface ShrinkOptions<Item> {
   /**
-   * Runs the items, which keep their order, and says whether the failure that is looked for happened. It must be
-   * deterministic; it need not be monotone. What it throws ends the shrinking.
+   * Runs the items, which keep their original order, and returns whether the failure occurred. It must be deterministic, but need
+   * not be monotonic. If it throws, shrinking stops.
    */
   readonly fails: (items: readonly Item[]) => Promise<boolean>;
-  /** When the failure happened, and when items happen: what comes after it is dropped before anything else. */
+  /** The time of the failure, and a function that returns each item's time. Items after the failure are dropped first. */
   readonly failure?: { readonly at: number; readonly timeOf: (item: Item) => number };
   /**
-   * Simpler items that may stand in the place of one, the simplest first; none if it is simple. What is simpler than
-   * a simpler item must end somewhere. Called once per item.
+   * Returns simpler replacements for an item, simplest first, or none. Repeated simplification must terminate. It is called once
+   * per item.
    */
   readonly simpler?: (item: Item) => readonly Item[];
-  /** How often `fails` is called at most, 1,000 by default. */
+  /** The maximum number of calls to `fails`. The default is 1,000. */
   readonly maxRuns?: number;
 }
 
-/** What is left after shrinking. */
+/** The result of shrinking. */
 export interface Shrunk<Item> {
-  /** They fail. In the order in which they were given; one may be replaced by a simpler one. */
+  /** Items that reproduce the failure, in their original order. Some may have been replaced by simpler ones. */
   readonly items: readonly Item[];
-  /**
-   * True if it is known that no single item can be removed or made simpler; false if the runs were used up first.
-   */
+  /** True if no single item can be removed or simplified. False if `maxRuns` was reached first. */
   readonly minimal: boolean;
-  /** How often `fails` was called. */
+  /** The number of calls to `fails`. */
   readonly runs: number;
 }
 
 const DEFAULT_MAX_RUNS = 1000;
 
 /**
- * Makes the list of items that leads to a failure as short as can be: cuts its tail, then removes ever smaller parts
- * as the algorithm ddmin of Zeller and Hildebrandt does, until each single item is needed, then makes items simpler.
- * The same list is never run twice, and equal calls take equal runs.
+ * Minimizes a list of items that causes a failure. It trims the tail, then removes ever smaller ranges with the ddmin algorithm
+ * of Zeller and Hildebrandt until every item is needed, and then simplifies the items. It is deterministic, and never runs the
+ * same list twice.
  *
- * @throws Error if the items as they were given do not fail, or `maxRuns` is not at least 1.
+ * @throws Error if the original items do not fail, or `maxRuns` is less than 1.
  */
 export async function shrink<Item>(
   items: readonly Item[],
@@ -53,7 +51,7 @@ export async function shrink<Item>(
   }
   best = await ddmin(await cutTail(best, runs), runs);
   const simplerOnce = memoize(simpler ?? (() => []));
-  // A simpler item may make another one needless.
+  // Simplifying one item may make another unnecessary.
   for (let simplest = await simplify(best, simplerOnce, runs); simplest !== best; ) {
     best = await ddmin(simplest, runs);
     simplest = await simplify(best, simplerOnce, runs);
@@ -61,7 +59,7 @@ export async function shrink<Item>(
   return { items: best, minimal: !runs.usedUp, runs: runs.count };
 }
 
-/** A prefix that fails, found by halving: the shortest one if every longer prefix than a failing one fails too. */
+/** Finds a failing prefix by binary search. It is the shortest one if every extension of a failing prefix also fails. */
 async function cutTail<Item>(items: readonly Item[], runs: ShrinkRuns<Item>): Promise<readonly Item[]> {
   let passing = -1;
   let failing = items.length;
@@ -83,7 +81,7 @@ async function ddmin<Item>(items: readonly Item[], runs: ShrinkRuns<Item>): Prom
     const ranges = cuts.slice(1).map((end, i) => [cuts[i] as number, end] as const);
     const part = (from: number, to: number): readonly Item[] => best.slice(from, to);
     const rest = (from: number, to: number): readonly Item[] => best.toSpliced(from, to - from);
-    // Of two parts each is the rest of the other; one part is everything.
+    // Skip this for one or two parts: a single part is the whole list, and each of two is the other's complement.
     const alone =
       parts > 2
         ? await firstFailing(
@@ -106,7 +104,7 @@ async function ddmin<Item>(items: readonly Item[], runs: ShrinkRuns<Item>): Prom
   return best;
 }
 
-/** Replaces items by simpler ones until none can be. Returns the same list if nothing was replaced. */
+/** Replaces items with simpler ones for as long as the failure remains. Returns the same array if nothing was replaced. */
 async function simplify<Item>(
   items: readonly Item[],
   simpler: (item: Item) => readonly Item[],

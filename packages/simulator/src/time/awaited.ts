@@ -1,4 +1,4 @@
-/** What drives virtual time, as far as waiting needs it. */
+/** The part of a simulation that is needed to wait for promises. */
 interface Driver {
   readonly now: number;
   readonly nextAt: number;
@@ -13,10 +13,10 @@ interface Waiting {
   readonly giveUp: (error: Error) => void;
 }
 
-/** Rounds of settling in which a chain of promises may end once nothing is left to happen. */
+/** The number of extra settling rounds in which a promise chain may finish once no events are left. */
 const LAST_ROUNDS = 16;
 
-/** Promises that somebody waits for, all driven by one loop, so that waits may overlap. */
+/** The promises being awaited on virtual time. One loop drives them all, so that waits can overlap. */
 export class Awaited {
   readonly #driver: Driver;
   readonly #waiting = new Set<Waiting>();
@@ -45,7 +45,7 @@ export class Awaited {
     });
   }
 
-  /** Goes on until nobody waits. What an event throws is the failure of whoever began to wait first. */
+  /** Runs events until no waiter is left. If an event throws, the oldest waiter fails with that error. */
   async #drive(): Promise<void> {
     this.#driving = true;
     try {

@@ -1,13 +1,13 @@
-/** A running 64-bit hash (two FNV-1a lanes) of what happened. Equal runs have equal digests. */
+/** A running 64-bit hash (two FNV-1a lanes) of a run's events. Identical runs have equal digests. */
 export class Digest {
   #a = 0x811c9dc5;
   #b = 0x01000193;
 
-  /** Adds a text. Its end may be given by itself, in pieces: joining them costs more than hashing does. */
+  /** Adds a string. Further pieces of it can be passed in `end`, because concatenating them costs more than hashing them. */
   add(text: string, ...end: readonly string[]): void {
     this.#mix(text);
     for (const piece of end) this.#mix(piece);
-    // The end of a text counts, so that 'ab','c' and 'a','bc' differ.
+    // Hash a terminator, so that 'ab','c' and 'a','bc' differ.
     this.#a = Math.imul(this.#a ^ 0xffff, 0x01000193);
     this.#b = Math.imul(this.#b ^ 0xffff, 0x85ebca6b);
   }

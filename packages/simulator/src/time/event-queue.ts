@@ -1,9 +1,9 @@
-/** Something that will happen at a moment of virtual time. */
+/** An event scheduled in virtual time. */
 export interface QueuedEvent {
   readonly at: number;
-  /** Breaks ties: events of one moment happen in the order they were scheduled. */
+  /** Breaks ties: events at the same time run in the order in which they were scheduled. */
   readonly sequence: number;
-  /** What it is, for traces and for the hash of a run. */
+  /** Describes the event, for traces and for the digest of a run. */
   readonly label: string;
   run: () => void;
   cancelled: boolean;
@@ -17,7 +17,7 @@ export class EventQueue {
     return this.#heap.length;
   }
 
-  /** The next event that was not cancelled, left in the queue. */
+  /** Returns the next event that is not cancelled, without removing it. */
   peek(): QueuedEvent | undefined {
     let top = this.#heap[0];
     while (top?.cancelled) {
@@ -40,7 +40,7 @@ export class EventQueue {
     heap[at] = event;
   }
 
-  /** Takes the next event that was not cancelled. */
+  /** Removes and returns the next event that is not cancelled. */
   pop(): QueuedEvent | undefined {
     return this.peek() === undefined ? undefined : this.#pop();
   }

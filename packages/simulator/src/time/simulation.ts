@@ -6,15 +6,15 @@ import { Awaited } from './awaited.ts';
 import { Digest } from './digest.ts';
 import { EventQueue, type QueuedEvent } from './event-queue.ts';
 
-/** How a simulation begins. */
+/** The options of a {@link Simulation}. */
 export interface SimulationOptions {
-  /** Equal seeds and equal programs give equal runs. Default 1. */
+  /** The same program with the same seed produces the same run. The default is 1. */
   readonly seed?: number | string;
-  /** The true wall clock at the beginning, in milliseconds since 1970. Default 2030-01-01. */
+  /** The true wall clock at the start, in milliseconds since 1970. The default is 2030-01-01. */
   readonly wallStart?: number;
   /**
-   * How many microtask turns `run`, `runUntil` and `settle` leave to promises between two events. A longer chain of
-   * promises goes on after the next event, at a place that is the same in every run. Default 32.
+   * The number of microtask turns that `run`, `runUntil` and `settle` allow between two events. A longer promise chain continues
+   * after the next event, at the same point in every run. The default is 32.
    */
   readonly microtaskTurns?: number;
   readonly network?: SimNetworkOptions;
@@ -22,20 +22,19 @@ export interface SimulationOptions {
 
 /** A scheduled event. */
 export interface Scheduled {
-  /** Does nothing if it has happened or was cancelled. */
+  /** Cancels the event. Does nothing if it has already run or been cancelled. */
   cancel(): void;
 }
 
 const WALL_START = Date.UTC(2030, 0, 1);
 
 /**
- * One virtual world: a queue of events in virtual time, the network, and the nodes. Nothing in it happens in real
- * time: `run` goes from event to event. Two runs of one program with one seed are equal, event for event, and have
- * equal {@link digest}s.
+ * A deterministic simulation: an event queue in virtual time, a network and nodes. Nothing waits for real time; `run` jumps from
+ * one event to the next. Two runs of the same program with the same seed have the same events and equal {@link digest}s.
  *
- * Code that only uses callbacks is driven by `step`, `runSync`, `runUntilSync` and `call`. Code that uses promises
- * needs microtasks between events: `await` one of `run`, `runUntil`, `complete`. Do not await anything else that
- * takes real time in between, or the order is not yours any more.
+ * Drive callback-only code with `step`, `runSync`, `runUntilSync` and `call`. Code that uses promises needs microtasks between
+ * events, so `await` one of `run`, `runUntil` and `complete`. Do not await anything else that takes real time, or the run is no
+ * longer deterministic.
  *
  * @example
  * ```ts
@@ -48,7 +47,7 @@ const WALL_START = Date.UTC(2030, 0, 1);
  */
 export class Simulation {
   readonly seed: number | string;
-  /** Chance for the test itself and for what is not a node's. */
+  /** Randomness for the test itself, and for anything that does not belong to a node. */
   readonly random: SimRandom;
   readonly network: SimNetwork;
   /** The true wall clock at virtual time 0. */
@@ -73,17 +72,17 @@ export class Simulation {
     this.network = new SimNetwork(this, options.network);
   }
 
-  /** Virtual milliseconds since the beginning. */
+  /** The virtual time since the start, in milliseconds. */
   get now(): number {
     return this.#now;
   }
 
-  /** How many events have happened. */
+  /** The number of events that have run. */
   get events(): number {
     return this.#events;
   }
 
-  /** A hash of every event so far: its time and what it was. */
+  /** A hash of the time and label of every event so far. */
   get digest(): string {
     return this.#digest.toString();
   }
@@ -92,7 +91,7 @@ export class Simulation {
     return [...this.#nodes.values()];
   }
 
-  /** The node of that name; it is made, with a running process and an empty disk, when first asked for. */
+  /** Returns the node called `name`. The first call creates it, with a running process and an empty disk. */
   node(name: string, options: SimNodeOptions = {}): SimNode {
     const known = this.#nodes.get(name);
     if (known !== undefined) return known;
@@ -101,14 +100,14 @@ export class Simulation {
     return node;
   }
 
-  /** The node of that name, if there is one. */
+  /** Returns the node called `name`, if it exists. */
   findNode(name: string): SimNode | undefined {
     return this.#nodes.get(name);
   }
 
-  /** Schedules an event `delayMs` from now (0: a later event of this same moment). */
+  /** Schedules an event after `delayMs`. With 0, it runs as a later event at the current time. */
   schedule(delayMs: number, label: string, run: () => void): Scheduled {
-    // Messages are made only where they are needed: numbers cost much to write.
+    // Build the message only on failure, because formatting numbers is slow.
     if (!Number.isFinite(delayMs)) invariant(false, `the delay of ${label} is ${delayMs}`);
     const at = this.#now + Math.max(0, delayMs);
     const event: QueuedEvent = { at, sequence: this.#sequence++, label, run, cancelled: false };
@@ -121,20 +120,20 @@ export class Simulation {
   }
 
   /**
-   * Runs `work` when the event that is under way ends, in the order of the calls. Called from outside an event (by a
-   * test, or by a promise that went on), it runs as an event of its own at this moment.
+   * Runs `work` at the end of the current event, in call order. If called outside an event, for example by a test or a promise
+   * continuation, it runs in a new event at the current time.
    */
   endOfTurn(work: () => void): void {
     if (!this.#running && this.#endOfTurn.length === 0) this.schedule(0, 'turn', () => {});
     this.#endOfTurn.push(work);
   }
 
-  /** Adds something to the digest: what a test considers part of the run. */
+  /** Adds text to the digest, for anything else that a test considers part of the run. */
   note(text: string): void {
     this.#digest.add(text);
   }
 
-  /** Runs the next event and what was put at its end. False if there is none. Leaves no time to promises. */
+  /** Runs the next event and its end-of-turn work, but no microtasks. Returns false if there is no event. */
   step(): boolean {
     const event = this.#queue.pop();
     if (event === undefined) return false;
@@ -152,12 +151,12 @@ export class Simulation {
     return true;
   }
 
-  /** Gives promises their turns, without letting virtual time pass. */
+  /** Lets pending microtasks run, without advancing virtual time. */
   async settle(): Promise<void> {
     for (let i = 0; i < this.#microtaskTurns; i++) await undefined;
   }
 
-  /** Runs every event up to that moment, inclusive, with turns for promises between them; the time is then `untilMs`. */
+  /** Runs all events up to and including `untilMs`, with microtasks between them, and advances the time to `untilMs`. */
   async run(untilMs: number): Promise<void> {
     await this.settle();
     while (this.nextAt <= untilMs) {
@@ -167,14 +166,14 @@ export class Simulation {
     this.#now = Math.max(this.#now, untilMs);
   }
 
-  /** Runs for so many milliseconds more. */
+  /** Runs for another `durationMs` milliseconds. */
   async runFor(durationMs: number): Promise<void> {
     await this.run(this.#now + durationMs);
   }
 
   /**
-   * Runs until the predicate holds, looking after each event. False if it did not hold by `limitMs` more
-   * milliseconds, or if nothing was left to happen.
+   * Runs until `predicate` holds, checking it after each event. Returns false if it does not hold within `limitMs`, or if no
+   * events are left.
    */
   async runUntil(predicate: () => boolean, limitMs: number): Promise<boolean> {
     const end = this.#now + limitMs;
@@ -188,22 +187,22 @@ export class Simulation {
   }
 
   /**
-   * Runs until the promise is settled, and gives what it gives. Several calls may overlap: they are driven together.
+   * Runs until `work` settles, and returns its result. Calls may overlap, and are then driven together.
    *
-   * @throws Error if it is not settled within `limitMs` (default: a minute) of virtual time, or nothing is left to
-   * happen; else what the promise throws.
+   * @throws Error if `work` does not settle within `limitMs` of virtual time (one minute by default), or no events are left. A
+   * rejection of `work` is passed on.
    */
   complete<T>(work: Promise<T>, limitMs = 60_000): Promise<T> {
     return this.#awaited.complete(work, limitMs);
   }
 
-  /** As `run`, for code without promises: faster, and synchronous. */
+  /** A faster, synchronous `run` for code without promises. */
   runSync(untilMs: number): void {
     while (this.nextAt <= untilMs) this.step();
     this.#now = Math.max(this.#now, untilMs);
   }
 
-  /** As `runUntil`, for code without promises. */
+  /** A synchronous `runUntil` for code without promises. */
   runUntilSync(predicate: () => boolean, limitMs: number): boolean {
     const end = this.#now + limitMs;
     while (!predicate()) {
@@ -214,10 +213,10 @@ export class Simulation {
   }
 
   /**
-   * Submits something that takes a callback, and runs until it has called back.
+   * Starts a callback-style operation, and runs until it calls back.
    *
-   * @returns the value that it called back with.
-   * @throws the error that it called back with; Error if it did not within `limitMs` (default: a minute).
+   * @returns the value passed to the callback.
+   * @throws the error passed to the callback, or an Error if there is no callback within `limitMs` (one minute by default).
    */
   call<T>(submit: (done: (error: Error | null, value: T) => void) => void, limitMs = 60_000): T {
     const answers: { error: Error | null; value: T }[] = [];
@@ -235,12 +234,12 @@ export class Simulation {
     return answer.value;
   }
 
-  /** When the next event is due; Infinity if there is none. */
+  /** The time of the next event, or Infinity if there is none. */
   get nextAt(): number {
     return this.#queue.peek()?.at ?? Number.POSITIVE_INFINITY;
   }
 
-  /** What is next, for messages. */
+  /** Describes the next event, for error messages. */
   get idle(): string {
     const next = this.#queue.peek();
     return next === undefined ? 'nothing is left to happen' : `next is ${next.label} at ${next.at}`;
