@@ -10,6 +10,8 @@ import { Rehearsal } from './rehearsal.ts';
 
 /** How long nodes may take to stop, in milliseconds: longer than they give themselves. */
 const GRACE_MS = 10_000;
+/** Package managers forward the Ctrl-C that the terminal has sent too. Signals within this time count as one. */
+const SAME_SIGNAL_MS = 500;
 /** How often it is said what is still waited for, in milliseconds. */
 const PATIENCE_MS = 10_000;
 
@@ -26,6 +28,7 @@ export class Cluster {
   readonly #bar: Bar | null;
   #ready = false;
   #stopping = false;
+  #stoppedAt = 0;
   #end: (code: number) => void = () => {};
   readonly #rehearsal = new Rehearsal({
     nodes: () => this.#nodes.filter((node) => !node.removed),
@@ -66,13 +69,15 @@ export class Cluster {
     return code;
   }
 
-  /** Stops every node; a second call does not wait for them. */
+  /** Stops every node. A later call kills the nodes that are still shutting down. */
   stop(): void {
     if (this.#stopping) {
+      if (performance.now() - this.#stoppedAt < SAME_SIGNAL_MS) return;
       for (const node of this.#nodes) node.kill('SIGKILL');
       return;
     }
     this.#stopping = true;
+    this.#stoppedAt = performance.now();
     this.#showStage();
     this.#say('stopping');
     for (const node of this.#nodes) node.stop();
