@@ -24,7 +24,7 @@ const DEFAULT_TIMEOUT_MS = 10_000;
 /** While calls wait, the queue checks deadlines, the machine version and the group's capacity at this interval. */
 const POLL_MS = 10;
 /** Bounds the commands that were sent and have not settled. A lease renewal enters the log behind no more than these. */
-const MAX_IN_FLIGHT_BYTES = 8 * 1024 * 1024;
+const MAX_IN_FLIGHT_BYTES = 4 * 1024 * 1024;
 /** The memory of a waiting call besides its arguments: its record, promises and closures. */
 const CALL_BYTES = 512;
 /** Completions may exceed the queue's bound by this share of it. */
