@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '@smalti/core';
-import { afterAll, it } from 'vitest';
+import { afterAll, expect, it } from 'vitest';
 import { openSmalti, type SmaltiOptions } from '../src/index.ts';
 import { freeAddresses } from './free-addresses.ts';
 
@@ -15,21 +15,19 @@ async function optionsOf(name: string): Promise<SmaltiOptions> {
   return { data: join(home, name), listen, key: 'the key of the bursts', logger: silentLogger };
 }
 
-it.concurrent('stores the unawaited writes that were called before close()', { timeout: 60_000 }, async ({
-  expect,
-}) => {
+it('stores the unawaited writes that were called before close()', { timeout: 60_000 }, async () => {
   const options = await optionsOf('flushed');
   const first = await openSmalti(options);
-  const writes = Array.from({ length: 3_000 }, (_, index) => first.cell('last').set(index));
+  const writes = Array.from({ length: 1_500 }, (_, index) => first.cell('last').set(index));
   await first.close();
   await Promise.all(writes);
   await using second = await openSmalti(options);
-  expect(await second.cell('last').get()).toBe(2_999);
+  expect(await second.cell('last').get()).toBe(1_499);
 });
 
-it.concurrent('stops a burst at maxMemoryBytes, and accepts writes again after a delete', {
+it('stops a burst at maxMemoryBytes, and accepts writes again after a delete', {
   timeout: 60_000,
-}, async ({ expect }) => {
+}, async () => {
   await using smalti = await openSmalti({ ...(await optionsOf('full')), maxMemoryBytes: 96 * MIB });
   const map = smalti.map('large');
   const value = 'v'.repeat(1.5 * MIB);

@@ -10,8 +10,12 @@ import type { Gateway } from './gateway.ts';
 const WAITING_SHARE = 1 / 8;
 /** A flush ends after this time at the latest. */
 const MAX_FLUSH_MS = 10_000;
-/** A flush also ends if no write settles within this time, which is long enough for an election. */
-const FLUSH_STALL_MS = 2_500;
+/**
+ * A flush also ends after this many checks in a row without a settled write, which is long enough for an election. Checks are counted
+ * instead of time, so that a blocked event loop does not end the flush.
+ */
+const MAX_IDLE_CHECKS = 25;
+const FLUSH_CHECK_MS = 100;
 
 /** The way of the typed API into a group: one queue in call order, and a second one in which lease renewals overtake it. */
 export class TypedCalls {
@@ -91,16 +95,15 @@ export class TypedCalls {
     if (left === 0) return Promise.resolve();
     const clock = this.#clock;
     const end = clock.now() + MAX_FLUSH_MS;
-    let progressAt = clock.now();
+    let idleChecks = 0;
     return new Promise((resolve) => {
       const check = (): void => {
-        const waitMs = Math.min(end, progressAt + FLUSH_STALL_MS) - clock.now();
-        if (waitMs <= 0) resolve();
-        else timer = clock.setTimer(waitMs, check);
+        if (++idleChecks >= MAX_IDLE_CHECKS || clock.now() >= end) resolve();
+        else timer = clock.setTimer(FLUSH_CHECK_MS, check);
       };
-      let timer = clock.setTimer(FLUSH_STALL_MS, check);
+      let timer = clock.setTimer(FLUSH_CHECK_MS, check);
       const settled = (): void => {
-        progressAt = clock.now();
+        idleChecks = 0;
         if (--left > 0) return;
         timer.cancel();
         resolve();

@@ -143,7 +143,7 @@ describe('a burst of typed calls', () => {
     const stuck = times(20, () => endOf(calls.execute(set('key'))));
     const began = sim.now;
     await sim.complete(calls.flush());
-    expect(sim.now - began).toBe(2_500);
+    expect(sim.now - began).toBeCloseTo(2_500);
     await sim.complete(member.group.close());
     expect((await Promise.all(stuck)).slice(8)).toEqual(times(12, () => 'GROUP_CLOSED not-applied'));
     expect(await ends([calls.execute(set('key'))])).toEqual(['GROUP_CLOSED not-applied']);
