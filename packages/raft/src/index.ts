@@ -56,7 +56,7 @@ export type {
   RefusalStatus,
 } from './api/status.ts';
 export type { Position, Reached, When } from './api/when.ts';
-export type { AnyStateSync } from './catch-up/dialect.ts';
+export type { AnyStateSync } from './catch-up/strategy-codecs.ts';
 export type { SyncStatus, SyncTotals } from './catch-up/sync-status.ts';
 export type { ChangeRefusalReason, MemberChange } from './engine/membership.ts';
 export { wentBack } from './marks/mark-record.ts';

@@ -19,7 +19,7 @@ import {
 import { leaseOf, limitsOf, listenMsOf, timingOf } from './api/defaults.ts';
 import type { Group, GroupNames, JoinOptions, NodeOptions, SmaltiNode } from './api/group.ts';
 import { acceptedKeys, clusterOf, contactsOf, groupsOf, namedPeers } from './api/join-options.ts';
-import { checkStrategies } from './catch-up/dialect.ts';
+import { checkStrategies } from './catch-up/strategy-codecs.ts';
 import { type Restored, restore } from './checkpoints/restore.ts';
 import { StoredClusters } from './founding/stored-clusters.ts';
 import { GroupFacade } from './group/group.ts';

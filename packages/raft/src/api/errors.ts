@@ -55,7 +55,7 @@ function commandError(
  * @param founding the condition that bootstrap is waiting for.
  * @param absence a description of the missing voters, if too few are connected.
  */
-export function hindranceOf(
+export function offlineReasonOf(
   refusal: Refusal | null,
   founding: { readonly why: string } | null,
   absence: string | null = null,

@@ -19,7 +19,7 @@ import type {
   Term,
   Transport,
 } from '@smalti/core';
-import type { AnyStateSync } from '../catch-up/dialect.ts';
+import type { AnyStateSync } from '../catch-up/strategy-codecs.ts';
 import type { Members } from '../members/members.ts';
 import type { MembershipPolicy } from '../members/policy.ts';
 import type { CheckpointOptions, CheckpointOwner } from './checkpoint-options.ts';

@@ -12,9 +12,9 @@ type Unit = keyof Amount;
 type Bound = Extract<keyof Limits, 'maxPending' | 'maxPendingBytes' | 'maxHandlePending' | 'maxHandleBytes'>;
 
 /** The share of a group's limit that is reserved for handles with no pending calls. */
-const RESERVE = 1 / 8;
+const RESERVED_SHARE = 1 / 8;
 /** A rejected caller should retry once this share of the limit has drained, or as much as its call needs if that is more. */
-const ROOM = 1 / 8;
+const RETRY_DRAIN_SHARE = 1 / 8;
 
 /** The limit that blocks a call. */
 interface FullBound {
@@ -37,7 +37,7 @@ class Bounds {
   constructor(limits: Limits, calls: Bound, bytes: Bound) {
     this.#names = { calls, bytes };
     const all = { calls: limits[calls], bytes: limits[bytes] };
-    const less = (most: number): number => most - Math.floor(most * RESERVE);
+    const less = (most: number): number => most - Math.floor(most * RESERVED_SHARE);
     this.#limits = { all, pressing: { calls: less(all.calls), bytes: less(all.bytes) } };
   }
 
@@ -264,7 +264,7 @@ export class Admission {
     outcome: Outcome = 'not-applied',
     part = 1,
   ): Overloaded {
-    const amount = Math.min(Math.max(excess, limit * ROOM), inUse) * part;
+    const amount = Math.min(Math.max(excess, limit * RETRY_DRAIN_SHARE), inUse) * part;
     const retryAfterMs = retryAfter(waiting.wait(unit, amount));
     return new Overloaded(what, { bound, limit, inUse, retryAfterMs }, outcome);
   }

@@ -5,9 +5,9 @@ import { bytesOf } from '../engine/entry-window.ts';
 import { DrainRate } from './drain-rate.ts';
 
 /** A proposal should commit within this many milliseconds, or its callers may have timed out. */
-const AHEAD_MS = DEFAULT_TIMEOUT_MS / 2;
+const MAX_COMMIT_DELAY_MS = DEFAULT_TIMEOUT_MS / 2;
 /** This many uncommitted entries are always allowed, because they can be written and sent as one batch. */
-const ALWAYS = 256;
+const MIN_BACKLOG_ENTRIES = 256;
 
 /** The window for measuring rates, in milliseconds. A disk or a leader may stall briefly and then process a lot at once. */
 const RATE_MS = 2_000;
@@ -151,7 +151,7 @@ export class Backlog {
   get #most(): number {
     return Math.min(
       this.#limits.maxUncommitted,
-      Math.max(ALWAYS, Math.floor(this.#commits.within(AHEAD_MS))),
+      Math.max(MIN_BACKLOG_ENTRIES, Math.floor(this.#commits.within(MAX_COMMIT_DELAY_MS))),
     );
   }
 }

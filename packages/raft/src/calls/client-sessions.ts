@@ -9,7 +9,7 @@ import {
 import { notGiven } from '../api/errors.ts';
 
 /** The result of a command with an unknown outcome is kept until it is requested, or this many later commands have been sent. */
-export const KEPT_FOR = 1_024;
+export const KEEP_RESULT_COMMANDS = 1_024;
 
 /** A request that waits for a sequence number of a session. */
 export interface Waiter {
@@ -119,7 +119,7 @@ export class OwnSession extends ClientSession {
   #through(): number {
     let through = this.#applied;
     for (const kept of this.#kept) {
-      if (this.#last - kept > KEPT_FOR) this.#kept.delete(kept);
+      if (this.#last - kept > KEEP_RESULT_COMMANDS) this.#kept.delete(kept);
       else through = Math.min(through, kept - 1);
     }
     return through;

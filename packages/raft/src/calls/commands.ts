@@ -37,7 +37,7 @@ import {
 } from './request.ts';
 
 /** The number of settled requests that may accumulate before the queue is swept. */
-const SWEEP = 1024;
+const SWEEP_THRESHOLD = 1024;
 
 /** The size of the buffers from which envelopes are allocated. */
 const ENVELOPES_BYTES = 16 * 1024;
@@ -56,11 +56,11 @@ export type Explain = (outcome: Outcome, id: CommandId | null) => SmaltiError;
 export class Commands {
   /** Identifies this run of the process in envelopes that have no session. */
   readonly origin: string;
-  readonly #context: Pick<GroupContext, 'platform' | 'limits' | 'applied' | 'hindrance' | 'wake'>;
+  readonly #context: Pick<GroupContext, 'platform' | 'limits' | 'applied' | 'offlineReason' | 'wake'>;
   readonly #admission: Admission;
   readonly #open = new Map<number, Request>();
   #queue: Request[] = [];
-  #sweepAt = SWEEP;
+  #sweepAt = SWEEP_THRESHOLD;
   readonly #sessions = new OpenSessions();
   readonly #closing = new Map<SessionKey, Request>();
   readonly #deadlines: Deadlines<Request>;
@@ -75,7 +75,7 @@ export class Commands {
 
   constructor(
     origin: string,
-    context: Pick<GroupContext, 'platform' | 'limits' | 'applied' | 'hindrance' | 'wake'>,
+    context: Pick<GroupContext, 'platform' | 'limits' | 'applied' | 'offlineReason' | 'wake'>,
     admission: Admission,
   ) {
     this.origin = origin;
@@ -156,7 +156,7 @@ export class Commands {
     this.#open.set(request.number, request);
     if (this.#queue.length >= this.#sweepAt) {
       this.#queue = this.#queue.filter(({ state }) => state === 'queued');
-      this.#sweepAt = 2 * this.#queue.length + SWEEP;
+      this.#sweepAt = 2 * this.#queue.length + SWEEP_THRESHOLD;
     }
     this.#queue.push(request);
     return request;
@@ -448,10 +448,10 @@ export class Commands {
 
   #expire(request: Request): void {
     const isCertain = outcomeOf(request) === 'not-applied';
-    const hindrance = this.#context.hindrance();
+    const offlineReason = this.#context.offlineReason();
     const why = isCertain
-      ? (this.#admission.overload() ?? offline(hindrance))
-      : unknownOutcome(idOf(request), hindrance);
+      ? (this.#admission.overload() ?? offline(offlineReason))
+      : unknownOutcome(idOf(request), offlineReason);
     this.#giveUp(request, why);
   }
 

@@ -20,7 +20,7 @@ const COUNTED_SHARE = 0.4;
  * Slow start. After a refusal, forwards are limited to this size and only one is in flight, because a retry may be refused again. Each
  * accepted forward doubles the number in flight, and the limits are lifted at `forwards`.
  */
-const TRIED = Object.freeze({ entries: 256, bytes: 64 * 1024, forwards: 64 });
+const SLOW_START = Object.freeze({ entries: 256, bytes: 64 * 1024, forwards: 64 });
 
 /**
  * Forwards a follower's commands to the leader, batched per turn. Forwards are numbered. After refusing one, the leader refuses all that
@@ -66,7 +66,7 @@ export class Forwarding {
     if (leader === null || this.#held) return;
     while (this.#sent.size < this.#atOnce) {
       const requests = Number.isFinite(this.#atOnce)
-        ? this.#commands.take(TRIED.entries, Math.min(TRIED.bytes, this.#maxBytes))
+        ? this.#commands.take(SLOW_START.entries, Math.min(SLOW_START.bytes, this.#maxBytes))
         : this.#commands.take(MAX_BATCH_ENTRIES, this.#maxBytes);
       if (requests.length === 0) {
         // The refused commands have since been accepted or abandoned, or slow start has ended.
@@ -94,7 +94,7 @@ export class Forwarding {
       this.#refused(id);
       return;
     }
-    this.#atOnce = 2 * this.#atOnce < TRIED.forwards ? 2 * this.#atOnce : Number.POSITIVE_INFINITY;
+    this.#atOnce = 2 * this.#atOnce < SLOW_START.forwards ? 2 * this.#atOnce : Number.POSITIVE_INFINITY;
     // Earlier forwards were accepted before this one, even if their replies were coalesced.
     for (const [earlier, { requests }] of this.#sent) {
       if (earlier > id) continue;

@@ -86,7 +86,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   ): Promise<Answer<Result>> {
     return new Promise((resolve, reject) => {
       checkTimeout(options);
-      if (this.#isAtHand(consistency)) {
+      if (this.#isFreshEnough(consistency)) {
         const refusal = this.#refusal('none');
         if (refusal !== null) reject(refusal);
         else resolve(this.#look(query));
@@ -139,7 +139,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
       if (refusal !== null) throw refusal;
       if (this.#closed) throw handleClosed();
       if (options.timeoutMs !== undefined) checkTimeout(options);
-      if (this.#isAtHand(options.consistency ?? 'strong')) {
+      if (this.#isFreshEnough(options.consistency ?? 'strong')) {
         const found = this.#look(query);
         port.platform.scheduler.endOfTurn(() => this.#tell(done, null, found));
         return;
@@ -188,7 +188,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   }
 
   /** Returns true if the local state is fresh enough. @throws SmaltiError `BAD_OPTION`. */
-  #isAtHand(consistency: Consistency): boolean {
+  #isFreshEnough(consistency: Consistency): boolean {
     if (consistency === 'weak') return true;
     if (consistency === 'strong') return false;
     if (typeof consistency !== 'object' || consistency === null || !('maxAgeMs' in consistency)) {

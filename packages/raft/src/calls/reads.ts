@@ -15,7 +15,7 @@ interface Read extends OrderedRead {
 }
 
 /** The number of finished reads that may accumulate before a list is swept. */
-const SWEEP = 1024;
+const SWEEP_THRESHOLD = 1024;
 
 function isOpen(read: Read): boolean {
   return !read.done;
@@ -26,7 +26,7 @@ function isOpen(read: Read): boolean {
  * until each read's deadline, which is safe because reads change nothing.
  */
 export class Reads {
-  readonly #context: Pick<GroupContext, 'platform' | 'applied' | 'hindrance' | 'wake'>;
+  readonly #context: Pick<GroupContext, 'platform' | 'applied' | 'offlineReason' | 'wake'>;
   /** Sends a ReadIndex request with this id. */
   readonly #ask: (id: number) => void;
   readonly #admission: Admission;
@@ -35,14 +35,14 @@ export class Reads {
   readonly #asked = new Map<number, Read[]>();
   /** Reads whose confirmed index has not been applied yet. */
   #ahead: { index: Index; reads: Read[] }[] = [];
-  #sweepAt = SWEEP;
+  #sweepAt = SWEEP_THRESHOLD;
   #ids = 0;
   readonly #open = new Set<Read>();
   /** True after a failure, until `release` allows a retry. */
   #held = false;
 
   constructor(
-    context: Pick<GroupContext, 'platform' | 'applied' | 'hindrance' | 'wake'>,
+    context: Pick<GroupContext, 'platform' | 'applied' | 'offlineReason' | 'wake'>,
     admission: Admission,
     ask: (id: number) => void,
   ) {
@@ -52,7 +52,7 @@ export class Reads {
     this.#deadlines = new Deadlines(
       context.platform.clock,
       () => this.#open,
-      (read) => read.fail(unconfirmed(context.hindrance())),
+      (read) => read.fail(unconfirmed(context.offlineReason())),
     );
   }
 
@@ -113,7 +113,8 @@ export class Reads {
     }
     calls.ask(read);
     // While no request can be sent, finished reads must not accumulate.
-    if (this.#waiting.length >= 2 * this.#open.size + SWEEP) this.#waiting = this.#waiting.filter(isOpen);
+    if (this.#waiting.length >= 2 * this.#open.size + SWEEP_THRESHOLD)
+      this.#waiting = this.#waiting.filter(isOpen);
     this.#waiting.push(read);
     this.#context.wake();
   }
@@ -138,7 +139,7 @@ export class Reads {
     else this.#ahead.push({ index, reads });
     if (this.#ahead.length >= this.#sweepAt) {
       this.#ahead = this.#ahead.filter((batch) => batch.reads.some(isOpen));
-      this.#sweepAt = 2 * this.#ahead.length + SWEEP;
+      this.#sweepAt = 2 * this.#ahead.length + SWEEP_THRESHOLD;
     }
   }
 

@@ -40,4 +40,4 @@ export const MAX_PAUSE_MS = 30_000;
  * A session that reports progress without storing any missing data may run for this multiple of the stall timeout. An install may take as
  * long.
  */
-export const CREDIT = 20;
+export const CREDIT_FACTOR = 20;

@@ -9,16 +9,16 @@ import {
 } from '@smalti/core';
 import type { SessionEnd } from '../engine/io.ts';
 import { MAX_PAUSE_MS } from './bounds.ts';
-import type { AnyStateSync, Dialect } from './dialect.ts';
 import type { HostContext } from './host-context.ts';
 import { HostedSession, type SessionEnding } from './hosted-session.ts';
 import type { EngineSession } from './port.ts';
+import type { AnyStateSync, StrategyCodecs } from './strategy-codecs.ts';
 import type { SyncCounters, SyncStatus } from './sync-status.ts';
 
 /** A sync strategy with its codecs. */
 export interface Way {
   readonly strategy: AnyStateSync;
-  readonly dialect: Dialect;
+  readonly codecs: StrategyCodecs;
 }
 
 /** One period during which this node lacks entries that the leader does not have in memory. */
@@ -152,7 +152,7 @@ export class CatchUp {
     const { engineSession } = episode;
     const { position, ceiling } = engineSession.view;
     if (position.index !== episode.position.index) episode.entries = [];
-    const session: HostedSession = new HostedSession(way.dialect, engineSession, this.#host, {
+    const session: HostedSession = new HostedSession(way.codecs, engineSession, this.#host, {
       stallMs: this.#stallMs,
       counters: this.#counters,
       lastResort: this.#failure !== null,
@@ -165,12 +165,12 @@ export class CatchUp {
         this.#pauseMs = this.#host.port.timing.electionMs;
       },
       ended: (ending) => {
-        if (this.#session === session) this.#ended(episode, way.dialect.name, ending);
+        if (this.#session === session) this.#ended(episode, way.codecs.name, ending);
       },
     });
     this.#session = session;
     const { logger } = this.#host.port.platform;
-    logger.info(`a session of ${way.dialect.name} begins`, {
+    logger.info(`a session of ${way.codecs.name} begins`, {
       epoch: engineSession.epoch,
       position: position.index,
     });

@@ -1,9 +1,9 @@
 import type { AnyStateMachine, LogView, PeerId, SnapshotView, SyncContext } from '@smalti/core';
 import { MAX_READ_BYTES, MAX_READS } from './bounds.ts';
-import type { Companion } from './companion.ts';
-import type { Dialect } from './dialect.ts';
 import { refused } from './errors.ts';
 import type { HostContext } from './host-context.ts';
+import type { StrategyCodecs } from './strategy-codecs.ts';
+import type { StrategyInstance } from './strategy-instance.ts';
 
 /**
  * Builds the context of a provider or session from the common members and `own`.
@@ -12,15 +12,15 @@ import type { HostContext } from './host-context.ts';
  * validated requests.
  */
 export function contextOf<Own extends { readonly snapshots: SnapshotView | null }>(
-  companion: Companion,
+  instance: StrategyInstance,
   { port, peers }: HostContext,
-  dialect: Dialect,
+  codecs: StrategyCodecs,
   own: Own,
 ): SyncContext<AnyStateMachine, unknown> & Own {
   const { clock, random, hasher, logger } = port.platform;
   const common: Omit<SyncContext<AnyStateMachine, unknown>, 'snapshots'> = {
     machine: port.machine,
-    log: logOf(companion, port.log),
+    log: logOf(instance, port.log),
     get committed() {
       return port.committed();
     },
@@ -33,25 +33,25 @@ export function contextOf<Own extends { readonly snapshots: SnapshotView | null 
     clock: { now: () => clock.now() },
     random: { next: () => random.next() },
     hasher,
-    logger: logger.with({ strategy: dialect.name }),
+    logger: logger.with({ strategy: codecs.name }),
     timing: port.timing,
     maxMessageBytes: port.maxMessageBytes,
     leader: () => port.leader(),
-    sendTo: (peer: PeerId, message: unknown) => peers.send(dialect, peer, message),
-    broadcast: (message: unknown) => peers.broadcast(dialect, message),
-    start: (work, tag) => companion.start(work, tag),
-    wakeAfter: (ms) => companion.wakeAfter(ms),
+    sendTo: (peer: PeerId, message: unknown) => peers.send(codecs, peer, message),
+    broadcast: (message: unknown) => peers.broadcast(codecs, message),
+    start: (work, tag) => instance.start(work, tag),
+    wakeAfter: (ms) => instance.wakeAfter(ms),
   };
   const members = Object.defineProperties(common, Object.getOwnPropertyDescriptors(own));
-  return companion.shown(members as SyncContext<AnyStateMachine, unknown> & Own);
+  return instance.shown(members as SyncContext<AnyStateMachine, unknown> & Own);
 }
 
 /**
  * Returns a read-only view of the log. More than 64 pending reads are refused with `SYNC_REFUSED`. One read returns at most 32 MiB, unless
  * a single entry is larger.
  */
-function logOf(companion: Companion, log: LogView): LogView {
-  const { strategy } = companion;
+function logOf(instance: StrategyInstance, log: LogView): LogView {
+  const { strategy } = instance;
   let reads = 0;
   const view: LogView = {
     get base() {
@@ -74,12 +74,12 @@ function logOf(companion: Companion, log: LogView): LogView {
       if (reads >= MAX_READS) throw refused(strategy, `${MAX_READS} reads are under way already`);
       reads += 1;
       log.read(first, last, Math.min(maxBytes, MAX_READ_BYTES), (error, entries) => {
-        companion.post(() => {
+        instance.post(() => {
           reads -= 1;
-          companion.call('the callback of read', () => done(error, entries));
+          instance.call('the callback of read', () => done(error, entries));
         });
       });
     },
   };
-  return companion.shown(view, 'log');
+  return instance.shown(view, 'log');
 }

@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter, DecodeError } from '@smalti/core';
 import { MAX_FED_BYTES } from './bounds.ts';
-import { isStrategyName } from './dialect.ts';
+import { isStrategyName } from './strategy-codecs.ts';
 
 /** The payload of a `sync` entry: the strategy's name and its bytes. */
 export interface Fed {

@@ -11,14 +11,14 @@ import {
   type SyncProvider,
   type SyncProviderContext,
 } from '@smalti/core';
-import { Companion, isPromise, THREW } from './companion.ts';
 import { contextOf } from './contexts.ts';
-import type { AnyStateSync, Dialect } from './dialect.ts';
 import { reasonOf } from './errors.ts';
 import { encodeFed } from './fed-payload.ts';
 import type { HostContext } from './host-context.ts';
 import type { SyncEnvelope } from './port.ts';
 import { servedSnapshots } from './snapshot-view.ts';
+import type { AnyStateSync, StrategyCodecs } from './strategy-codecs.ts';
+import { isPromise, StrategyInstance, THREW } from './strategy-instance.ts';
 
 /** Receives the messages that a provider does not consume. */
 export interface ProviderSurroundings {
@@ -35,9 +35,9 @@ type Optional = (typeof OPTIONAL)[number];
  * Wraps one strategy's provider and all calls to it. An error from the provider is logged with the method's name, and has no other effect.
  */
 export class HostedProvider {
-  readonly companion: Companion;
+  readonly instance: StrategyInstance;
   readonly #host: HostContext;
-  readonly #dialect: Dialect;
+  readonly #codecs: StrategyCodecs;
   readonly #surroundings: ProviderSurroundings;
   readonly #context: SyncProviderContext<AnyStateMachine, unknown>;
   readonly #provider: SyncProvider<never, unknown>;
@@ -51,14 +51,14 @@ export class HostedProvider {
   /** @throws any error from `createProvider`, or SmaltiError `PLUGIN_MISMATCH` if it returns no provider. */
   constructor(
     strategy: AnyStateSync,
-    dialect: Dialect,
+    codecs: StrategyCodecs,
     host: HostContext,
     surroundings: ProviderSurroundings,
   ) {
     this.#host = host;
-    this.#dialect = dialect;
+    this.#codecs = codecs;
     this.#surroundings = surroundings;
-    this.companion = new Companion(dialect.name, 'provider', host, {
+    this.instance = new StrategyInstance(codecs.name, 'provider', host, {
       poll: () => this.#poll(),
       completed: (tag, outcome) => this.#completed(tag, outcome),
       threw: (method, error) => this.#threw(method, error),
@@ -67,12 +67,12 @@ export class HostedProvider {
     try {
       this.#provider = host.gate.call(() => strategy.createProvider(this.#context));
       if (isPromise(this.#provider) || typeof this.#provider?.receive !== 'function') {
-        const text = `${dialect.name}: createProvider gave no provider`;
-        throw new SmaltiError('PLUGIN_MISMATCH', text, { details: { strategy: dialect.name } });
+        const text = `${codecs.name}: createProvider gave no provider`;
+        throw new SmaltiError('PLUGIN_MISMATCH', text, { details: { strategy: codecs.name } });
       }
       this.#has = new Set(OPTIONAL.filter((method) => this.#provider[method] !== undefined));
     } catch (error) {
-      this.companion.end();
+      this.instance.end();
       throw error;
     }
   }
@@ -80,13 +80,13 @@ export class HostedProvider {
   #makeContext(): SyncProviderContext<AnyStateMachine, unknown> {
     const { port } = this.#host;
     const { snapshots } = port;
-    return contextOf(this.companion, this.#host, this.#dialect, {
-      snapshots: snapshots === null ? null : servedSnapshots(snapshots, this.companion, port),
+    return contextOf(this.instance, this.#host, this.#codecs, {
+      snapshots: snapshots === null ? null : servedSnapshots(snapshots, this.instance, port),
       isLeader: () => port.leads(),
       feedCommand: (entry: { readonly command: unknown } | { readonly bytes: Uint8Array }) => {
         if (!port.leads()) return false;
         if ('bytes' in entry) {
-          const payload = encodeFed(this.#dialect.name, entry.bytes);
+          const payload = encodeFed(this.#codecs.name, entry.bytes);
           this.#host.feed({ kind: EntryKind.sync, payload });
         } else this.#host.feed(port.commandDraft(entry.command));
         return true;
@@ -94,13 +94,13 @@ export class HostedProvider {
     });
   }
 
-  get offer(): Dialect['offer'] {
-    return this.#dialect.offer;
+  get offer(): StrategyCodecs['offer'] {
+    return this.#codecs.offer;
   }
 
   /** Queues a peer's message, whose version this strategy supports. */
   receive(sender: PeerId, { version, bytes }: SyncEnvelope): void {
-    const kept = this.companion.postMessage(() => this.#receive(sender, version, bytes), bytes.length);
+    const kept = this.instance.postMessage(() => this.#receive(sender, version, bytes), bytes.length);
     if (kept) return;
     this.#drop(`full ${sender}`, `a message of ${sender} was dropped: too many wait for their turn`, sender);
   }
@@ -110,7 +110,7 @@ export class HostedProvider {
     const waits = this.#committed !== null;
     this.#committed = at;
     if (waits) return;
-    this.companion.post(() => {
+    this.instance.post(() => {
       const newest = this.#committed;
       this.#committed = null;
       if (newest !== null) this.#call('committed', () => this.#provider.committed?.(newest, this.#cx));
@@ -119,15 +119,15 @@ export class HostedProvider {
 
   /** Called right after an entry that this strategy fed is applied. The provider may keep the bytes. */
   marker(bytes: Uint8Array, at: Cursor): void {
-    if (!this.#has.has('marker') || this.companion.over) return;
+    if (!this.#has.has('marker') || this.instance.over) return;
     const snapshot = this.#capture();
     if (!this.#host.gate.held && this.#markers === 0) {
       this.#tellMarker(bytes, at, snapshot);
-      this.companion.poke();
+      this.instance.poke();
       return;
     }
     this.#markers += 1;
-    this.companion.post(() => {
+    this.instance.post(() => {
       this.#markers -= 1;
       this.#tellMarker(bytes, at, snapshot);
     });
@@ -140,7 +140,7 @@ export class HostedProvider {
       'safeToPrunePrefix',
       () => this.#provider.safeToPrunePrefix?.(this.#cx) ?? null,
     );
-    this.companion.poke();
+    this.instance.poke();
     if (through === null) return null;
     if (through !== THREW && Number.isSafeInteger(through) && through >= 0) return through;
     if (through !== THREW) this.#threw('safeToPrunePrefix', new TypeError(`it gave ${String(through)}`));
@@ -148,8 +148,8 @@ export class HostedProvider {
   }
 
   close(): void {
-    if (this.companion.over) return;
-    this.companion.end();
+    if (this.instance.over) return;
+    this.instance.end();
     this.#host.gate.whenFree(() => {
       this.#release();
       if (this.#has.has('close')) this.#call('close', () => this.#provider.close?.());
@@ -164,7 +164,7 @@ export class HostedProvider {
   #receive(sender: PeerId, version: number, bytes: Uint8Array): void {
     let message: unknown;
     try {
-      message = this.#host.gate.call(() => this.#dialect.decode(version, bytes));
+      message = this.#host.gate.call(() => this.#codecs.decode(version, bytes));
     } catch (error) {
       const why = `a message of ${sender} is not readable: ${reasonOf(error)}`;
       this.#drop(`unreadable ${sender}`, why, sender);
@@ -222,7 +222,7 @@ export class HostedProvider {
   }
 
   #call<T>(method: string, work: () => T): T | typeof THREW {
-    return this.companion.call(method, work);
+    return this.instance.call(method, work);
   }
 
   #threw(method: string, error: unknown): void {
@@ -235,7 +235,7 @@ export class HostedProvider {
   }
 
   #note(key: string, text: string, peer?: PeerId): void {
-    const { name } = this.#dialect;
+    const { name } = this.#codecs;
     const fields = peer === undefined ? { strategy: name } : { strategy: name, peer };
     this.#host.warnings.warn(`${name} ${key}`, `${name}: ${text}`, fields);
   }

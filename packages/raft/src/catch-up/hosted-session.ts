@@ -14,10 +14,8 @@ import type {
   SyncSession,
   SyncSessionContext,
 } from '@smalti/core';
-import { CREDIT } from './bounds.ts';
-import { Companion, isPromise, THREW } from './companion.ts';
+import { CREDIT_FACTOR } from './bounds.ts';
 import { contextOf } from './contexts.ts';
-import type { AnyStateSync, Dialect } from './dialect.ts';
 import { cannotSync, reasonOf, revoked } from './errors.ts';
 import type { HostContext } from './host-context.ts';
 import type { EngineSession, ExpectedCheckpoint } from './port.ts';
@@ -26,6 +24,8 @@ import { SessionRequests } from './session-requests.ts';
 import { SessionWrites } from './session-writes.ts';
 import { writableSnapshots } from './snapshot-view.ts';
 import { StallTimer } from './stall-timer.ts';
+import type { AnyStateSync, StrategyCodecs } from './strategy-codecs.ts';
+import { isPromise, StrategyInstance, THREW } from './strategy-instance.ts';
 import type { SyncCounters, SyncStatus } from './sync-status.ts';
 
 /** The result of a session that was not stopped from outside. */
@@ -47,8 +47,8 @@ export interface SessionSurroundings {
 /** Wraps one strategy's session and all calls to it. A fault in the strategy ends only this session, with an error that names it. */
 export class HostedSession {
   readonly #host: HostContext;
-  readonly #dialect: Dialect;
-  readonly #companion: Companion;
+  readonly #codecs: StrategyCodecs;
+  readonly #instance: StrategyInstance;
   readonly #engineSession: EngineSession;
   readonly #context: SyncSessionContext<AnyStateMachine, unknown>;
   readonly #requests: SessionRequests;
@@ -66,7 +66,7 @@ export class HostedSession {
   #over = false;
 
   constructor(
-    dialect: Dialect,
+    codecs: StrategyCodecs,
     engineSession: EngineSession,
     host: HostContext,
     surroundings: SessionSurroundings,
@@ -75,19 +75,19 @@ export class HostedSession {
     const { clock } = port.platform;
     const { stallMs, counters } = surroundings;
     this.#host = host;
-    this.#dialect = dialect;
+    this.#codecs = codecs;
     this.#engineSession = engineSession;
     this.#surroundings = surroundings;
     this.#since = clock.now();
     this.#mostVerified = engineSession.view.end.index;
-    this.#companion = new Companion(dialect.name, 'session', host, {
+    this.#instance = new StrategyInstance(codecs.name, 'session', host, {
       poll: () => this.#poll(),
       completed: (tag, outcome) => this.#completed(tag, outcome),
       threw: (method, error) => this.#threw(method, error),
     });
-    const writes = new SessionWrites(dialect.name, engineSession, port.framer, port.log);
-    const creditMs = CREDIT * stallMs;
-    this.#requests = new SessionRequests(this.#companion, engineSession, writes, {
+    const writes = new SessionWrites(codecs.name, engineSession, port.framer, port.log);
+    const creditMs = CREDIT_FACTOR * stallMs;
+    this.#requests = new SessionRequests(this.#instance, engineSession, writes, {
       durable: (entries) => {
         counters.entries += entries;
       },
@@ -109,7 +109,7 @@ export class HostedSession {
   #makeContext(writes: SessionWrites): SyncSessionContext<AnyStateMachine, unknown> {
     const engineSession = this.#engineSession;
     const requests = this.#requests;
-    return contextOf(this.#companion, this.#host, this.#dialect, {
+    return contextOf(this.#instance, this.#host, this.#codecs, {
       snapshots: this.#openSnapshots(),
       leader: () => this.#surroundings.leader(),
       get position() {
@@ -162,7 +162,7 @@ export class HostedSession {
     const mayInstall = port.cutsLog || (this.#surroundings.lastResort && !mustInstall);
     if (port.snapshots === null || !mayInstall) return null;
     let next: Anchor | null = null;
-    return writableSnapshots(port.snapshots, this.#companion, port, {
+    return writableSnapshots(port.snapshots, this.#instance, port, {
       kept: (root) => {
         const { anchor } = this.#engineSession.view;
         if (anchor?.root === root) next = anchor;
@@ -181,7 +181,7 @@ export class HostedSession {
 
   /** Creates the strategy's session. Called once, before any other method. */
   begin(strategy: AnyStateSync, position: Cursor, leaderCommit: Index, entries: readonly Entry[]): void {
-    const session = this.#companion.call('createSession', () =>
+    const session = this.#instance.call('createSession', () =>
       sessionOf(strategy.createSession(this.#context, position, leaderCommit, entries)),
     );
     if (session === THREW) return;
@@ -192,21 +192,21 @@ export class HostedSession {
 
   get status(): SyncStatus['session'] {
     const { epoch, position, ceiling, end: verified, keptBytes } = this.#engineSession.view;
-    const { name: strategy } = this.#dialect;
+    const { name: strategy } = this.#codecs;
     const [since, progress] = [this.#since, this.#progress];
     return { strategy, epoch, since, position, ceiling, verified, keptBytes, progress };
   }
 
   get strategy(): string {
-    return this.#dialect.name;
+    return this.#codecs.name;
   }
 
   get hasWork(): boolean {
-    return this.#companion.hasWork;
+    return this.#instance.hasWork;
   }
 
   run(): void {
-    this.#companion.run();
+    this.#instance.run();
     this.#lookForProgress();
   }
 
@@ -216,24 +216,24 @@ export class HostedSession {
   }
 
   poke(): void {
-    this.#companion.poke();
+    this.#instance.poke();
   }
 
   /** Returns false if the message queue is full. */
   receive(message: unknown, sender: PeerId, bytes: number): boolean {
-    return this.#companion.postMessage(() => {
+    return this.#instance.postMessage(() => {
       this.#call('receive', (session, cx) => session.receive(message, sender, cx));
     }, bytes);
   }
 
   unreadable(sender: PeerId): void {
-    this.#companion.postMessage(() => {
+    this.#instance.postMessage(() => {
       this.#call('unreadable', (session, cx) => session.unreadable?.(sender, cx));
     }, 0);
   }
 
   buffered(position: Cursor, count: number, bytes: number): void {
-    this.#companion.postMessage(() => {
+    this.#instance.postMessage(() => {
       this.#call('buffer', (session, cx) => session.buffer?.(position, count, bytes, cx));
     }, 0);
   }
@@ -244,7 +244,7 @@ export class HostedSession {
     this.#over = true;
     this.#stall.stop();
     this.#credit.stop();
-    this.#companion.end();
+    this.#instance.end();
     this.#expected?.stop();
     if (this.#session !== null) this.#close();
   }
@@ -274,7 +274,7 @@ export class HostedSession {
   }
 
   #report(progress: SyncProgress): void {
-    const report = checkedReport(this.#dialect.name, progress);
+    const report = checkedReport(this.#codecs.name, progress);
     for (const [peer, more] of growthOf(this.#progress, report)) this.#surroundings.counters.kept(peer, more);
     this.#progress = report;
     if (report.bytesDone <= this.#mostBytes) return;
@@ -288,15 +288,15 @@ export class HostedSession {
       this.#fail(`${method} threw: ${reasonOf(error)}`, error);
       return;
     }
-    const text = `${this.#dialect.name}: ${method} of a session that has ended threw: ${reasonOf(error)}`;
-    this.#host.warnings.warn(`${this.#dialect.name} ended ${method}`, text, { strategy: this.#dialect.name });
+    const text = `${this.#codecs.name}: ${method} of a session that has ended threw: ${reasonOf(error)}`;
+    this.#host.warnings.warn(`${this.#codecs.name} ended ${method}`, text, { strategy: this.#codecs.name });
   }
 
   #fail(why: string, cause?: unknown): void {
     if (this.#over) return;
     // Progress made in this turn still resets the backoff.
     this.#lookForProgress();
-    const failed = cannotSync(this.#dialect.name, this.#engineSession.epoch, why, cause);
+    const failed = cannotSync(this.#codecs.name, this.#engineSession.epoch, why, cause);
     this.stop();
     this.#surroundings.ended({ failed });
   }
@@ -304,7 +304,7 @@ export class HostedSession {
   #call<T>(method: string, work: (session: SyncSession<never, unknown>, cx: never) => T): T | typeof THREW {
     const session = this.#session;
     if (session === null || this.#over) return THREW;
-    return this.#companion.call(method, () => work(session, this.#context as never));
+    return this.#instance.call(method, () => work(session, this.#context as never));
   }
 
   #close(): void {
@@ -313,18 +313,18 @@ export class HostedSession {
     let heard = true;
     const farewell: SyncFarewell<unknown> = Object.freeze({
       sendTo: (peer: PeerId, message: unknown) => {
-        if (!heard) throw revoked(this.#dialect.name, 'session', 'sendTo');
-        return gate.use(() => peers.send(this.#dialect, peer, message));
+        if (!heard) throw revoked(this.#codecs.name, 'session', 'sendTo');
+        return gate.use(() => peers.send(this.#codecs, peer, message));
       },
     });
     gate.whenFree(() => {
-      this.#companion.call('close', () => session?.close?.(farewell));
+      this.#instance.call('close', () => session?.close?.(farewell));
       heard = false;
     });
   }
 }
 
-/** Validates the result of `createSession`. A promise is passed through, for `Companion.call` to reject. */
+/** Validates the result of `createSession`. A promise is passed through, for `StrategyInstance.call` to reject. */
 function sessionOf(value: SyncSession<never, unknown>): SyncSession<never, unknown> {
   if (isPromise(value)) return value;
   if (typeof value?.poll === 'function' && typeof value.receive === 'function') return value;

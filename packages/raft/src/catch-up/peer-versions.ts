@@ -1,8 +1,8 @@
 import type { PeerId } from '@smalti/core';
 import { MAX_STRATEGIES } from './bounds.ts';
-import { type Dialect, isStrategyName, isVersionRange } from './dialect.ts';
 import type { LimitedWarnings } from './limited-warnings.ts';
 import type { SyncOffer, SyncPort } from './port.ts';
+import { isStrategyName, isVersionRange, type StrategyCodecs } from './strategy-codecs.ts';
 
 /** The version information about one connected peer. */
 interface Known {
@@ -55,23 +55,23 @@ export class PeerVersions {
    *
    * @throws RangeError if the message is too long, or any error from the strategy's codec.
    */
-  send(dialect: Dialect, peer: PeerId, message: unknown): boolean {
-    return this.#send(dialect, peer, message, new Map());
+  send(codecs: StrategyCodecs, peer: PeerId, message: unknown): boolean {
+    return this.#send(codecs, peer, message, new Map());
   }
 
   /** Sends a message to all connected peers, and returns those to which it was sent. Throws like {@link send}. */
-  broadcast(dialect: Dialect, message: unknown): readonly PeerId[] {
+  broadcast(codecs: StrategyCodecs, message: unknown): readonly PeerId[] {
     const encoded = new Map<number, Uint8Array>();
     const peers = this.#port.bonds().map(({ id }) => id);
-    return peers.filter((peer) => this.#send(dialect, peer, message, encoded));
+    return peers.filter((peer) => this.#send(codecs, peer, message, encoded));
   }
 
-  #send(dialect: Dialect, peer: PeerId, message: unknown, encoded: Map<number, Uint8Array>): boolean {
-    const version = this.#common(peer, dialect.offer);
+  #send(codecs: StrategyCodecs, peer: PeerId, message: unknown, encoded: Map<number, Uint8Array>): boolean {
+    const version = this.#common(peer, codecs.offer);
     if (version === null) return false;
-    const bytes = encoded.get(version) ?? dialect.encode(version, message, this.#port.maxMessageBytes);
+    const bytes = encoded.get(version) ?? codecs.encode(version, message, this.#port.maxMessageBytes);
     encoded.set(version, bytes);
-    return this.#port.send(peer, { strategy: dialect.name, version, bytes });
+    return this.#port.send(peer, { strategy: codecs.name, version, bytes });
   }
 
   /** Returns the highest common version, or null. If the peer's offers are missing, they are requested. */

@@ -7,10 +7,10 @@ import {
   toPartName,
 } from '@smalti/core';
 import { MAX_APPEND_BYTES, MAX_APPENDS } from './bounds.ts';
-import type { Companion } from './companion.ts';
 import { refused } from './errors.ts';
 import type { EngineSession } from './port.ts';
 import type { SessionWrites } from './session-writes.ts';
+import type { StrategyInstance } from './strategy-instance.ts';
 
 /** Notifications about a session's requests. */
 export interface RequestHooks {
@@ -35,7 +35,7 @@ interface Run {
 
 /** Tracks a session's pending writes and delivers their results: appends in order, and one install at a time. */
 export class SessionRequests {
-  readonly #companion: Companion;
+  readonly #instance: StrategyInstance;
   readonly #engineSession: EngineSession;
   readonly #writes: SessionWrites;
   readonly #hooks: RequestHooks;
@@ -45,12 +45,12 @@ export class SessionRequests {
   #isInstalling = false;
 
   constructor(
-    companion: Companion,
+    instance: StrategyInstance,
     engineSession: EngineSession,
     writes: SessionWrites,
     hooks: RequestHooks,
   ) {
-    this.#companion = companion;
+    this.#instance = instance;
     this.#engineSession = engineSession;
     this.#writes = writes;
     this.#hooks = hooks;
@@ -58,15 +58,15 @@ export class SessionRequests {
 
   /** @throws SmaltiError `SYNC_REFUSED` if too many appends are unanswered. */
   append(entries: readonly Entry[], done: StoreCallback): void {
-    const companion = this.#companion;
-    const { strategy } = companion;
+    const instance = this.#instance;
+    const { strategy } = instance;
     if (typeof done !== 'function') throw new TypeError(`${strategy}: append needs a callback`);
     if (this.#owed >= MAX_APPENDS) throw refused(strategy, `${MAX_APPENDS} answers are owed already`);
     this.#owed += 1;
     const answer: Answer = (error) => {
-      companion.post(() => {
+      instance.post(() => {
         this.#owed -= 1;
-        companion.call('the callback of append', () => done(error));
+        instance.call('the callback of append', () => done(error));
       });
     };
     try {
@@ -88,7 +88,7 @@ export class SessionRequests {
     let bytes = 0;
     for (const { frame } of entries) bytes += frame.length;
     const underWay = this.#writing.reduce((sum, run) => sum + run.bytes, 0);
-    const { strategy } = this.#companion;
+    const { strategy } = this.#instance;
     if (underWay > 0 && underWay + bytes > MAX_APPEND_BYTES) {
       throw refused(strategy, `${underWay} bytes are being written: wait until some are durable`);
     }
@@ -109,17 +109,17 @@ export class SessionRequests {
   }
 
   install(given: Anchor, done: StoreCallback): void {
-    const companion = this.#companion;
-    const { strategy } = companion;
+    const instance = this.#instance;
+    const { strategy } = instance;
     if (typeof done !== 'function') throw new TypeError(`${strategy}: install needs a callback`);
     const tell = (error: SmaltiError | null): void => {
-      companion.call('the callback of install', () => done(error));
+      instance.call('the callback of install', () => done(error));
     };
     const why = this.#install(given, tell);
     if (why === null) return;
     const error =
       typeof why === 'string' ? refused(strategy, why, { epoch: this.#engineSession.epoch }) : why;
-    companion.post(() => tell(error));
+    instance.post(() => tell(error));
   }
 
   /** Returns the reason for a refusal, or null. */
@@ -132,7 +132,7 @@ export class SessionRequests {
       return error instanceof RangeError ? error.message : (error as SmaltiError);
     }
     const why = this.#engineSession.install(anchor, (error) => {
-      this.#companion.post(() => {
+      this.#instance.post(() => {
         this.#isInstalling = false;
         this.#hooks.installing(false);
         tell(error);

@@ -8,9 +8,9 @@ import {
   toPartName,
 } from '@smalti/core';
 import { MAX_LEASE_MS, MAX_LEASES, MAX_PART_READS, MAX_PUT_BYTES, MAX_PUTS } from './bounds.ts';
-import type { Companion } from './companion.ts';
 import { refused } from './errors.ts';
 import type { SyncPort } from './port.ts';
+import type { StrategyInstance } from './strategy-instance.ts';
 
 /** The part of the sync port that checkpoint views need. */
 type ViewPort = Pick<SyncPort, 'platform' | 'diverged' | 'fail'>;
@@ -19,9 +19,13 @@ type ViewPort = Pick<SyncPort, 'platform' | 'diverged' | 'fail'>;
  * Returns a provider's read-only view of the checkpoints. A node whose state has diverged serves none until it is repaired, because the
  * extent of its fault is unknown.
  */
-export function servedSnapshots(store: SnapshotStore, companion: Companion, port: ViewPort): SnapshotView {
-  const view = viewOf(store, companion, port, () => port.diverged());
-  return companion.shown(view, 'snapshots');
+export function servedSnapshots(
+  store: SnapshotStore,
+  instance: StrategyInstance,
+  port: ViewPort,
+): SnapshotView {
+  const view = viewOf(store, instance, port, () => port.diverged());
+  return instance.shown(view, 'snapshots');
 }
 
 /** Notifications about the parts that a session stores. */
@@ -37,32 +41,32 @@ export interface PutHooks {
 /** Returns a session's view of the checkpoints, which can also store parts. */
 export function writableSnapshots(
   store: SnapshotStore,
-  companion: Companion,
+  instance: StrategyInstance,
   port: ViewPort,
   hooks: PutHooks,
 ): SnapshotWriter {
-  const view = viewOf(store, companion, port, () => false);
+  const view = viewOf(store, instance, port, () => false);
   const lease: SnapshotWriter['lease'] = (root, untilMs) => {
     const taken = view.lease(root, untilMs);
     if (taken.root !== null) hooks.kept(taken.root);
     return taken;
   };
-  return companion.shown({ ...view, lease, put: putsOf(store, companion, port, hooks) }, 'snapshots');
+  return instance.shown({ ...view, lease, put: putsOf(store, instance, port, hooks) }, 'snapshots');
 }
 
 /**
- * Wraps the store so that its callbacks run in the companion's turns.
+ * Wraps the store so that its callbacks run in the instance's turns.
  *
- * Leases are short and must be renewed. When the companion ends they are left to expire, so that fetched parts survive for the next
+ * Leases are short and must be renewed. When the instance ends they are left to expire, so that fetched parts survive for the next
  * session, which may start after a backoff.
  */
 function viewOf(
   store: SnapshotStore,
-  companion: Companion,
+  instance: StrategyInstance,
   port: ViewPort,
   isHidden: () => boolean,
 ): SnapshotView {
-  const { strategy } = companion;
+  const { strategy } = instance;
   const { clock } = port.platform;
   const leases = new Set<{ until: number }>();
   let reads = 0;
@@ -87,9 +91,9 @@ function viewOf(
       reads += 1;
       const tell: StoreCallback<Uint8Array | null> = (error, bytes) => {
         blame(error, port);
-        companion.post(() => {
+        instance.post(() => {
           reads -= 1;
-          companion.call('the callback of get', () => done(error, bytes));
+          instance.call('the callback of get', () => done(error, bytes));
         });
       };
       if (isHidden()) tell(null, null);
@@ -107,7 +111,7 @@ function viewOf(
       return {
         root: checked,
         renew: (end) => {
-          if (companion.over) return;
+          if (instance.over) return;
           const until = bounded(end);
           held.until = Math.max(held.until, until);
           lease.renew(until);
@@ -122,11 +126,11 @@ function viewOf(
 
 function putsOf(
   store: SnapshotStore,
-  companion: Companion,
+  instance: StrategyInstance,
   port: ViewPort,
   hooks: PutHooks,
 ): SnapshotWriter['put'] {
-  const { strategy } = companion;
+  const { strategy } = instance;
   let puts = 0;
   let underWay = 0;
   return (given, done) => {
@@ -147,11 +151,11 @@ function putsOf(
     hooks.putting(parts);
     store.put(parts, (error) => {
       blame(error, port);
-      companion.post(() => {
+      instance.post(() => {
         puts -= 1;
         underWay -= bytes;
         if (error === null) hooks.stored(isFresh);
-        companion.call('the callback of put', () => done(error));
+        instance.call('the callback of put', () => done(error));
       });
     });
   };

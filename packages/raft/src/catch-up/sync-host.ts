@@ -10,7 +10,6 @@ import {
 import type { SessionEnd } from '../engine/io.ts';
 import type { SyncSessionEvent } from '../group/driver.ts';
 import { CatchUp } from './catch-up.ts';
-import { type AnyStateSync, checkStrategies, Dialect, isStrategyName } from './dialect.ts';
 import { reasonOf } from './errors.ts';
 import { decodeFed } from './fed-payload.ts';
 import { Gate } from './gate.ts';
@@ -19,6 +18,7 @@ import { HostedProvider } from './hosted-provider.ts';
 import { LimitedWarnings } from './limited-warnings.ts';
 import { PeerVersions } from './peer-versions.ts';
 import type { EngineSession, SyncEnvelope, SyncOffer, SyncPort } from './port.ts';
+import { type AnyStateSync, checkStrategies, isStrategyName, StrategyCodecs } from './strategy-codecs.ts';
 import { SyncCounters, type SyncStatus } from './sync-status.ts';
 
 export interface SyncHostOptions {
@@ -71,8 +71,8 @@ export class SyncHost {
     this.#port = port;
     this.#gate = new Gate((work) => port.platform.scheduler.endOfTurn(work));
     this.#warnings = new LimitedWarnings(port.platform.clock, port.platform.logger);
-    const ways = strategies.map((strategy) => ({ strategy, dialect: new Dialect(strategy) }));
-    const offers = Object.freeze(ways.map(({ dialect }) => dialect.offer));
+    const ways = strategies.map((strategy) => ({ strategy, codecs: new StrategyCodecs(strategy) }));
+    const offers = Object.freeze(ways.map(({ codecs }) => codecs.offer));
     this.#peers = new PeerVersions(port, this.#warnings, offers);
     const host: HostContext = {
       port,
@@ -87,9 +87,9 @@ export class SyncHost {
     };
     this.#catchUp = new CatchUp(host, ways, stallMs, this.#counters);
     try {
-      for (const { strategy, dialect } of ways) {
-        const { name } = dialect;
-        const provider = new HostedProvider(strategy, dialect, host, {
+      for (const { strategy, codecs } of ways) {
+        const { name } = codecs;
+        const provider = new HostedProvider(strategy, codecs, host, {
           handedBack: (message, sender, bytes) => this.#catchUp.receive(name, message, sender, bytes),
           unreadable: (sender) => this.#catchUp.unreadable(name, sender),
           dropped: () => {
@@ -219,7 +219,7 @@ export class SyncHost {
     this.#catchUp.settle();
     if (!this.#gate.held) {
       this.#turning = true;
-      for (const { companion } of this.#providers.values()) if (companion.hasWork) companion.run();
+      for (const { instance } of this.#providers.values()) if (instance.hasWork) instance.run();
       this.#catchUp.turn();
       this.#turning = false;
     }
@@ -270,11 +270,11 @@ export class SyncHost {
   }
 
   #hasWork(): boolean {
-    return this.#catchUp.hasWork || [...this.#providers.values()].some(({ companion }) => companion.hasWork);
+    return this.#catchUp.hasWork || [...this.#providers.values()].some(({ instance }) => instance.hasWork);
   }
 
   #pokeAll(): void {
-    for (const { companion } of this.#providers.values()) companion.poke();
+    for (const { instance } of this.#providers.values()) instance.poke();
     this.#catchUp.poke();
   }
 

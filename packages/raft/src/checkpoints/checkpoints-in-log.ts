@@ -32,7 +32,7 @@ export interface CheckpointStart {
 }
 
 /** The number of agreed roots to remember. A slow replica may finish one checkpoint after later ones have been agreed. */
-const AGREED = 16;
+const MAX_AGREED_ROOTS = 16;
 
 /** Entry kinds that do not justify a new checkpoint by themselves. */
 const IDLE: ReadonlySet<EntryKind> = new Set([
@@ -143,7 +143,7 @@ export class CheckpointsInLog {
     this.#open = null;
     if (outcome.verdict === 'agreed') {
       this.#agreed.push({ at: open.at, root: outcome.root });
-      if (this.#agreed.length > AGREED) this.#agreed.shift();
+      if (this.#agreed.length > MAX_AGREED_ROOTS) this.#agreed.shift();
     }
     return open;
   }

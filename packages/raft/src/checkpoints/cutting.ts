@@ -49,7 +49,7 @@ const TURN_MS = 2;
  * Pause this many milliseconds per millisecond of work. With expensive items, or before the code is optimized, chunking would otherwise
  * take half of each follower's time and delay commands.
  */
-const REST = 4;
+const PAUSE_FACTOR = 4;
 const LEASE_MS = 120_000;
 const RENEW_MS = 10_000;
 /** The retry interval while the disk is full. */
@@ -179,7 +179,7 @@ export class Cutting {
         return;
       }
       try {
-        yield* this.#patiently(job, (done) => {
+        yield* this.#retryWhileFull(job, (done) => {
           const agreed = this.#parts.isAgreed(at, root);
           store.commit({ anchor: at, root, format, bytes, agreed }, done);
         });
@@ -227,14 +227,14 @@ export class Cutting {
       job.bytes += done;
       if (bytes >= BATCH_BYTES || cutter.result !== null) {
         const full = batch;
-        yield* this.#patiently(job, (done) => store.put(full, done));
+        yield* this.#retryWhileFull(job, (done) => store.put(full, done));
         if (job.over) return null;
         [batch, bytes] = [new Map(), 0];
         memory.reuse();
       }
       this.#renew(job);
       next = Math.max(next, began) + (done / bytesPerSecond) * 1000;
-      const pauseMs = Math.max(next - clock.now(), REST * workMs);
+      const pauseMs = Math.max(next - clock.now(), PAUSE_FACTOR * workMs);
       if (pauseMs >= 1) yield* this.#pause(job, pauseMs);
       else yield* stint.rest();
       if (job.over) return null;
@@ -243,7 +243,7 @@ export class Cutting {
   }
 
   /** Retries a write while the disk is full, until it succeeds or the job is cancelled. */
-  *#patiently(job: Job, submit: (done: (error: SmaltiError | null) => void) => void): Steps<void> {
+  *#retryWhileFull(job: Job, submit: (done: (error: SmaltiError | null) => void) => void): Steps<void> {
     while (!job.over) {
       try {
         yield* call<void>((done) => submit((error) => done(error, undefined)));

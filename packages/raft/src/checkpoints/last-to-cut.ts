@@ -4,12 +4,12 @@ import type { OpenMarker } from './checkpoints-in-log.ts';
 import type { Reports } from './reports.ts';
 
 /** The longest time that a leader waits for its followers' reports, as a share of `abandonMs`. */
-const SHARE = 1 / 4;
+const MAX_WAIT_SHARE = 1 / 4;
 /** The share that applies if agreement needs the leader's own report. The remaining time must suffice to chunk its state. */
-const NEEDED_SHARE = 1 / 8;
-/** After the first report, the wait is limited to `PATIENCE` times as long as that report took, but at least `LEAST_MS`. */
-const PATIENCE = 2;
-const LEAST_MS = 5_000;
+const MAX_WAIT_SHARE_IF_NEEDED = 1 / 8;
+/** After the first report, the wait is limited to `WAIT_FACTOR` times as long as that report took, but at least `MIN_WAIT_MS`. */
+const WAIT_FACTOR = 2;
+const MIN_WAIT_MS = 5_000;
 
 /** Makes the leader chunk its state after its connected followers, because it is the busiest node. */
 export class LastToCut {
@@ -49,9 +49,9 @@ export class LastToCut {
     };
     if (hasQuorum(configuration, hasReported) || !votersOf(configuration).some(isWaitedFor)) return 0;
     const isNeeded = !hasQuorum(configuration, (key) => hasReported(key) || isWaitedFor(key));
-    const most = this.#abandonMs * (isNeeded ? NEEDED_SHARE : SHARE);
+    const most = this.#abandonMs * (isNeeded ? MAX_WAIT_SHARE_IF_NEEDED : MAX_WAIT_SHARE);
     const patience =
-      this.#first === null ? most : Math.min(most, Math.max(LEAST_MS, this.#first.tookMs * PATIENCE));
+      this.#first === null ? most : Math.min(most, Math.max(MIN_WAIT_MS, this.#first.tookMs * WAIT_FACTOR));
     return Math.max(0, since + patience - now);
   }
 }

@@ -92,20 +92,20 @@ export class Pruner {
 }
 
 /** The initial bytes between samples, and the maximum number of samples. Beyond that, every second sample is dropped. */
-const APART = 64 * 1024;
-const MOST = 1024;
+const SAMPLE_GAP_BYTES = 64 * 1024;
+const MAX_SAMPLES = 1024;
 
 /** Estimates the bytes of log between applied entries, by sampling their offsets. */
 export class LogLengths {
   #marks: { readonly index: Index; readonly total: number }[] = [];
   #total = 0;
-  #apart = APART;
+  #apart = SAMPLE_GAP_BYTES;
 
   add(index: Index, bytes: number): void {
     const last = this.#marks.at(-1);
     if (last === undefined || this.#total - last.total >= this.#apart) {
       this.#marks.push({ index: (index - 1) as Index, total: this.#total });
-      if (this.#marks.length > MOST) this.#thin();
+      if (this.#marks.length > MAX_SAMPLES) this.#thin();
     }
     this.#total += bytes;
   }

@@ -83,7 +83,7 @@ function* restoreSteps(parts: RestoreParts): Steps<Restored> {
     const anchor = anchorOf(manifest);
     try {
       const loaded = yield* loadOrMend(parts, anchor);
-      const strange = strangeness(log, anchor, loaded.born);
+      const strange = foreignClusterError(log, anchor, loaded.born);
       if (strange !== null) {
         loaded.machine.release();
         throw strange;
@@ -140,7 +140,7 @@ function* putBirth(parts: RestoreParts, anchor: Anchor, damaged: unknown): Steps
 }
 
 /** Returns an error if the checkpoint belongs to another cluster, since it would replace this cluster's log. Otherwise returns null. */
-function strangeness({ configurations }: GroupLog, { at }: Anchor, born: Born): SmaltiError | null {
+function foreignClusterError({ configurations }: GroupLog, { at }: Anchor, born: Born): SmaltiError | null {
   if (configurations.every((entry) => born.framer.verify(entry))) return null;
   const { cluster } = born.genesis;
   const text =
@@ -165,7 +165,7 @@ function* needsState(parts: RestoreParts, damage: SmaltiError | null): Steps<Res
       'give this node the store of its checkpoints, or an empty directory and let it join anew';
     throw new SmaltiError('STORAGE_CORRUPT', text, { cause: damage });
   }
-  const strange = strangeness(parts.log, anchorOf(newest), born);
+  const strange = foreignClusterError(parts.log, anchorOf(newest), born);
   if (strange !== null) throw strange;
   const text = `no checkpoint that the log goes on from, after ${showCursor(parts.log.base)}, can be read`;
   const why = damage ?? new SmaltiError('STORAGE_CORRUPT', text);

@@ -15,11 +15,11 @@ export function takeAnchor(core: Core, anchor: Anchor): void {
     if (at.index > core.verified) core.verified = at.index;
     raiseCommit(core, at.index);
   }
-  tellAnew(core, () => true);
+  resendCatchUp(core, () => true);
 }
 
 /** Sends a new catch-up request to the selected followers, because the anchor or the log's base has changed. */
-function tellAnew(core: Core, whom: (match: Index) => boolean): void {
+function resendCatchUp(core: Core, whom: (match: Index) => boolean): void {
   if (core.role !== 'leader') return;
   for (const [key, progress] of core.peers) {
     const { catchUp, match } = progress;
@@ -37,5 +37,5 @@ export function prune(core: Core, through: Index): void {
   const most = Math.min(through, core.commit, core.anchor?.at.index ?? 0) as Index;
   if (most <= core.log.base.index) return;
   core.log.pruneTo(most);
-  tellAnew(core, (match) => match < most);
+  resendCatchUp(core, (match) => match < most);
 }

@@ -1,7 +1,7 @@
 import { type Anchor, type Cursor, type Index, invariant, type MemberKey } from '@smalti/core';
 import { type Core, send } from './core.ts';
 import { noteInflight, type Progress, probeFrom } from './progress.ts';
-import { appendBytesFor } from './ration.ts';
+import { appendBytesFor } from './send-quota.ts';
 import { MAX_TERM_ROWS } from './term-table.ts';
 
 /*
@@ -17,7 +17,7 @@ import { MAX_TERM_ROWS } from './term-table.ts';
  */
 export function sendCatchUp(core: Core, to: MemberKey, progress: Progress, anchored = false): void {
   const { log } = core;
-  const anchor = tellable(core);
+  const anchor = announcedAnchor(core);
   const holdsBase = progress.match >= log.base.index;
   const bridge = anchored && !holdsBase ? anchor : null;
   // The table starts at the follower's match index, which is at least its commit index. Terms below our base are unknown.
@@ -54,7 +54,7 @@ export function sendCatchUp(core: Core, to: MemberKey, progress: Progress, ancho
 }
 
 /** Returns the checkpoint to announce, which must be committed and continued by our log. */
-function tellable(core: Core): Anchor | null {
+function announcedAnchor(core: Core): Anchor | null {
   const { anchor } = core;
   if (anchor === null || anchor.at.index > core.commit) return null;
   return core.log.termAt(anchor.at.index) === anchor.at.term ? anchor : null;

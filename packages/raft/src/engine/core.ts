@@ -111,7 +111,7 @@ export interface Core {
   /** When this node last heard from the leader of this term. */
   leaderHeardAt: number;
   /** When this node last rejected a pre-vote because the candidate's log was behind. */
-  askedInVainAt: number;
+  rejectedPreVoteAt: number;
   bonded: Map<MemberKey, string>;
   /** Peers whose connection keepalives (pulses) can replace heartbeats. */
   pulsing: Set<MemberKey>;
@@ -161,7 +161,7 @@ export interface Core {
   commitAtBeat: Index;
   committedInBeat: number;
   /** Leader only: the group counts as busy until this time. */
-  atWorkUntil: number;
+  busyUntil: number;
   /** Leader only: when delayed messages are sent to observers, or infinity if there are none. */
   observersAt: number;
   /** Leader only: when the commit index is sent on its own if no append has carried it, or infinity if followers have it. */
@@ -234,7 +234,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     electionAt: 0,
     // With leases on, assume that a leader was heard just before the restart.
     leaderHeardAt: options.leaseMs > 0 ? now : Number.NEGATIVE_INFINITY,
-    askedInVainAt: Number.NEGATIVE_INFINITY,
+    rejectedPreVoteAt: Number.NEGATIVE_INFINITY,
     bonded: new Map(),
     pulsing: new Set(),
     disk: {
@@ -265,7 +265,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     heartbeatAt: Number.POSITIVE_INFINITY,
     commitAtBeat: 0 as Index,
     committedInBeat: 0,
-    atWorkUntil: Number.NEGATIVE_INFINITY,
+    busyUntil: Number.NEGATIVE_INFINITY,
     observersAt: Number.POSITIVE_INFINITY,
     commitAt: Number.POSITIVE_INFINITY,
     round: 0,

@@ -30,8 +30,8 @@ export function neededBy({ log, witnesses }: Core): MemberKey[] {
  * leader since. That voter may have lost the entries, and cannot lead without them. A non-voting leader hands over as soon as a voter has
  * its whole log (Thesis §4.2.2).
  */
-export function standsIn({ askedInVainAt, leaderHeardAt }: Core): boolean {
-  return askedInVainAt > leaderHeardAt;
+export function standsIn({ rejectedPreVoteAt, leaderHeardAt }: Core): boolean {
+  return rejectedPreVoteAt > leaderHeardAt;
 }
 
 /** Records where the log of the leader of `term` ends. */

@@ -2,7 +2,7 @@ import { type Cursor, EntryKind, type Index, type MemberKey, type Term } from '@
 import { type Core, diskIsStalled, isSelfVoter, note, resetElectionTimer, send } from './core.ts';
 import { isDoubtful, neededBy, standsIn } from './doubt.ts';
 import { forgetClocks, groupTime, noteClock } from './group-time.ts';
-import { isHushed, leaderIsAlive } from './lease.ts';
+import { isBoundByLease, leaderIsAlive } from './lease.ts';
 import type { PreVote, Vote, VoteReply } from './messages.ts';
 import { stageEntries } from './persistence.ts';
 import { hasQuorum, quorumIsLost } from './quorum.ts';
@@ -128,7 +128,7 @@ function isUpToDate(core: Core, last: Cursor): boolean {
 export function handlePreVote(core: Core, from: MemberKey, message: PreVote): void {
   const isWanted = message.term > core.term && !leaderIsAlive(core);
   const granted = isWanted && isUpToDate(core, message.last);
-  if (isWanted && !granted) core.askedInVainAt = core.now;
+  if (isWanted && !granted) core.rejectedPreVoteAt = core.now;
   const term = granted ? message.term : core.term;
   send(core, from, { type: 'pre-vote-reply', term, granted, doubtful: isDoubtful(core) });
 }
@@ -137,7 +137,7 @@ export function handlePreVote(core: Core, from: MemberKey, message: PreVote): vo
 export function handleVote(core: Core, from: MemberKey, message: Vote): void {
   const free = core.vote === from || (core.vote === null && core.leader === null);
   // A leader that transfers leadership has given up its lease.
-  const isFree = free && (message.transfer || !isHushed(core));
+  const isFree = free && (message.transfer || !isBoundByLease(core));
   const granted = message.term === core.term && isFree && isUpToDate(core, message.last);
   if (granted) {
     if (core.vote === null) {
@@ -186,7 +186,7 @@ function becomeLeader(core: Core): void {
   core.settled = 0 as Index;
   core.round = 0;
   core.commitAtBeat = core.commit;
-  core.atWorkUntil = Number.NEGATIVE_INFINITY;
+  core.busyUntil = Number.NEGATIVE_INFINITY;
   beginMeasuring(core);
   forgetReads(core);
   for (const key of trackedPeers(core)) newPeer(core, key);

@@ -3,10 +3,10 @@ import { FrameQueue } from './frame-queue.ts';
 
 /** The memory that an entry needs in addition to its frame: the object and the typed array. */
 const OVERHEAD_BYTES = 256;
-/** The newest entries stay unpacked even if committed, up to this share of the window and at most `MOST_FRESH_BYTES`. */
+/** The newest entries stay unpacked even if committed, up to this share of the window and at most `MAX_FRESH_BYTES`. */
 const FRESH_SHARE = 1 / 128;
-const MOST_FRESH_BYTES = 256 * 1024;
-const LEAST_SLAB_BYTES = 64;
+const MAX_FRESH_BYTES = 256 * 1024;
+const MIN_SLAB_BYTES = 64;
 
 /** Returns an entry's size in memory, in bytes. */
 export function bytesOf(entry: Entry): number {
@@ -30,8 +30,8 @@ export class EntryWindow {
 
   constructor(limit: number) {
     this.#limit = limit;
-    this.#freshLimit = Math.min(Math.floor(limit * FRESH_SHARE), MOST_FRESH_BYTES);
-    this.#packed = new FrameQueue(Math.max(this.#freshLimit, LEAST_SLAB_BYTES));
+    this.#freshLimit = Math.min(Math.floor(limit * FRESH_SHARE), MAX_FRESH_BYTES);
+    this.#packed = new FrameQueue(Math.max(this.#freshLimit, MIN_SLAB_BYTES));
   }
 
   get length(): number {

@@ -17,7 +17,7 @@ import { quorumValue } from './quorum.ts';
  */
 
 /** The number of rounds kept per list. More are pending only if replies stop, and the oldest is then the least useful. */
-const KEPT = 64;
+const MAX_KEPT_ROUNDS = 64;
 
 /**
  * Round numbers restart in each term. Within a term the history must be kept: a follower that reconnects could otherwise take its second
@@ -89,5 +89,5 @@ export function hearRound(core: Core, message: Heartbeat): void {
 
 function keep<T>(list: T[], item: T): void {
   list.push(item);
-  if (list.length > KEPT) list.shift();
+  if (list.length > MAX_KEPT_ROUNDS) list.shift();
 }

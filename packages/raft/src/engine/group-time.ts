@@ -10,7 +10,7 @@ import { quorumValue, votersOf } from './quorum.ts';
  */
 
 /** Runs slower than the monotonic clock by more than typical drift, so that small gains do not accumulate across leaders. */
-const PACE = 1 - 1 / 8192;
+const MONOTONIC_RATE = 1 - 1 / 8192;
 
 /** A change of this size between two steps is a clock jump, not drift. */
 const JUMP_MS = 100;
@@ -32,7 +32,7 @@ export function hearTime(core: Core, time: number): void {
 }
 
 function ranTo({ time, at }: Pace, now: number): number {
-  return time + (now - at) * PACE;
+  return time + (now - at) * MONOTONIC_RATE;
 }
 
 /** Records a voter's wall clock, or that the voter sends none. */

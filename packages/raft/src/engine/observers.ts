@@ -9,13 +9,13 @@ import type { Progress } from './progress.ts';
  */
 
 /** Observers are served at most this many times per heartbeat interval. */
-const SERVED_IN_A_HEARTBEAT = 4;
+const OBSERVER_SENDS_PER_HEARTBEAT = 4;
 
 /** Delays the messages to an observer. Returns false if they must be sent now. */
-export function putsOff(core: Core, progress: Progress): boolean {
+export function delaysSend(core: Core, progress: Progress): boolean {
   if (!progress.paced || progress.mode !== 'replicate' || core.now < progress.eagerUntil) return false;
   const { heartbeatMs } = core.options;
-  core.observersAt = Math.min(core.observersAt, core.now + heartbeatMs / SERVED_IN_A_HEARTBEAT);
+  core.observersAt = Math.min(core.observersAt, core.now + heartbeatMs / OBSERVER_SENDS_PER_HEARTBEAT);
   return true;
 }
 
@@ -26,9 +26,9 @@ export function makeEager(core: Core, peer: MemberKey): void {
 }
 
 /** Delays sending a new commit index. If the next append carries it, two messages are saved. Returns false if it must be sent now. */
-export function putsOffCommit(core: Core, progress: Progress): boolean {
+export function delaysCommit(core: Core, progress: Progress): boolean {
   const { commitDelayMs = 0 } = core.options;
-  if (progress.paced || commitDelayMs === 0) return putsOff(core, progress);
+  if (progress.paced || commitDelayMs === 0) return delaysSend(core, progress);
   if (core.now < progress.eagerUntil) return false;
   core.commitAt = Math.min(core.commitAt, core.now + commitDelayMs);
   return true;

@@ -1,8 +1,8 @@
 import type { Entry, Index } from '@smalti/core';
 import { bytesOf } from './entry-window.ts';
 
-/** The entries and bytes that a learner may still be sent before the next heartbeat. A ration lasts until both are used up. */
-export interface Ration {
+/** The entries and bytes that a learner may still be sent before the next heartbeat. A quota lasts until both are used up. */
+export interface SendQuota {
   entriesLeft: number;
   bytesLeft: number;
 }
@@ -34,7 +34,7 @@ export interface Progress {
    */
   awaitsBeat: boolean;
   /** A learner's send quota of committed entries while the group is busy; otherwise null. */
-  ration: Ration | null;
+  quota: SendQuota | null;
   /** The last index and the size of each unacknowledged append. */
   inflight: { last: Index; bytes: number }[];
   inflightBytes: number;
@@ -76,7 +76,7 @@ export function newProgress(next: Index, now: number): Progress {
     catchUp: null,
     asked: null,
     awaitsBeat: false,
-    ration: null,
+    quota: null,
     inflight: [],
     inflightBytes: 0,
     paced: false,

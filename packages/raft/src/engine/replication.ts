@@ -13,7 +13,7 @@ import { type Core, note, send } from './core.ts';
 import { beginRound, confirmRounds, freshnessFor } from './freshness.ts';
 import { asksClocks, forgetClock, keepTime, noteClock } from './group-time.ts';
 import type { Append, AppendReply, Heartbeat, HeartbeatReply } from './messages.ts';
-import { makeEager, putsOff, putsOffCommit } from './observers.ts';
+import { delaysCommit, delaysSend, makeEager } from './observers.ts';
 import {
   newProgress,
   noteInflight,
@@ -23,9 +23,9 @@ import {
   streamFrom,
 } from './progress.ts';
 import { isObserver } from './quorum.ts';
-import { appendBytesFor, drawRation, hasHadRation, rationFor, renewRations } from './ration.ts';
 import { confirmReads, forgetReadsOf, forgetRemoteReads, startRound } from './reads.ts';
 import { beginRest, lookMs, mayRest, rests } from './rest.ts';
+import { appendBytesFor, chargeQuota, isQuotaSpent, quotaFor, renewQuotas } from './send-quota.ts';
 import { timeAck, timeHeartbeatReply } from './slow-leader.ts';
 import { pursueTransfer } from './transfer.ts';
 
@@ -49,7 +49,7 @@ export function newPeer(core: Core, key: MemberKey): Progress {
   progress.bonded = core.bonded.has(key);
   progress.pulses = core.pulsing.has(key);
   progress.paced = isObserver(core.log.configuration, key);
-  progress.ration = rationFor(core, key);
+  progress.quota = quotaFor(core, key);
   core.peers.set(key, progress);
   return progress;
 }
@@ -130,13 +130,13 @@ export function sendAppends(core: Core, to: MemberKey, progress: Progress, atOnc
     if (progress.asked === null) sendOne(core, to, progress);
     return;
   }
-  if (progress.next > core.log.last.index || (!atOnce && putsOff(core, progress))) return;
+  if (progress.next > core.log.last.index || (!atOnce && delaysSend(core, progress))) return;
   while (
     progress.next <= core.log.last.index &&
     progress.inflightBytes < core.options.maxInflightBytes &&
     progress.reading === null &&
     !(progress.mode === 'catch-up' && progress.awaitsBeat) &&
-    !hasHadRation(core, progress)
+    !isQuotaSpent(core, progress)
   ) {
     if (!sendOne(core, to, progress)) return;
     progress.awaitsBeat = progress.mode === 'catch-up' && progress.next <= core.commit;
@@ -193,7 +193,7 @@ function sendAppend(core: Core, to: MemberKey, progress: Progress, message: Appe
     progress.asked = { end: last?.index ?? message.prev.index };
   } else if (last !== undefined) {
     noteInflight(progress, message.entries);
-    drawRation(core, progress, message.entries);
+    chargeQuota(core, progress, message.entries);
     progress.next = (last.index + 1) as Index;
   }
   progress.toldCommit = message.commit;
@@ -268,7 +268,7 @@ function beatSoon(core: Core): void {
 /** Sends the periodic heartbeats to all followers that are not quiescent. */
 export function beatOrRest(core: Core): void {
   core.heartbeatAt = core.now + core.options.heartbeatMs;
-  renewRations(core);
+  renewQuotas(core);
   if (startRound(core) || core.reads.asked !== null || asksClocks(core)) {
     broadcastHeartbeats(core);
     return;
@@ -308,7 +308,7 @@ export function broadcastCommit(core: Core, isLast = false): void {
 
 function tellCommit(core: Core, to: MemberKey, progress: Progress, atOnce = false): void {
   if (!progress.bonded || progress.toldCommit >= Math.min(core.commit, progress.match)) return;
-  if (atOnce || !putsOffCommit(core, progress)) sendHeartbeat(core, to, progress);
+  if (atOnce || !delaysCommit(core, progress)) sendHeartbeat(core, to, progress);
 }
 
 function sendHeartbeat(core: Core, to: MemberKey, progress: Progress, rest = false): void {

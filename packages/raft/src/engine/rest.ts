@@ -10,13 +10,13 @@ import type { Progress } from './progress.ts';
  */
 
 /** A leader checks a quiescent group this many times per minimum election timeout. */
-const LOOKS = 4 / 3;
+const CHECKS_PER_TIMEOUT = 4 / 3;
 /** Pulses continue for this share of the minimum election timeout after a check, which is longer than the time between checks. */
-const BEAT = 9 / 10;
+const PULSE_SHARE_OF_TIMEOUT = 9 / 10;
 
 /** Returns the milliseconds between a leader's checks of a quiescent group. */
 export function lookMs(core: Core): number {
-  return Math.max(core.options.heartbeatMs, core.options.electionMinMs / LOOKS);
+  return Math.max(core.options.heartbeatMs, core.options.electionMinMs / CHECKS_PER_TIMEOUT);
 }
 
 /** Returns true if the follower is fully up to date, so that a heartbeat would carry nothing new. */
@@ -59,7 +59,7 @@ export function beginRest(core: Core, from: MemberKey, progress: Progress): void
 }
 
 function beat(core: Core, to: MemberKey): void {
-  core.effects.push({ type: 'beat', to, forMs: core.options.electionMinMs * BEAT });
+  core.effects.push({ type: 'beat', to, forMs: core.options.electionMinMs * PULSE_SHARE_OF_TIMEOUT });
 }
 
 /** Returns true if the leader asks this follower to become quiescent, and the follower is up to date. */

@@ -10,7 +10,7 @@ import type { RefusalStatus } from '../api/status.ts';
 import type { Input } from '../engine/io.ts';
 
 /** How many refusals are remembered for `status`. */
-const REFUSALS = 16;
+const MAX_REFUSALS = 16;
 
 /** A group's bonds by member key, and its recently refused connections. */
 export class Bonds {
@@ -72,7 +72,7 @@ export class Bonds {
     const before = this.#refusals.find((each) => isSame(each, refusal));
     const others = this.#refusals.filter((each) => each !== before);
     const news = { ...refusal, at: Math.floor(at), times: (before?.times ?? 0) + 1 };
-    this.#refusals = [...others.slice(1 - REFUSALS), news];
+    this.#refusals = [...others.slice(1 - MAX_REFUSALS), news];
   }
 
   get refusals(): readonly RefusalStatus[] {

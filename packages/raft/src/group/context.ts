@@ -73,7 +73,7 @@ export interface GroupContext {
   /** The last entry that was applied on this node. */
   applied(): Cursor;
   /** Returns the likely reason why this node has no leader; null if it has one, or the reason is unknown. */
-  hindrance(): SmaltiError | null;
+  offlineReason(): SmaltiError | null;
   /**
    * Appends the drafts and returns their entries, or null if this node does not lead or is transferring leadership.
    *

@@ -33,7 +33,7 @@ import { Retry } from './retry.ts';
 /** Even an idle group is checked within this many maximum election timeouts. */
 const QUIET_TIMEOUTS = 4;
 /** The pulses per minimum election timeout while a group is quiescent. Several may be lost without causing an election. */
-const PULSES_IN_A_TIMEOUT = 6;
+const PULSES_PER_TIMEOUT = 6;
 
 /** The interval at which a full disk is probed for free space, and the amount requested. */
 const PROBE_MS = 1_000;
@@ -129,7 +129,7 @@ export class Driver implements Consensus {
     });
     const { heartbeatMs, electionMinMs, electionMaxMs } = options;
     const pulseOf = (peer: MemberKey): BondPulse | null => port.pulseOf(peer);
-    const pulseMs = Math.max(heartbeatMs, electionMinMs / PULSES_IN_A_TIMEOUT);
+    const pulseMs = Math.max(heartbeatMs, electionMinMs / PULSES_PER_TIMEOUT);
     this.#pulses = new Pulses(clock, pulseMs, QUIET_TIMEOUTS * electionMaxMs, pulseOf);
     const recovered = { hardState: log.hardState, shape: shapeOf(log), lastStamp };
     this.#engine = new Engine(options, recovered, clock.now());

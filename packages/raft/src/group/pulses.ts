@@ -13,7 +13,7 @@ interface Rest {
 }
 
 /** The granularity of timers in quiescent groups, as a share of the pulse interval. */
-const GRAIN = 1 / 2;
+const TIMER_GRAIN_SHARE = 1 / 2;
 
 const NOTHING: readonly Heard[] = [];
 
@@ -42,7 +42,7 @@ export class Pulses {
   ) {
     this.#clock = clock;
     this.#everyMs = everyMs;
-    this.#grainMs = everyMs * GRAIN;
+    this.#grainMs = everyMs * TIMER_GRAIN_SHARE;
     this.#confirmMs = confirmMs;
     this.#pulseOf = pulseOf;
   }

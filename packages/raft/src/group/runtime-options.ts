@@ -14,10 +14,10 @@ import type {
 import type { CheckedCheckpoints } from '../api/checkpoint-options.ts';
 import type { GroupLimits } from '../api/defaults.ts';
 import type { Platform, Timing } from '../api/options.ts';
-import type { AnyStateSync } from '../catch-up/dialect.ts';
+import type { AnyStateSync } from '../catch-up/strategy-codecs.ts';
 import type { DirectoryMarks } from '../marks/directory-marks.ts';
 import type { MembershipPolicy } from '../members/policy.ts';
-import type { TellOrder } from '../members/told-order.ts';
+import type { AuditCallback } from '../members/told-order.ts';
 
 /** The validated options and dependencies of a group's runtime. */
 export interface RuntimeOptions {
@@ -46,7 +46,7 @@ export interface RuntimeOptions {
   /** The leader's automatic membership policy, or null. */
   readonly policy: MembershipPolicy | null;
   /** The audit callback for administrative operations, or null. */
-  readonly ordered: TellOrder;
+  readonly ordered: AuditCallback;
   /** Returns true if the store has this cluster's log under another group id. */
   readonly holds: (cluster: ClusterId) => boolean;
   /** The cluster that this node must belong to; null for any. */

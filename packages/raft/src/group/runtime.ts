@@ -15,7 +15,7 @@ import {
 } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
-import { cannotBegin, hindranceOf, skipRefused } from '../api/errors.ts';
+import { cannotBegin, offlineReasonOf, skipRefused } from '../api/errors.ts';
 import type { Platform, Role } from '../api/options.ts';
 import type { SkipOptions, SkippedCommand } from '../api/skips.ts';
 import type { Position } from '../api/when.ts';
@@ -37,7 +37,7 @@ import { absenceIn } from '../members/absence.ts';
 import { MemberMemory } from '../members/member-memory.ts';
 import { MemberQuestions } from '../members/member-questions.ts';
 import { Membership } from '../members/membership.ts';
-import { toldOrder } from '../members/told-order.ts';
+import { runAudited } from '../members/told-order.ts';
 import { Age } from '../status/age.ts';
 import { GroupEvents, type GroupNow } from '../status/events.ts';
 import { Health } from '../status/health.ts';
@@ -161,11 +161,11 @@ export class GroupRuntime implements GroupParts, GroupNow {
     return this.replica?.applier.at ?? ORIGIN;
   }
 
-  hindrance(): SmaltiError | null {
+  offlineReason(): SmaltiError | null {
     if (this.online) return null;
     const isThere = (key: MemberKey): boolean => key === this.self || this.bonds.get(key) !== undefined;
     const absence = absenceIn(this.consensus.configuration, isThere);
-    return hindranceOf(this.bonds.lastRefusal, this.ownCluster.founding, absence);
+    return offlineReasonOf(this.bonds.lastRefusal, this.ownCluster.founding, absence);
   }
 
   propose(drafts: readonly EntryDraft[], writers?: readonly MemberKey[]): readonly Entry[] | null {
@@ -250,7 +250,7 @@ export class GroupRuntime implements GroupParts, GroupNow {
       detail: `skip entry ${index}: ${options.reason}`,
       by: options.by,
     } as const;
-    return toldOrder(this.options.ordered, order, async () => {
+    return runAudited(this.options.ordered, order, async () => {
       const refusal = this.health.overRefusal('none');
       if (refusal !== null) throw refusal;
       if (this.replica === null) throw skipRefused('blank', 'this node belongs to no cluster yet');

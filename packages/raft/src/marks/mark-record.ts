@@ -32,10 +32,10 @@ export interface MarkRecord {
 }
 
 /** The maximum number of own marks, and of other directories whose mark is remembered. */
-const MOST_OWN = 1024;
-const MOST_KNOWN = 1024;
+const MAX_OWN_MARKS = 1024;
+const MAX_PEER_MARKS = 1024;
 /** The maximum bytes of genesis entries, of which the newest are kept. The whole record is rewritten for each mark. */
-const MOST_BIRTH_BYTES = 64 * 1024;
+const MAX_GENESIS_BYTES = 64 * 1024;
 const VERSION = 1;
 const NONCE_BYTES = 8;
 const GROUP_BYTES = 32;
@@ -48,7 +48,7 @@ export function withBirth(births: readonly Uint8Array[], birth: Uint8Array): rea
   let bytes = birth.length;
   for (const each of births.toReversed()) {
     bytes += each.length;
-    if (bytes > MOST_BIRTH_BYTES) break;
+    if (bytes > MAX_GENESIS_BYTES) break;
     kept.unshift(each);
   }
   return kept;
@@ -57,10 +57,10 @@ export function withBirth(births: readonly Uint8Array[], birth: Uint8Array): rea
 export function encodeMarks({ own, known, sure, births }: MarkRecord): Uint8Array {
   const writer = new ByteWriter(1024);
   writer.varint(VERSION);
-  const list = own.slice(-MOST_OWN);
+  const list = own.slice(-MAX_OWN_MARKS);
   writer.varint(list.length);
   for (const mark of list) writeMark(writer, mark);
-  const others = [...known].slice(-MOST_KNOWN);
+  const others = [...known].slice(-MAX_PEER_MARKS);
   writer.varint(others.length);
   for (const [key, mark] of others) writeMark(writer.text(key), mark);
   writer.varint(sure === null ? 0 : 1 + sure.length);

@@ -137,13 +137,13 @@ export class Joiner {
       (error: SmaltiError) => {
         this.#asking = false;
         if (this.#closed || this.#learns(error)) return;
-        this.#inVain(error);
+        this.#noteFailure(error);
       },
     );
   }
 
   /** Records a failed attempt, and logs each new reason once. The request is retried soon. */
-  #inVain(error: SmaltiError): void {
+  #noteFailure(error: SmaltiError): void {
     const { code, message } = error;
     const isNews = message !== this.#failure?.message;
     this.#failure = error;

@@ -14,9 +14,9 @@ const RESTART_MS = 600_000;
  * At this multiple of the limit, the node frees everything that it can. Committed entries must still be applied, and a node that is
  * catching up applies them at full speed.
  */
-const SHORT = 10 / 9;
+const CRITICAL_LIMIT_FACTOR = 10 / 9;
 /** A change smaller than this share of the limit is not sent. */
-const NEWS = 1 / 64;
+const MIN_CHANGE_SHARE = 1 / 64;
 
 const NOBODY: readonly PeerId[] = Object.freeze([]);
 
@@ -69,7 +69,7 @@ export class MemberMemory implements GroupMemory {
       throw new SmaltiError('BAD_OPTION', text);
     }
     this.#own = { used, limit };
-    if (used >= limit * SHORT) this.#spare();
+    if (used >= limit * CRITICAL_LIMIT_FACTOR) this.#spare();
     this.#changed();
   }
 
@@ -129,7 +129,7 @@ export class MemberMemory implements GroupMemory {
   #isNews({ used, limit, full }: Omit<Memory, 'type'>): boolean {
     const told = this.#told;
     if (told === null || told.limit !== limit || told.used >= limit !== used >= limit) return true;
-    return Math.abs(told.used - used) > limit * NEWS || told.full.join() !== full.join();
+    return Math.abs(told.used - used) > limit * MIN_CHANGE_SHARE || told.full.join() !== full.join();
   }
 
   #send(bond: Bond, news: Omit<Memory, 'type'>): boolean {

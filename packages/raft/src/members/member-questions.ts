@@ -8,7 +8,7 @@ import type { PeerWire } from '../group/peer-wire.ts';
 /** The first group protocol version that has questions. */
 const QUESTIONS_SINCE = 2;
 /** The maximum number of unanswered questions. Further ones resolve with null. */
-const MOST_OPEN = 1_024;
+const MAX_OPEN_QUESTIONS = 1_024;
 
 type Said = Extract<GroupMessage, { type: 'question' | 'question-reply' }>;
 
@@ -47,7 +47,8 @@ export class MemberQuestions implements GroupQuestions {
       throw new SmaltiError('BAD_OPTION', text);
     }
     const bond = this.#bondWith(member);
-    if (bond === undefined || bond.protocol < QUESTIONS_SINCE || this.#open.size >= MOST_OPEN) return null;
+    if (bond === undefined || bond.protocol < QUESTIONS_SINCE || this.#open.size >= MAX_OPEN_QUESTIONS)
+      return null;
     const id = ++this.#asked;
     return await new Promise((resolve) => {
       const timer = this.#context.platform.clock.setTimer(timeoutMs, () => this.#open.get(id)?.end(null));

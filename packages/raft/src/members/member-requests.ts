@@ -16,7 +16,7 @@ import type { ChangeRefusal, MemberChange } from '../engine/membership.ts';
 import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';
 import { bodyOfChange, changeOfBody } from './member-codec.ts';
-import { inWords, type TellOrder } from './told-order.ts';
+import { type AuditCallback, describeChanges } from './told-order.ts';
 
 type RequestBody = Extract<GroupMessage, { type: 'member-request' }>;
 type ReplyBody = Extract<GroupMessage, { type: 'member-reply' }>;
@@ -91,7 +91,7 @@ const MAX_BEGUN = 1_024;
 export class MemberRequests {
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>;
   readonly #places: MemberPlaces;
-  readonly #tell: TellOrder;
+  readonly #tell: AuditCallback;
   readonly #retry: Retry;
   readonly #asked = new Map<number, Asked>();
   #begun: Begun[] = [];
@@ -101,7 +101,7 @@ export class MemberRequests {
     context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>,
     everyMs: number,
     places: MemberPlaces,
-    tell: TellOrder,
+    tell: AuditCallback,
   ) {
     this.#context = context;
     this.#places = places;
@@ -309,17 +309,17 @@ export class MemberRequests {
     const before = consensus.view?.configurationIndex ?? 0;
     const answer = consensus.change(changes, force, asOf);
     const isNews = typeof answer === 'number' && answer > before;
-    if (isNews && asOf !== undefined) this.#tellOfItself(changes);
+    if (isNews && asOf !== undefined) this.#auditOwnRequest(changes);
     return answer;
   }
 
   /** Audits a node's own request to join or to update its address or preference, which no operator made. */
-  #tellOfItself(changes: readonly MemberChange[]): void {
+  #auditOwnRequest(changes: readonly MemberChange[]): void {
     for (const change of changes) {
       if (change.type !== 'add') continue;
       const { id, address } = change.member;
       const by = `${id} itself${address === '' ? '' : `, from ${address}`}`;
-      this.#tell?.({ order: 'members', detail: inWords([change]), by, error: null });
+      this.#tell?.({ order: 'members', detail: describeChanges([change]), by, error: null });
     }
   }
 

@@ -4,13 +4,13 @@ import { isVoter } from '../engine/quorum.ts';
 import type { EngineView } from '../engine/view.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { MembershipPolicy, MemberView } from './policy.ts';
-import { inWords, type TellOrder } from './told-order.ts';
+import { type AuditCallback, describeChanges } from './told-order.ts';
 
 /** A learner is caught up if it trails the commit index by at most this many entries. */
-const CLOSE = 1_000;
+const MAX_LAG_ENTRIES = 1_000;
 
 /** The factor by which checks slow down while the membership is stable. */
-const SETTLED = 5;
+const STABLE_INTERVAL_FACTOR = 5;
 
 /** Periodically runs the membership policy on the leader, and makes the changes that it returns. */
 export class PolicyRunner {
@@ -19,7 +19,7 @@ export class PolicyRunner {
   readonly #everyMs: number;
   /** Returns a member's reported memory use, or null. */
   readonly #memoryOf: (key: MemberKey) => MemoryUse | null;
-  readonly #tell: TellOrder;
+  readonly #tell: AuditCallback;
   /** Since when each member has been silent, and since when it has been caught up. */
   readonly #silent = new Map<MemberKey, number>();
   readonly #close = new Map<MemberKey, number>();
@@ -31,7 +31,7 @@ export class PolicyRunner {
     policy: MembershipPolicy,
     everyMs: number,
     memoryOf: (key: MemberKey) => MemoryUse | null,
-    tell: TellOrder,
+    tell: AuditCallback,
   ) {
     this.#context = context;
     this.#policy = policy;
@@ -62,7 +62,7 @@ export class PolicyRunner {
       const isSettled = others.every(({ role, member, silentMs }) => {
         return silentMs === 0 && (role === 'voter' || member.preference === 'observer');
       });
-      this.#arm(isSettled ? SETTLED * this.#everyMs : this.#everyMs);
+      this.#arm(isSettled ? STABLE_INTERVAL_FACTOR * this.#everyMs : this.#everyMs);
       this.#look(view, others);
     });
   }
@@ -76,7 +76,7 @@ export class PolicyRunner {
     });
     if (wanted === null || wanted.length === 0) return;
     const answer = this.#context.consensus.change(wanted, false);
-    const said = inWords(wanted);
+    const said = describeChanges(wanted);
     if (typeof answer === 'number') {
       this.#context.note('info', `changes the members: ${said}`);
       this.#tell?.({ order: 'members', detail: said, by: 'the policy of the leader', error: null });
@@ -98,7 +98,7 @@ export class PolicyRunner {
       const peer = view.peerOf(key);
       const lag = Math.max(0, view.commit - (peer?.match ?? 0));
       const isHeard = peer?.heard === true;
-      const isClose = isHeard && peer.mode === 'replicate' && lag <= CLOSE;
+      const isClose = isHeard && peer.mode === 'replicate' && lag <= MAX_LAG_ENTRIES;
       const role = isVoter(view.configuration, key) ? 'voter' : 'learner';
       const silentMs = lasting(this.#silent, key, !isHeard, now);
       const closeMs = lasting(this.#close, key, isClose, now);

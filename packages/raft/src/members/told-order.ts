@@ -3,11 +3,11 @@ import type { Order } from '../api/orders.ts';
 import type { MemberChange } from '../engine/membership.ts';
 
 /** The audit callback for administrative operations on this node, or null. */
-export type TellOrder = ((order: Order) => void) | null;
+export type AuditCallback = ((order: Order) => void) | null;
 
 /** Runs an administrative operation, and reports its success or failure to the audit callback. */
-export async function toldOrder<T>(
-  tell: TellOrder,
+export async function runAudited<T>(
+  tell: AuditCallback,
   { by = 'the program', ...order }: Pick<Order, 'order' | 'detail'> & { readonly by?: string | undefined },
   work: () => Promise<T>,
 ): Promise<T> {
@@ -23,7 +23,7 @@ export async function toldOrder<T>(
 }
 
 /** Describes membership changes for logs and audits. */
-export function inWords(changes: readonly MemberChange[]): string {
+export function describeChanges(changes: readonly MemberChange[]): string {
   return changes
     .map((change) => {
       const node =

@@ -11,7 +11,7 @@ import {
 import { settled } from '../group/settled.ts';
 
 /** The number of parts read at once. Together with the maximum part size, it bounds memory use. */
-const AT_A_TIME = 64;
+const PARTS_PER_READ = 64;
 
 /** A node's stores for one group. They must be open, and not in use elsewhere. */
 export interface GroupStores {
@@ -40,8 +40,8 @@ export async function* partsBelow(
         continue;
       }
       const names = [...new Set(step.value.names)];
-      for (let at = 0; at < names.length; at += AT_A_TIME) {
-        yield await getAll(store, names.slice(at, at + AT_A_TIME));
+      for (let at = 0; at < names.length; at += PARTS_PER_READ) {
+        yield await getAll(store, names.slice(at, at + PARTS_PER_READ));
       }
       step = search.next();
     }

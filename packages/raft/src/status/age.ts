@@ -2,7 +2,7 @@ import type { Index } from '@smalti/core';
 import type { Fresh } from '../engine/core-parts.ts';
 
 /** The maximum number of bounds kept whose entries have not been applied yet. */
-const KEPT = 128;
+const MAX_PENDING_BOUNDS = 128;
 
 /**
  * Bounds the staleness of the applied state: the time since a write that is missing here could have been acknowledged elsewhere. It uses
@@ -33,7 +33,7 @@ export class Age {
     }
     this.#ahead.push(fresh);
     // A node this far behind does not need every bound, so keep every second one.
-    if (this.#ahead.length > KEPT) this.#ahead = this.#ahead.filter((_, i) => i % 2 === 0);
+    if (this.#ahead.length > MAX_PENDING_BOUNDS) this.#ahead = this.#ahead.filter((_, i) => i % 2 === 0);
   }
 
   /** Updates the applied index. It decreases if an older checkpoint has replaced the state. */

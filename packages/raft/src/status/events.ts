@@ -16,7 +16,7 @@ export interface GroupNow {
   readonly role: Role;
   readonly online: boolean;
   /** Returns the likely reason why this node is offline; null if it is online, or the reason is unknown. */
-  hindrance(): SmaltiError | null;
+  offlineReason(): SmaltiError | null;
   /** The error that stopped the state machine, or null. */
   readonly machineFailure: SmaltiError | null;
   position(position: Position): Cursor;

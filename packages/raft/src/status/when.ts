@@ -170,8 +170,8 @@ export class GroupWhen implements When {
   ): Promise<T> {
     const ends: WaitEnds = {
       outcome: 'none',
-      gaveUp: () => gaveUp(this.#now.hindrance()),
-      late: () => notYet(options.timeoutMs ?? 0, this.#now.hindrance()),
+      gaveUp: () => gaveUp(this.#now.offlineReason()),
+      late: () => notYet(options.timeoutMs ?? 0, this.#now.offlineReason()),
     };
     return waitFor<T>(this.#clock, options, ends, (resolve, reject) => {
       if (this.#events.over !== null) throw this.#events.over;

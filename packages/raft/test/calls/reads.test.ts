@@ -16,7 +16,7 @@ function oneHandle() {
     late: () => null,
   });
   const applied = () => ({ index: 0 as Index, term: 0 as Term });
-  const context = { platform: { clock } as never, applied, hindrance: () => null, wake: () => {} };
+  const context = { platform: { clock } as never, applied, offlineReason: () => null, wake: () => {} };
   const reads = new Reads(context, admission, (id) => asked.push(id));
   const calls = new HandleCalls();
   const told: string[] = [];
@@ -69,7 +69,7 @@ describe('strong reads of one handle', () => {
     const context = {
       platform: { clock } as never,
       applied: () => at,
-      hindrance: () => null,
+      offlineReason: () => null,
       wake: () => {},
     };
     const asked: number[] = [];

@@ -50,7 +50,7 @@ function bench(given: Partial<Limits> = {}, beforeAppend: BeforeAppend = (envelo
     platform: { clock, random: { bytes: () => DRAWN } } as never,
     applied: () => ({ index: 0 as Index, term: 0 as Term }),
     note: () => {},
-    hindrance: () => null,
+    offlineReason: () => null,
     wake: () => {},
   };
   const follower = {

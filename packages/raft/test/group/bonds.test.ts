@@ -1,7 +1,7 @@
 import { type Bond, keyOf, type Member, type PeerIdentity, type Refusal } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { hindranceOf, offline } from '../../src/api/errors.ts';
+import { offline, offlineReasonOf } from '../../src/api/errors.ts';
 import { Bonds } from '../../src/group/bonds.ts';
 import { absenceIn } from '../../src/members/absence.ts';
 import { GroupEvents } from '../../src/status/events.ts';
@@ -51,15 +51,15 @@ describe('why a node hears no leader', () => {
   });
 
   it('is told with what did not come of it', async () => {
-    const why = hindranceOf(refusal('n2', 'b:1'), null);
+    const why = offlineReasonOf(refusal('n2', 'b:1'), null);
     expect(offline(why)).toMatchObject({ code: 'OFFLINE', cause: { code: 'BAD_PROOF' } });
     expect(offline(why).message).toMatch(
       /not sent; there is no bond with n2 at b:1: BAD_PROOF, another key$/,
     );
-    expect(offline(hindranceOf(null, { why: 'it waits for n2' })).message).toContain('it waits for n2');
+    expect(offline(offlineReasonOf(null, { why: 'it waits for n2' })).message).toContain('it waits for n2');
     expect(offline(null).message).toMatch(/not sent$/);
     const sim = new Simulation();
-    const now = { online: false, hindrance: () => why };
+    const now = { online: false, offlineReason: () => why };
     const when = new GroupWhen(new GroupEvents(), now as never, sim.node('n1').ports.clock);
     const late = when.online({ timeoutMs: 5 }).catch((error: unknown) => error);
     expect(await sim.complete(late)).toMatchObject({ code: 'TIMEOUT', cause: { code: 'BAD_PROOF' } });
@@ -83,7 +83,7 @@ describe('why a node hears no leader', () => {
     expect(absence([a, b, c], [], [a, b])).toBeNull();
     expect(absence([a, { ...b, address: '' }], [], [a])).toMatch(/does not hear b$/);
     expect(absence([a, b], [a, c, d], [a, b])).toMatch(/^1 of 3 .* does not hear c at c:1, d at d:1$/);
-    expect(hindranceOf(refusal('b', 'b:1'), null, text)?.message).toMatch(
+    expect(offlineReasonOf(refusal('b', 'b:1'), null, text)?.message).toMatch(
       /b at b:1; there is no bond with b/,
     );
   });

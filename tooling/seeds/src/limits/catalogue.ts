@@ -30,14 +30,14 @@ export const LIMITS: Limits = {
   'core/dial': [{ name: 'RECHECK_ADDRESS_MS', values: [1_000, 5_000] }],
   'core/link-session': [{ name: 'MAX_WAITING_FOR_PONG', values: [256, 4_096] }],
 
-  'raft/observers': [{ name: 'SERVED_IN_A_HEARTBEAT', values: [1, 16] }],
-  'raft/ration': [
-    { name: 'AT_WORK_ENTRIES', values: [1, 2] },
-    { name: 'LEAST_RATION_BYTES', values: [1, 1_000] },
-    { name: 'HELPING_BYTES', values: [1, 500] },
+  'raft/observers': [{ name: 'OBSERVER_SENDS_PER_HEARTBEAT', values: [1, 16] }],
+  'raft/send-quota': [
+    { name: 'MIN_BUSY_ENTRIES', values: [1, 2] },
+    { name: 'MIN_QUOTA_BYTES', values: [1, 1_000] },
+    { name: 'MAX_QUOTA_APPEND_BYTES', values: [1, 500] },
   ],
   'raft/reconfiguration': [{ name: 'MAX_LAG', values: [20, 200] }],
-  'raft/freshness': [{ name: 'KEPT', values: [1, 4] }],
+  'raft/freshness': [{ name: 'MAX_KEPT_ROUNDS', values: [1, 4] }],
   'raft/group-time': [
     { name: 'AHEAD_MS', values: [200, 5_000] },
     { name: 'ASK_EVERY_MS', values: [300, 2_000] },
@@ -54,7 +54,7 @@ export const LIMITS: Limits = {
   'raft/deadlines': [{ name: 'GRAIN_MS', values: [1, 100] }],
   'raft/forwarding': [
     {
-      name: 'TRIED',
+      name: 'SLOW_START',
       values: [
         { entries: 1, bytes: 100, forwards: 2 },
         { entries: 16, bytes: 4_000, forwards: 8 },
@@ -62,10 +62,10 @@ export const LIMITS: Limits = {
     },
   ],
   'raft/drain-rate': [{ name: 'WINDOW_MS', values: [50, 2_000] }],
-  'raft/commands': [{ name: 'SWEEP', values: [1, 32] }],
+  'raft/commands': [{ name: 'SWEEP_THRESHOLD', values: [1, 32] }],
   'raft/backlog': [
-    { name: 'AHEAD_MS', values: [200, 1_000] },
-    { name: 'ALWAYS', values: [1, 32] },
+    { name: 'MAX_COMMIT_DELAY_MS', values: [200, 1_000] },
+    { name: 'MIN_BACKLOG_ENTRIES', values: [1, 32] },
     { name: 'RATE_MS', values: [200, 8_000] },
     { name: 'BURST_MS', values: [50, 300] },
   ],
@@ -81,7 +81,7 @@ export const LIMITS: Limits = {
     { name: 'MAX_WAIT_MS', values: [200, 2_000] },
     { name: 'MAX_HELD', values: [1, 16] },
   ],
-  'raft/reads': [{ name: 'SWEEP', values: [1, 32] }],
+  'raft/reads': [{ name: 'SWEEP_THRESHOLD', values: [1, 32] }],
   'raft/birth': [{ name: 'AGAIN_MS', values: [50, 300] }],
   'raft/endings': [{ name: 'LOOK_MS', values: [1, 50] }],
   'raft/driver': [
@@ -89,22 +89,22 @@ export const LIMITS: Limits = {
     { name: 'PROBE_BYTES', values: [512, 8_192] },
     { name: 'QUIET_TIMEOUTS', values: [1, 2] },
   ],
-  'raft/bonds': [{ name: 'REFUSALS', values: [1, 4] }],
-  'raft/age': [{ name: 'KEPT', values: [1, 8] }],
+  'raft/bonds': [{ name: 'MAX_REFUSALS', values: [1, 4] }],
+  'raft/age': [{ name: 'MAX_PENDING_BOUNDS', values: [1, 8] }],
   'raft/clock-watch': [
     { name: 'FAR_MS', values: [100, 1_000] },
     { name: 'LOOK_MS', values: [100] },
   ],
-  'raft/client-sessions': [{ name: 'KEPT_FOR', values: [1, 16] }],
+  'raft/client-sessions': [{ name: 'KEEP_RESULT_COMMANDS', values: [1, 16] }],
   'raft/joiner': [{ name: 'ATTEMPT_MS', values: [1_000, 2_500] }],
   'raft/member-requests': [{ name: 'MAX_BEGUN', values: [1, 4] }],
   'raft/dialer': [{ name: 'MAX_HEARD', values: [12, 16] }],
-  'raft/policy-runner': [{ name: 'CLOSE', values: [20, 200] }],
+  'raft/policy-runner': [{ name: 'MAX_LAG_ENTRIES', values: [20, 200] }],
   'raft/skips-in-log': [{ name: 'READ_BYTES', values: [200, 8_000] }],
   'raft/pruner': [
     { name: 'LOOK_MS', values: [100, 1_000] },
-    { name: 'APART', values: [200, 4_000] },
-    { name: 'MOST', values: [4, 32] },
+    { name: 'SAMPLE_GAP_BYTES', values: [200, 4_000] },
+    { name: 'MAX_SAMPLES', values: [4, 32] },
   ],
   'raft/marker-policy': [{ name: 'REQUEST_GAP_MS', values: [50, 5_000] }],
   'raft/agreement': [{ name: 'AGAIN_MS', values: [5, 500] }],
@@ -119,17 +119,17 @@ export const LIMITS: Limits = {
     { name: 'LEASE_MS', values: [3_600, 12_000], shares: { RENEW_MS: 1 / 12 } },
     { name: 'FULL_MS', values: [100, 1_000] },
   ],
-  'raft/last-to-cut': [{ name: 'LEAST_MS', values: [200, 1_000] }],
+  'raft/last-to-cut': [{ name: 'MIN_WAIT_MS', values: [200, 1_000] }],
   'raft/replica': [{ name: 'REPEAT_BEATS', values: [1, 12] }],
   'raft/quarantine': [{ name: 'REPAIR_MS', values: [200, 1_000] }],
-  'raft/checkpoints-in-log': [{ name: 'AGREED', values: [2, 4] }],
+  'raft/checkpoints-in-log': [{ name: 'MAX_AGREED_ROOTS', values: [2, 4] }],
 
   'raft/bounds': [
     { name: 'TURN_POLLS', values: [1, 4] },
     { name: 'TURN_MS', values: [AT_ONCE] },
     { name: 'MAX_INBOX_BYTES', values: [300_000, 2_000_000] },
     { name: 'MAX_PAUSE_MS', values: [500, 4_000] },
-    { name: 'CREDIT', values: [2, 5] },
+    { name: 'CREDIT_FACTOR', values: [2, 5] },
   ],
   'raft/sync-host': [{ name: 'DEFAULT_STALL_MS', values: [5_000, 12_000] }],
 

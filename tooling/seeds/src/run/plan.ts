@@ -208,7 +208,7 @@ const WRONG_TIMES = 2;
 const SHORT_PAUSES = { 'raft/bounds:MAX_PAUSE_MS': 500 };
 /** Of so many of those, one has nodes that soon give up a session which only says that it gets ahead. */
 const IMPATIENT = 1 / 4;
-const LITTLE_CREDIT = { 'raft/sync-host:DEFAULT_STALL_MS': 4_000, 'raft/bounds:CREDIT': 1 };
+const LITTLE_CREDIT = { 'raft/sync-host:DEFAULT_STALL_MS': 4_000, 'raft/bounds:CREDIT_FACTOR': 1 };
 
 /** What may happen where disks are needed: none is lost for good, or spoilt. */
 const BEARABLE: ReadonlySet<string> = new Set([

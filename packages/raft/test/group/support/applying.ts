@@ -144,7 +144,7 @@ export class Applying {
       platform: { ...this.node.ports, random: { next: () => 0, bytes: () => DRAWN } } as never,
       limits,
       applied: () => this.applier.at,
-      hindrance: () => null,
+      offlineReason: () => null,
       wake: () => {},
     };
     const admission = new Admission(clock, limits, {

@@ -62,7 +62,7 @@ export function checkStrategies(strategies: readonly AnyStateSync[]): void {
 }
 
 /** Caches a strategy's name and message codecs. */
-export class Dialect {
+export class StrategyCodecs {
   readonly name: string;
   readonly offer: SyncOffer;
   readonly #codecs = new Map<number, Codec<unknown>>();

@@ -1,13 +1,13 @@
 import { Simulation } from '@smalti/simulator';
 import { expect, it } from 'vitest';
-import { Companion } from '../../src/catch-up/companion.ts';
 import { Gate } from '../../src/catch-up/gate.ts';
+import { StrategyInstance } from '../../src/catch-up/strategy-instance.ts';
 
 it('what is told may end a strategy: it is not polled after that', () => {
   const { ports } = new Simulation().node('a');
   const host = { port: { platform: ports }, gate: new Gate((work) => work()), wake: () => {} };
   let polls = 0;
-  const companion = new Companion('a', 'session', host as never, {
+  const instance = new StrategyInstance('a', 'session', host as never, {
     poll: () => {
       polls += 1;
       return false;
@@ -15,8 +15,8 @@ it('what is told may end a strategy: it is not polled after that', () => {
     completed: () => {},
     threw: () => {},
   });
-  companion.run();
-  companion.post(() => companion.end());
-  companion.run();
+  instance.run();
+  instance.post(() => instance.end());
+  instance.run();
   expect(polls).toBe(1);
 });

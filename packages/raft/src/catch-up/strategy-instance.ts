@@ -11,8 +11,8 @@ import { refused, revoked } from './errors.ts';
 import type { HostContext } from './host-context.ts';
 import { WorkSignal } from './work-signal.ts';
 
-/** The calls that a companion makes to its provider or session. None of them throws. */
-export interface CompanionHooks {
+/** The calls that an instance makes to its provider or session. None of them throws. */
+export interface InstanceHooks {
   /** Returns true to be polled again. */
   poll(): boolean;
   completed(tag: string, outcome: Settled): void;
@@ -27,12 +27,12 @@ export const THREW: unique symbol = Symbol('threw');
  * Manages the lifetime of one strategy instance, which is a provider or a session: its queued callbacks, the promises that it started and
  * its poll timer. All of these end with it. Callbacks are delivered during the host's turns, in arrival order.
  */
-export class Companion {
+export class StrategyInstance {
   readonly strategy: string;
   /** `provider` or `session`. */
   readonly role: string;
   readonly #host: HostContext;
-  readonly #hooks: CompanionHooks;
+  readonly #hooks: InstanceHooks;
   readonly #signal: WorkSignal;
   #inbox: { readonly tell: () => void; readonly cost: number }[] = [];
   #inboxBytes = 0;
@@ -42,7 +42,7 @@ export class Companion {
   #timerAt = Number.POSITIVE_INFINITY;
   #over = false;
 
-  constructor(strategy: string, role: 'provider' | 'session', host: HostContext, hooks: CompanionHooks) {
+  constructor(strategy: string, role: 'provider' | 'session', host: HostContext, hooks: InstanceHooks) {
     this.strategy = strategy;
     this.role = role;
     this.#host = host;
