@@ -6,7 +6,7 @@ const descriptor = { name: 'a store', version: '1', contract: 'snapshot-store', 
 const store = { descriptor } as unknown as SnapshotStore;
 const LOG = { durable: false };
 
-describe('options of checkpoints', () => {
+describe('checkpoint options', () => {
   it('have defaults', () => {
     const { format, everyMs, abandonMs } = checkpointsOf({ store }, LOG);
     expect(format.targetBytes).toBe(2048);
@@ -27,14 +27,14 @@ describe('options of checkpoints', () => {
     );
   });
 
-  it('refuse a format that is not possible', () => {
+  it('reject an invalid format', () => {
     const format = { version: 1, minBytes: 1, targetBytes: 2, maxBytes: 3 };
     expect(() => checkpointsOf({ store, format }, LOG)).toThrow(
       expect.objectContaining({ code: 'BAD_OPTION' }),
     );
   });
 
-  it('refuse a machine that cannot be captured, and what is no store', () => {
+  it('reject a machine without snapshots, and an invalid store', () => {
     const mismatch = expect.objectContaining({ code: 'PLUGIN_MISMATCH' });
     expect(() => checkCheckpoints(noopMachine(), { store })).toThrow(mismatch);
     expect(() => checkCheckpoints(noopMachine(), { store: {} as SnapshotStore })).toThrow(mismatch);

@@ -4,7 +4,7 @@ import { acceptedKeys } from '../../src/api/join-options.ts';
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const key = 'k'.repeat(16);
 
-it('accepts a key that was read from a file as bytes as those have it who read a text', () => {
+it('also accepts a key without its trailing newline', () => {
   // First the bytes as they are: groups of release 0.1.0 were born with them.
   expect(acceptedKeys([bytes(`${key}\r\n`)])).toEqual([bytes(`${key}\r\n`), bytes(key)]);
   expect(acceptedKeys([bytes(`${key}\n`), bytes(key)])).toHaveLength(2);

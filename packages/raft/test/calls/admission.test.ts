@@ -31,7 +31,7 @@ function bench(limits: Partial<Limits>) {
   };
 }
 
-describe('what waits', () => {
+describe('pending calls', () => {
   it.each([
     ['maxHandlePending', { maxHandlePending: 2 }, 0, 2, 2],
     ['maxHandleBytes', { maxHandleBytes: 25 }, 0, 20, 25],
@@ -56,7 +56,7 @@ describe('what waits', () => {
     take(orders[0], 10);
   });
 
-  it('of one handle leaves room to the others', () => {
+  it('of one handle leave capacity for the others', () => {
     const { take, refusal } = bench({ maxHandlePending: 3, maxPending: 100 });
     const greedy = new HandleCalls();
     for (let i = 0; i < 3; i++) take(greedy, 1);
@@ -64,7 +64,7 @@ describe('what waits', () => {
     take(new HandleCalls(), 1);
   });
 
-  it('of many handles leaves room to those that have nothing waiting', () => {
+  it('of many handles leave a reserve for idle handles', () => {
     const { take, refusal } = bench({ maxPending: 16, maxPendingBytes: 160 });
     const [one, two] = [new HandleCalls(), new HandleCalls()];
     for (let i = 0; i < 7; i++) {
@@ -77,7 +77,7 @@ describe('what waits', () => {
     expect(refusal(new HandleCalls(), 10)).toMatchObject({ bound: 'maxPending', inUse: 16, limit: 16 });
   });
 
-  it('is one command that is larger than the bound, where nothing else waits', () => {
+  it('may be one oversized command if nothing else is pending', () => {
     const { admission, take, refusal } = bench({ maxHandleBytes: 10, maxPendingBytes: 10 });
     const order = new HandleCalls();
     take(order, 11);
@@ -88,7 +88,7 @@ describe('what waits', () => {
     refusal(order, 11);
   });
 
-  it('counts reads with the commands of their handle, and apart from those of the group', () => {
+  it('count reads with commands per handle, and separately per group', () => {
     const { admission, take, refusal } = bench({ maxHandlePending: 2, maxPending: 2 });
     const order = new HandleCalls();
     take(order, 1);
@@ -105,8 +105,8 @@ describe('what waits', () => {
   });
 });
 
-describe('the hint when to try again', () => {
-  it('is how long the room takes to drain as fast as it did lately', () => {
+describe('the retry hint', () => {
+  it('is the time to drain enough at the recent rate', () => {
     const { sim, admission, take, refusal } = bench({ maxHandlePending: 80 });
     const order = new HandleCalls();
     for (let i = 0; i < 80; i++) take(order, 1);
@@ -122,7 +122,7 @@ describe('the hint when to try again', () => {
     expect(retryAfterMs).toBeLessThan(110);
   });
 
-  it('is as long again as nothing has drained, within bounds', () => {
+  it('is the duration of a stall, within bounds', () => {
     const { sim, take, refusal } = bench({ maxHandlePending: 1 });
     const order = new HandleCalls();
     sim.runSync(60_000);
@@ -134,7 +134,7 @@ describe('the hint when to try again', () => {
     expect(refusal(order, 1).retryAfterMs).toBe(5_000);
   });
 
-  it('does not come from what drained long ago', () => {
+  it('ignores what drained long ago', () => {
     const { sim, admission, take, refusal } = bench({ maxHandlePending: 1 });
     const order = new HandleCalls();
     for (let i = 0; i < 1000; i++) {
@@ -148,13 +148,13 @@ describe('the hint when to try again', () => {
   });
 });
 
-describe('waiting for room', () => {
-  it('ends at once where there is some', async () => {
+describe('waiting for capacity', () => {
+  it('ends immediately if there is capacity', async () => {
     const { admission } = bench({});
     await admission.ready(new HandleCalls(), {});
   });
 
-  it('ends at once for all who ask while nobody waits, whether those before them send anything or not', async () => {
+  it('ends immediately for every caller while there are no waiters, whether or not earlier callers send', async () => {
     const { sim, admission } = bench({ maxHandlePending: 1 });
     const order = new HandleCalls();
     let ended = 0;
@@ -167,7 +167,7 @@ describe('waiting for room', () => {
     expect(ended).toBe(3);
   });
 
-  it('ends for as many as there is room for, those who waited longest first', async () => {
+  it('ends for as many waiters as fit, oldest first', async () => {
     const { sim, admission, take } = bench({ maxHandlePending: 10, maxPending: 4 });
     const orders = Array.from({ length: 6 }, () => new HandleCalls());
     for (const order of orders.slice(0, 4)) take(order, 1);
@@ -185,7 +185,7 @@ describe('waiting for room', () => {
     expect(told).toEqual([0, 1, 2, 3]);
   });
 
-  it('of a handle that has no credit does not keep another waiting', async () => {
+  it('on a full handle does not block other handles', async () => {
     const { sim, admission, take } = bench({ maxHandlePending: 1, maxPending: 10 });
     const greedy = new HandleCalls();
     take(greedy, 1);
@@ -198,7 +198,7 @@ describe('waiting for room', () => {
     expect(over).toBe(false);
   });
 
-  it('of a handle that has calls waiting does not keep one that has none from the last places', async () => {
+  it('on a busy handle does not keep an idle handle from the reserve', async () => {
     const { sim, admission, take } = bench({ maxPending: 8 });
     const greedy = new HandleCalls();
     for (let i = 0; i < 7; i++) take(greedy, 1);
@@ -238,7 +238,7 @@ describe('waiting for room', () => {
     await expect(admission.ready(new HandleCalls(), { bytes })).rejects.toMatchObject(refused);
   });
 
-  it('ends with its signal, its time or its group, and lets those behind it go on', async () => {
+  it('ends on abort, timeout or close, and unblocks later waiters', async () => {
     const { sim, admission, take } = bench({ maxPendingBytes: 10 });
     const order = new HandleCalls();
     take(order, 5);

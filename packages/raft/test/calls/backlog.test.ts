@@ -18,8 +18,8 @@ function bench(limits: Partial<Limits> = {}) {
   return { sim, backlog, look, propose };
 }
 
-describe('what a leader has proposed and is not committed', () => {
-  it('H52: is bounded by its entries and by its bytes', () => {
+describe('a leader’s uncommitted backlog', () => {
+  it('H52: is limited in entries and in bytes', () => {
     const { backlog, look, propose } = bench({ maxUncommitted: 100, maxUncommittedBytes: 60 * 300 });
     expect(backlog.room).toEqual({ entries: 100, bytes: 18_000 });
     propose(50);
@@ -36,7 +36,7 @@ describe('what a leader has proposed and is not committed', () => {
     expect(backlog.room.entries).toBe(0);
   });
 
-  it('is what a majority stores in five seconds, where that is less', async () => {
+  it('shrinks to what a majority stores in five seconds', async () => {
     const { sim, backlog, look, propose } = bench();
     propose(10_000);
     for (let commit = 1; commit <= 400; commit++) {
@@ -50,7 +50,7 @@ describe('what a leader has proposed and is not committed', () => {
     expect(backlog.room.entries).toBeGreaterThan(10_000);
   });
 
-  it('H52: is a reason to refuse what would not be committed in time, and to say when it would', async () => {
+  it('H52: rejects calls that would not commit in time, with a retry hint', async () => {
     const { sim, backlog, look, propose } = bench({ maxUncommitted: 300 });
     propose(300);
     backlog.setFull(true);
@@ -78,7 +78,7 @@ describe('what a leader has proposed and is not committed', () => {
   });
 });
 
-describe('what a leader has no room for', () => {
+describe('a full backlog at the leader', () => {
   /** A follower whose leader takes 100 calls a second, and has refused others for so long. */
   async function jammed(ms: number) {
     const sim = new Simulation();
@@ -91,7 +91,7 @@ describe('what a leader has no room for', () => {
     return backlog;
   }
 
-  it('H52: is refused by a follower, too, if it would not be taken in time', async () => {
+  it('H52: makes a follower reject calls that would not be accepted in time', async () => {
     const backlog = await jammed(4_000);
     expect(backlog.refusal(700, 10_000)).toBeNull();
     expect(backlog.refusal(800, 10_000)).toMatchObject({
@@ -106,7 +106,7 @@ describe('what a leader has no room for', () => {
     expect(backlog.refusal(50, 100)?.message).toMatch(/: 50 of 7\); try again in 2\d\d ms$/);
   });
 
-  it('is none as long as that may be a burst, and when it is over', async () => {
+  it('causes no rejections during a burst, or after it has drained', async () => {
     const backlog = await jammed(900);
     expect(backlog.refusal(1_000_000, 1)).toBeNull();
     expect(backlog.late(1)).toMatchObject({ code: 'OVERLOADED' });

@@ -2,7 +2,7 @@ import { encodeEnvelope, jsonCodec, type MemberKey, textCodec } from '@smalti/co
 import { expect, it } from 'vitest';
 import { onlyReadable } from '../../src/calls/before-append.ts';
 
-it('H31: a command that no machine can read is not logged if another node has sent it', () => {
+it('H31: a forwarded command that cannot be decoded is not appended', () => {
   const commands = {
     ...textCodec,
     decode: (bytes: Uint8Array) => {

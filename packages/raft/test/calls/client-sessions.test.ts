@@ -4,8 +4,8 @@ import { OpenSessions, OwnSession } from '../../src/calls/client-sessions.ts';
 
 const KEY = sessionKeyAt(new Uint8Array(16).fill(7), 0);
 
-describe('a session of a handle', () => {
-  it('H7: keeps replies from the first on whose outcome may still be asked', () => {
+describe('a handle’s session', () => {
+  it('H7: keeps results from the first command whose outcome may still be requested', () => {
     const own = new OwnSession(KEY, 5 as Index);
     for (let i = 0; i < 4; i++) own.next();
     own.applied(4);
@@ -19,7 +19,7 @@ describe('a session of a handle', () => {
     expect(own.next().through).toBe(4);
   });
 
-  it('is asked for the outcome of what it has given, and of nothing that is still to come', () => {
+  it('accepts outcome requests only for sequence numbers that it has assigned', () => {
     const sessions = new OpenSessions();
     const own = sessions.begin(KEY, 5 as Index, null);
     own.next();

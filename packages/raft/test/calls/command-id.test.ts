@@ -2,7 +2,7 @@ import { toClientSessionId } from '@smalti/core';
 import { expect, it } from 'vitest';
 import { checkedId } from '../../src/calls/request.ts';
 
-it('a command that a client has numbered has a whole number from 1 on, and one below it for what was read', () => {
+it('a caller’s sequence number is an integer from 1, and through is below it', () => {
   const session = toClientSessionId('7'.repeat(32));
   expect(checkedId({ session, sequence: 1 })).toEqual({ session, sequence: 1 });
   expect(checkedId({ session, sequence: 2 }, 1)).toEqual({ session, sequence: 2 });

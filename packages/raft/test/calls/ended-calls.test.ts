@@ -22,8 +22,8 @@ beforeEach(() => {
   ended = new EndedCalls({ platform, wake: () => woken++ });
 });
 
-describe('what becomes of calls', () => {
-  it('is told once a turn, however many there are', () => {
+describe('call metrics', () => {
+  it('are reported once per turn, however many calls there are', () => {
     const first = ended.now;
     now = 101;
     expect(ended.now).toBe(first);
@@ -46,7 +46,7 @@ describe('what becomes of calls', () => {
     expect(told).toHaveLength(5);
   });
 
-  it('says of failures what is known of the command, and the code', () => {
+  it('label failures with the outcome and the error code', () => {
     const failures = [
       new SmaltiError('OVERLOADED', 'full', { outcome: 'not-applied' }),
       new SmaltiError('UNKNOWN_OUTCOME', 'late', { outcome: 'unknown' }),

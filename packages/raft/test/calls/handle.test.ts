@@ -25,7 +25,7 @@ function handleOf() {
   return { handle: new Handle<void, void, void>(port as never), strong, port, health, later };
 }
 
-it('a query is strong unless it says otherwise', async () => {
+it('a query is strong by default', async () => {
   const { handle, strong } = handleOf();
   await handle.query();
   expect(strong).toHaveLength(1);
@@ -45,7 +45,7 @@ it.each([[null], ['eventual'], [{ timeoutMs: 5 }], [7]])(
   },
 );
 
-it('a strong query that is confirmed when the node answers no more says so', () => {
+it('a strong query fails if the node stops answering before it is confirmed', () => {
   const { handle, port, health } = handleOf();
   const ends: unknown[] = [];
   let answer = (): void => {};
@@ -58,7 +58,7 @@ it('a strong query that is confirmed when the node answers no more says so', () 
   expect(ends).toMatchObject([{ code: 'MACHINE_FAILED' }]);
 });
 
-it('what a callback throws comes out in a turn of its own', () => {
+it('an error from a callback is rethrown in a separate turn', () => {
   const { handle, later } = handleOf();
   const thrown = new Error('not my day');
   handle.ask(undefined, () => {

@@ -31,7 +31,7 @@ function oneHandle() {
 }
 
 describe('strong reads of one handle', () => {
-  it('that were answered by the leader do not wait for one before them that was given up', () => {
+  it('are not blocked by an earlier read that was abandoned', () => {
     const { asked, reads, told, open } = oneHandle();
     const stop = new AbortController();
     open('first', stop.signal);
@@ -45,7 +45,7 @@ describe('strong reads of one handle', () => {
     expect(told).toEqual(['first ABORTED', 'second']);
   });
 
-  it('end once each, though the end of one lets the next be answered', () => {
+  it('end once each, even though ending one lets the next be answered', () => {
     const { reads, calls, told, open } = oneHandle();
     for (const name of ['first', 'second']) {
       open(name);
@@ -57,7 +57,7 @@ describe('strong reads of one handle', () => {
     expect([reads.size, calls.share.calls]).toEqual([0, 0]);
   });
 
-  it('are answered when enough is applied, though others that were asked with them were given up', () => {
+  it('are answered once their index is applied, even if others in their batch were abandoned', () => {
     const { clock } = new Simulation().node('n').ports;
     const limits = limitsOf({ maxHandlePending: 10_000, maxPending: 10_000 });
     const admission = new Admission(clock, limits, {

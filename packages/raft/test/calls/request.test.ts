@@ -5,7 +5,7 @@ import { outcomeOf, Request, sizeOf } from '../../src/calls/request.ts';
 
 const request = new Request(1, { type: 'session' }, [], null, 0, () => {});
 
-describe('H6: what a caller is told that gives up', () => {
+describe('H6: the outcome for a caller that gives up', () => {
   it.each([
     ['not-applied', {}],
     ['unknown', { copies: true }],
@@ -27,7 +27,7 @@ it.each([
 describe('a run whose commands have results', () => {
   const refusal = new RejectCommand('too-much');
 
-  it('is answered with all of them and their places', () => {
+  it('resolves with all results and their indices', () => {
     const { error, settlement } = endOf(request, { type: 'applied', at: cursor(2, 9), results: [1, 2, 3] });
     expect([error, settlement]).toEqual([null, { results: [1, 2, 3], first: 7, last: 9, term: 2 }]);
   });

@@ -137,8 +137,8 @@ function bench(given: Partial<Limits> = {}, beforeAppend: BeforeAppend = (envelo
   };
 }
 
-describe('what is forwarded', () => {
-  it('H6: is taken in the term that it names and in no other, whenever the leader gets to it', () => {
+describe('a forwarded command', () => {
+  it('H6: is accepted only in the term that it names, however late the leader handles it', () => {
     // The follower may have told its caller that the command is lost, since an entry of a later term was applied.
     for (const when of ['before it came', 'while it waited'] as const) {
       const { send, arrive, proposals, replies, log, terms } = bench();
@@ -156,7 +156,7 @@ describe('what is forwarded', () => {
     }
   });
 
-  it('is never overtaken by what was forwarded after it, though the leader had no room for the first alone', () => {
+  it('is never overtaken by a later one, even if only the first was refused for capacity', () => {
     const { send, arrive, answer, forwarding, proposals, forwards, log } = bench();
     send(1);
     send(2);
@@ -176,7 +176,7 @@ describe('what is forwarded', () => {
     expect(log).toEqual([1, 2, 3, 4]);
   });
 
-  it('H52: ends at its deadline as refused for want of room if no leader ever took it, and else as unknown', async () => {
+  it('H52: times out as overloaded if no leader accepted it, and otherwise as unknown', async () => {
     const { sim, send, arrive, answer, goOn, forwarding } = bench();
     const ends: Record<number, unknown> = {};
     const ask = (value: number): void =>
@@ -201,7 +201,7 @@ describe('what is forwarded', () => {
     expect(ends[3]).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
   });
 
-  it('counts with what it costs in memory, however short it is', () => {
+  it('is counted with its memory overhead, however short it is', () => {
     const { send, arrive, proposals, log } = bench();
     for (let value = 1; value <= 100; value++) {
       send(value);
@@ -212,7 +212,7 @@ describe('what is forwarded', () => {
     expect(log.length).toBeLessThan(50);
   });
 
-  it('goes into the log in batches of so many bytes, and one more', () => {
+  it('is appended in batches up to the byte limit, plus one forward', () => {
     const { proposals, log } = bench();
     const command = new Uint8Array(0.4 * MAX_BATCH_BYTES);
     const place = { session: SESSION, through: 0, opening: null, part: 0, of: 1 };
@@ -226,7 +226,7 @@ describe('what is forwarded', () => {
     expect(log).toHaveLength(5);
   });
 
-  it('waits while the log is far ahead of what is committed, and comes in its order then', () => {
+  it('waits while the backlog is full, and keeps its order', () => {
     const { send, goOn, arrive, proposals, backlog, log } = bench({ maxUncommitted: 10 });
     backlog.look(0 as Index, 0 as Index);
     for (let value = 1; value <= 50; value++) {
@@ -245,7 +245,7 @@ describe('what is forwarded', () => {
     expect(log).toEqual(Array.from({ length: 50 }, (_, i) => i + 1));
   });
 
-  it('can be refused again and again, and comes in its order in the end', () => {
+  it('keeps its order through repeated refusals', () => {
     const { send, arrive, answer, goOn, forwarding, proposals, log } = bench();
     for (let value = 1; value <= 20; value++) {
       send(value);
@@ -259,7 +259,7 @@ describe('what is forwarded', () => {
     expect(log).toEqual(Array.from({ length: 20 }, (_, i) => i + 1));
   });
 
-  it('H7: is in the log once when a leader refuses it while it hands over, and takes what came after it', () => {
+  it('H7: is appended once if a leader refuses it during a transfer and accepts later ones', () => {
     const { send, arrive, answer, goOn, proposals, log, handing } = bench();
     handing.over = true;
     send(1);
@@ -276,7 +276,7 @@ describe('what is forwarded', () => {
     expect(log).toEqual([1, 2, 3]);
   });
 
-  it('comes in its order after a refusal that found no room on its way back', () => {
+  it('keeps its order after a refusal that could not be sent at first', () => {
     const { send, arrive, goOn, proposals, log, lane } = bench();
     send(1);
     send(2);
@@ -291,7 +291,7 @@ describe('what is forwarded', () => {
     expect(log).toEqual([1, 2, 3]);
   });
 
-  it('is refused, though nothing comes after it, as soon as there is room for the refusal', () => {
+  it('gets its refusal as soon as that can be sent, even without a later forward', () => {
     const { send, arrive, goOn, proposals, log, lane } = bench();
     send(1);
     lane.full = true;
@@ -303,7 +303,7 @@ describe('what is forwarded', () => {
     expect(log).toEqual([1]);
   });
 
-  it('and was placed unheard is forgotten when the place of what came after it is told', () => {
+  it('is forgotten when a later one is confirmed, if its own reply was not sent', () => {
     const { send, arrive, answer, forwarding, proposals, lane } = bench();
     for (let value = 1; value <= 5; value++) {
       lane.full = value < 5;
@@ -315,7 +315,7 @@ describe('what is forwarded', () => {
     expect(forwarding.unanswered).toBe(0);
   });
 
-  it('by an earlier life of a process is not answered to the next, which counts anew', () => {
+  it('from an earlier process gets no reply in the next, which restarts its numbering', () => {
     const { send, arrive, proposals, replies } = bench();
     send(1);
     arrive();
@@ -324,7 +324,7 @@ describe('what is forwarded', () => {
     expect(replies).toEqual([]);
   });
 
-  it('H7: and may be lost with its leader is sent again, in its order and under its numbers, but not what is fed', () => {
+  it('H7: is resent in order and under its number after a leader is lost, unless it was fed', () => {
     const { send, arrive, forwarding, proposals, forwards, log } = bench();
     send(1);
     send(2, true);
@@ -343,7 +343,7 @@ describe('what is forwarded', () => {
     expect(log).toEqual([1, 1, 3]);
   });
 
-  it('and whose caller gives up only fills its number when it is sent again', () => {
+  it('is resent as a fill if its caller has given up', () => {
     const { forwarding, commands, forwards } = bench();
     const stop = new AbortController();
     const ends: unknown[] = [];
@@ -363,7 +363,7 @@ describe('what is forwarded', () => {
     expect(ends).toHaveLength(1);
   });
 
-  it('H6: is of unknown outcome once it was sent, also while it waits to be sent again', () => {
+  it('H6: has an unknown outcome once sent, even while it waits to be resent', () => {
     const { send, commands } = bench();
     send(1);
     commands.recall();
@@ -375,7 +375,7 @@ describe('what is forwarded', () => {
     expect(outcomes).toEqual(['unknown']);
   });
 
-  it('leaves nothing behind on the signal of its caller', () => {
+  it('leaves no listener on its caller’s signal', () => {
     const { commands } = bench();
     const { signal } = new AbortController();
     commands.send([new Uint8Array(1)], { type: 'session' }, new HandleCalls(), { signal }, () => {});
@@ -384,7 +384,7 @@ describe('what is forwarded', () => {
     expect(getEventListeners(signal, 'abort')).toEqual([]);
   });
 
-  it('H6: is of unknown outcome still if whoever asks for that has given up before', () => {
+  it('H6: still has an unknown outcome if the outcome request was abandoned', () => {
     const { commands } = bench();
     const id = { session: sessionIdOf(SESSION), sequence: 1 };
     const options = { signal: AbortSignal.abort() };
@@ -409,7 +409,7 @@ describe('what is forwarded', () => {
   });
 });
 
-describe('what is refused for want of room', () => {
+describe('a refusal for lack of capacity', () => {
   const isShort = ({ waiting }: ReturnType<typeof bench>): boolean => waiting.late(1) !== null;
 
   function refused() {
@@ -421,14 +421,14 @@ describe('what is refused for want of room', () => {
     return world;
   }
 
-  it('waits for a leader, and not for room, once there is none', () => {
+  it('stops counting as overload once there is no leader', () => {
     const world = refused();
     world.follower.consensus.leader = null as never;
     world.forwarding.turn();
     expect(isShort(world)).toBe(false);
   });
 
-  it('is no sign of it any more when the leader takes all that comes, though something is always under way', () => {
+  it('stops counting as overload once the leader accepts everything, even with forwards in flight', () => {
     const world = refused();
     world.forwarding.release();
     for (let value = 2; value <= 20; value++) {
@@ -443,7 +443,7 @@ describe('what is refused for want of room', () => {
   });
 });
 
-describe('before the append', () => {
+describe('the hook before the append', () => {
   const refusal = new SmaltiError('ENCODING', 'not this one', { outcome: 'not-applied' });
   /** Sevens become eights, and nines are refused as long as that is wanted. */
   const looks = (refuses: { nines: boolean }): BeforeAppend => {
@@ -455,7 +455,7 @@ describe('before the append', () => {
     };
   };
 
-  it('a command can become another one, and one that is refused uses up its number alone', () => {
+  it('can replace a command, and a rejected one only consumes its number', () => {
     const { own, proposals, log } = bench({}, looks({ nines: true }));
     const ends: unknown[] = [];
     const calls = new HandleCalls();
@@ -468,7 +468,7 @@ describe('before the append', () => {
     expect(own.size).toBe(4);
   });
 
-  it('a follower is refused, with all that it has forwarded since, until it is taken', () => {
+  it('refuses a forward and all later ones until it is accepted', () => {
     const refuses = { nines: true };
     const { send, arrive, proposals, goOn, log } = bench({}, looks(refuses));
     for (const value of [1, 9, 3]) {

@@ -10,7 +10,7 @@ const failing = (why = 'no peer has it'): Partial<Session> => ({
 });
 
 describe('a session', () => {
-  it('is asked of the preferred strategy, in a turn, with what the leader sent', async () => {
+  it('is created by the preferred strategy during a turn, with the leader’s entries', async () => {
     const seen: unknown[] = [];
     const first = new Scripted('first', {
       createSession: (cx, position, commit, entries) =>
@@ -31,7 +31,7 @@ describe('a session', () => {
     });
   });
 
-  it('knows its leader also after it is gone', async () => {
+  it('still knows its leader after the leader is gone', async () => {
     const sync = new Scripted('replay');
     const world = new World([sync]);
     world.open();
@@ -42,7 +42,7 @@ describe('a session', () => {
     expect(sync.cx.leader()).toBe('n3');
   });
 
-  it('is not asked for before a leader was heard', async () => {
+  it('is not created before a leader is known', async () => {
     const sync = new Scripted('replay', { createSession: (cx) => cx.leader() });
     const world = new World([sync]);
     world.leader = null;
@@ -80,7 +80,7 @@ describe('a session', () => {
     expect(world.texts('warn')).toEqual([]);
   });
 
-  it('is polled when its position or ceiling has risen, and told what the leader sends', async () => {
+  it('is polled when its position or ceiling rises, and is notified of the leader’s entries', async () => {
     const told: unknown[] = [];
     const sync = new Scripted('replay', {
       session: { buffer: (position, count, bytes) => told.push(position, count, bytes) },
@@ -113,7 +113,7 @@ describe('a session', () => {
     expect(world.host.status()).toMatchObject({ session: null, failure: null, totals: { failed: 0 } });
   });
 
-  it('gives way to one of a newer epoch', async () => {
+  it('is replaced by one of a newer epoch', async () => {
     const sync = new Scripted('replay');
     const world = new World([sync]);
     world.open();
@@ -125,7 +125,7 @@ describe('a session', () => {
     expect(() => sync.contexts[0]?.append([], () => {})).toThrow(/has ended/);
   });
 
-  it('is not there without strategies', async () => {
+  it('is not created without strategies', async () => {
     const world = new World([]);
     world.open();
     await world.run(60_000);
@@ -216,7 +216,7 @@ describe('a session that fails', () => {
     expect(world.host.status().failure?.message).toMatch(/^bad: createSession threw: /);
   });
 
-  it('by a throw in close is named, and closed all the same', async () => {
+  it('by throwing in close is logged by name, and still closed', async () => {
     const bad = new Scripted('bad', {
       session: {
         close: () => {
@@ -246,7 +246,7 @@ describe('a session without progress', () => {
     expect(sync.count('session 1 close')).toBe(1);
   });
 
-  it('has 30 seconds if nothing else is said', async () => {
+  it('has 30 seconds by default', async () => {
     const world = new World([new Scripted('replay')]);
     world.open();
     await world.run(29_999);
@@ -274,7 +274,7 @@ describe('a session without progress', () => {
     expect(world.host.status().session).toBeNull();
   });
 
-  it('does not live on its own word for ever', async () => {
+  it('cannot run forever on its own progress reports', async () => {
     const sync = new Scripted('replay');
     const world = new World([sync], { stallMs: 500 });
     const engineSession = world.open();
@@ -337,7 +337,7 @@ describe('when every strategy has failed', () => {
     expect(second.contexts).toHaveLength(first.contexts.length);
   });
 
-  it('the pause is short again after anything was verified', async () => {
+  it('the backoff resets after verified progress', async () => {
     let append = false;
     const sync: Scripted = new Scripted('replay', {
       createSession: (cx) => {
@@ -356,7 +356,7 @@ describe('when every strategy has failed', () => {
     expect(sync.contexts).toHaveLength(7);
   });
 
-  it('the pause is short again after a session that was done, though all that it needed was there already', async () => {
+  it('the backoff resets after a successful session, even if it had nothing to fetch', async () => {
     const failed: SessionPoll = { failed: new SmaltiError('CANNOT_SYNC', 'nobody answers') };
     let answer: SessionPoll = failed;
     const sync = new Scripted('replay', { session: { poll: () => answer } });
@@ -372,7 +372,7 @@ describe('when every strategy has failed', () => {
     expect(sync.contexts).toHaveLength(8);
   });
 
-  it('nothing is tried any more when the session is over', async () => {
+  it('nothing is retried after the session has ended', async () => {
     const sync = new Scripted('replay', { session: failing() });
     const world = new World([sync]);
     const engineSession = world.open();
@@ -383,7 +383,7 @@ describe('when every strategy has failed', () => {
     expect(world.host.status().failure).toBeNull();
   });
 
-  it('what the leader sent is shown only while it still follows the position', async () => {
+  it('the leader’s entries are passed on only while they still follow the position', async () => {
     const shown: number[] = [];
     const sync = new Scripted('replay', {
       createSession: (_cx, _position, _commit, entries) => shown.push(entries.length),

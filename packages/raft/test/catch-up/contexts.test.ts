@@ -72,7 +72,7 @@ async function setup(machine?: AnyStateMachine): Promise<{ world: World; sync: S
 }
 
 describe('a context', () => {
-  it('shows the group as it is', async () => {
+  it('exposes the group’s current state', async () => {
     const { world, cx } = await setup();
     world.bond('n3');
     world.bond('n2');
@@ -109,7 +109,7 @@ describe('a context', () => {
     expect(textOf(use)).toMatch(new RegExp(`^replay: the provider has ended, .*${name}`));
   });
 
-  it('is dead within the call in which the session is ended, and close comes after it', async () => {
+  it('is revoked during the call that ends the session, and close is called afterwards', async () => {
     let code = '';
     const sync: Scripted = new Scripted('replay', {
       session: {
@@ -156,7 +156,7 @@ describe('a context', () => {
     },
   );
 
-  it('is dead if its session was ended while it was made, and the session is closed', async () => {
+  it('is revoked if its session ended during creation, and the session is closed', async () => {
     const sync = new Scripted('replay', { createSession: () => world.host.sessionOver(1, 'elected') });
     const world: World = new World([sync]);
     world.open();
@@ -168,7 +168,7 @@ describe('a context', () => {
 });
 
 describe('the log of a context', () => {
-  it('can be looked at and read, and answers in a turn', async () => {
+  it('can be inspected and read, and calls back during a turn', async () => {
     const { world, sync, cx } = await setup();
     expect(cx.log.base).toEqual({ term: 0, index: 0 });
     expect(cx.log.available).toEqual({ first: 1, last: 2 });
@@ -182,7 +182,7 @@ describe('the log of a context', () => {
     expect(sync.overlaps).toEqual([]);
   });
 
-  it('is dead after the end: no use, and no answer to what was asked before', async () => {
+  it('is revoked at the end, and drops pending callbacks', async () => {
     const { world, sync } = await setup();
     const { log } = sync.cx;
     let answers = 0;
@@ -204,7 +204,7 @@ describe('the log of a context', () => {
     }
   });
 
-  it('bounds reads that are not answered, and refuses ranges that are none', async () => {
+  it('limits pending reads, and rejects invalid ranges', async () => {
     const { world, cx } = await setup();
     const read = (first: number, last: number, bytes = 100, done: unknown = () => {}): string =>
       codeOf(() => cx.log.read(first as Index, last as Index, bytes, done as never));
@@ -223,7 +223,7 @@ describe('the log of a context', () => {
 });
 
 describe('the machine of a context', () => {
-  it("is the group's own, whatever else it can do, and cannot be reached after the end", async () => {
+  it('is the group’s own object, and is unreachable after the end', async () => {
     const machine = { ...noopMachine(), label: 'counter' };
     const { world, sync, cx } = await setup(machine);
     expect([cx.machine, sync.cx.machine]).toEqual([machine, machine]);

@@ -2,7 +2,7 @@ import type { Clock, Logger } from '@smalti/core';
 import { expect, it } from 'vitest';
 import { LimitedWarnings } from '../../src/catch-up/limited-warnings.ts';
 
-it('the same is told every ten seconds at most, with how often it was not told meanwhile', () => {
+it('a repeated warning is logged at most every ten seconds, with the number suppressed', () => {
   const told: string[] = [];
   let now = 0;
   const clock = { now: () => now } as Partial<Clock> as Clock;

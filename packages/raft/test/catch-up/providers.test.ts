@@ -16,7 +16,7 @@ describe('strategies', () => {
     expect(second.calls).toEqual(['messages 1', 'createProvider']);
   });
 
-  it('are refused if they do not fit', () => {
+  it('are rejected if they are invalid', () => {
     const named = (name: unknown): Scripted => new Scripted(name as string);
     const ranged = (min: number, max: number): Scripted => new Scripted('a', { versions: { min, max } });
     const other = named('a');
@@ -73,7 +73,7 @@ describe('strategies', () => {
 });
 
 describe('a provider', () => {
-  it('may use its context while it is made', async () => {
+  it('may use its context during creation', async () => {
     const done: string[] = [];
     const sync = new Scripted('a', {
       createProvider: (cx) => {
@@ -89,7 +89,7 @@ describe('a provider', () => {
     expect(sync.overlaps).toEqual([]);
   });
 
-  it('hears of the newest commit, once a turn', async () => {
+  it('receives the newest commit once per turn', async () => {
     const told: Cursor[] = [];
     const sync = new Scripted('a', { provider: { committed: (at) => told.push(at) } });
     const world = new World([sync]);
@@ -122,7 +122,7 @@ describe('a provider', () => {
     expect(world.host.safeToPrune()).toBeNull();
   });
 
-  it('leaves nothing to happen when it is closed', async () => {
+  it('leaves no pending work when it is closed', async () => {
     const sync = new Scripted('a', { createProvider: (cx) => cx.wakeAfter(60_000) });
     const world = new World([sync]);
     world.open();
@@ -183,7 +183,7 @@ describe('a provider', () => {
     expect(world.texts('warn')[0]).toContain(why);
   });
 
-  it('that takes a message is told of nowhere', async () => {
+  it('that consumes a message causes no log line', async () => {
     const world = new World([new Scripted('good', { provider: { receive: () => true } })]);
     world.bond('n2');
     world.host.received(peer('n2'), { strategy: 'good', version: 1, bytes: new TextEncoder().encode('1:x') });
@@ -230,7 +230,7 @@ describe('a provider', () => {
     expect(world.texts('warn').length).toBeLessThanOrEqual(7);
   });
 
-  it('that throws when it is asked what may be pruned is said to have done so as often as it did', async () => {
+  it('that throws in safeToPrunePrefix is reported with the right count', async () => {
     const fail = (): never => {
       throw new Error('planted');
     };
@@ -243,7 +243,7 @@ describe('a provider', () => {
   });
 });
 
-describe('what may be pruned', () => {
+describe('the compaction limit', () => {
   it.each([
     [[null, null], null],
     [[null, 2], 2],
@@ -261,7 +261,7 @@ describe('what may be pruned', () => {
     expect(world.host.safeToPrune()).toBe(least);
   });
 
-  it('is nothing while a strategy is being called', async () => {
+  it('allows nothing while a strategy is being called', async () => {
     const words: unknown[] = [];
     const sync: Scripted = new Scripted('a', {
       provider: {
@@ -277,7 +277,7 @@ describe('what may be pruned', () => {
   });
 });
 
-describe('what is fed', () => {
+describe('fed data', () => {
   it('is an entry of its own kind, with the name of the strategy', async () => {
     const sync = new Scripted('a');
     const world = new World([sync]);
@@ -293,7 +293,7 @@ describe('what is fed', () => {
     expect(world.proposed[1]?.payload).toEqual(new Uint8Array([9]));
   });
 
-  it('is bounded, and bytes', () => {
+  it('must be bytes, and is limited in size', () => {
     const sync = new Scripted('a');
     const world = new World([sync]);
     world.leads = true;
@@ -304,7 +304,7 @@ describe('what is fed', () => {
     expect(feed('text')).toBe('TypeError');
   });
 
-  it('comes back at its position, with the state of it', () => {
+  it('is delivered at its position, with the state there', () => {
     const told: unknown[] = [];
     const released: number[] = [];
     let count = 0;
@@ -332,7 +332,7 @@ describe('what is fed', () => {
     expect(released).toEqual([1, 2]);
   });
 
-  it('comes with bytes of its own, also where entries lie in a Buffer, whose slices share its memory', () => {
+  it('is delivered as a copy, even if the entry is in a Buffer whose slices share memory', () => {
     const marker: Provider['marker'] = (bytes) => bytes.fill(9);
     const world = new World([new Scripted('a', { provider: { marker } })]);
     const payload = Buffer.from(encodeFed('a', new Uint8Array([1, 2, 3])));
@@ -341,7 +341,7 @@ describe('what is fed', () => {
     expect([...payload]).toEqual(before);
   });
 
-  it('comes without a state if the machine cannot be captured', () => {
+  it('is delivered without a state if the machine cannot be captured', () => {
     const told: unknown[] = [];
     const sync = new Scripted('a', { provider: { marker: (_bytes, _at, snapshot) => told.push(snapshot) } });
     new World([sync]).host.fed(encodeFed('a', new Uint8Array(1)), cursor(1, 3));
@@ -356,7 +356,7 @@ describe('what is fed', () => {
     expect(world.texts('warn')).toEqual(['a: the machine cannot be captured: planted']);
   });
 
-  it('waits for its turn if it is applied within a call of a strategy, in order', async () => {
+  it('is queued in order if it is applied during a strategy call', async () => {
     const told: number[] = [];
     const sync = new Scripted('a', {
       provider: {
@@ -376,7 +376,7 @@ describe('what is fed', () => {
     expect(sync.overlaps).toEqual([]);
   });
 
-  it('is ignored with a note if the strategy is not here or the bytes are none', () => {
+  it('is ignored with a warning if the strategy is unknown or the payload is invalid', () => {
     const world = new World([new Scripted('a')]);
     world.host.fed(encodeFed('other', new Uint8Array(1)), cursor(1, 3));
     world.host.fed(new Uint8Array([200]), cursor(1, 4));
@@ -389,8 +389,8 @@ describe('what is fed', () => {
   });
 });
 
-describe('a log of a group', () => {
-  it('is never what a strategy gets', () => {
+describe('a group’s log', () => {
+  it('is never passed to a strategy directly', () => {
     const sync = new Scripted('a');
     const world = new World([sync]);
     expect(sync.providerCx?.log).not.toBe(world.log);

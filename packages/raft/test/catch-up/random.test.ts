@@ -112,8 +112,8 @@ function check({ calls, overlaps, contexts }: Scripted, live: boolean): void {
   }
 }
 
-describe('whatever happens to a host', () => {
-  it('calls never overlap, nothing is called after close, and dead contexts stay dead', async () => {
+describe('in random histories of a host', () => {
+  it('calls never overlap, nothing is called after close, and revoked contexts stay revoked', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
         const stack: string[] = [];

@@ -3,7 +3,7 @@ import { report } from './support/report.ts';
 import { Scripted } from './support/strategy.ts';
 import { peer, World } from './support/world.ts';
 
-describe('what a session reports', () => {
+describe('a progress report', () => {
   it('is shown to operators, and summed over sessions by source', async () => {
     const sync = new Scripted('replay');
     const world = new World([sync]);
@@ -35,7 +35,7 @@ describe('what a session reports', () => {
     expect(() => sync.cx.report(wrong as never)).toThrow(/^replay: that is no report/);
   });
 
-  it('is a copy', async () => {
+  it('is copied', async () => {
     const sync = new Scripted('replay');
     const world = new World([sync]);
     world.open();

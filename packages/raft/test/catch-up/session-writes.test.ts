@@ -40,8 +40,8 @@ class Answers {
 
 const frames = (first: number, terms: readonly number[]): Uint8Array => joinFrames(entriesOf(first, terms));
 
-describe('what a session verifies', () => {
-  it('is given as entries if all of it holds', async () => {
+describe('data that a session verifies', () => {
+  it('is returned as entries if all of it is valid', async () => {
     const { sync } = await session();
     const entries = sync.cx.verify(frames(3, [1, 2]));
     expect(entries.map(({ index, term }) => [index, term])).toEqual([
@@ -84,7 +84,7 @@ describe('what a session verifies', () => {
     expect(textOf(() => sync.cx.verify(bytes))).toContain('the checksum of entry 3 does not hold');
   });
 
-  it('is refused where no leader has told the term', async () => {
+  it('is refused if no leader has announced its term', async () => {
     const { sync, engineSession } = await session();
     engineSession.ceiling = 9 as Index;
     const verify = (): unknown => sync.cx.verify(frames(7, [2]));
@@ -101,8 +101,8 @@ describe('what a session verifies', () => {
   });
 });
 
-describe('what a session appends', () => {
-  it('is durable when its callback says so, in order, and counts at once as verified', async () => {
+describe('a session’s append', () => {
+  it('counts as verified immediately, and calls back in order once durable', async () => {
     const { world, sync, engineSession, answers } = await session();
     answers.append(sync.cx.verify(frames(3, [1])), 'first');
     answers.append(entriesOf(4, [2, 2]), 'second');
@@ -119,7 +119,7 @@ describe('what a session appends', () => {
     expect(world.host.status().totals.entries).toBe(3);
   });
 
-  it('may begin before what is missing, and only the rest is written', async () => {
+  it('may overlap existing entries, and writes only the rest', async () => {
     const { world, engineSession, answers } = await session();
     answers.append(entriesOf(1, [1, 1, 1]));
     engineSession.written();
@@ -128,7 +128,7 @@ describe('what a session appends', () => {
     expect(answers.got).toEqual(['append: durable']);
   });
 
-  it('is answered if all of it is there, after what is being written', async () => {
+  it('of duplicates only is answered after the pending writes', async () => {
     const { world, engineSession, answers } = await session();
     answers.append(entriesOf(1, [1]), 'old');
     answers.append(entriesOf(3, [1]), 'new');
@@ -170,7 +170,7 @@ describe('what a session appends', () => {
     expect(sync.count('session 1 close')).toBe(0);
   });
 
-  it('is read from the frames, whatever is said beside them', async () => {
+  it('is read from the frames, ignoring the entries’ other fields', async () => {
     const { world, engineSession, answers } = await session();
     const [entry] = entriesOf(4, [2]);
     if (entry === undefined) throw new Error('no entry');
@@ -180,7 +180,7 @@ describe('what a session appends', () => {
     expect(engineSession.appended).toEqual([]);
   });
 
-  it('is taken after verify without another look at terms, also in parts', async () => {
+  it('needs no second term check after verify, even in parts', async () => {
     const { world, sync, engineSession, answers } = await session();
     const entries = sync.cx.verify(frames(3, [1, 2, 2]));
     // A new leader tells less.
@@ -193,7 +193,7 @@ describe('what a session appends', () => {
     expect(answers.got).toEqual(['append: durable', 'append: durable']);
   });
 
-  it('is looked at again if a part of it was not verified', async () => {
+  it('is verified again if any part was not verified', async () => {
     const { world, sync, engineSession, answers } = await session();
     answers.append([...sync.cx.verify(frames(3, [1])), ...entriesOf(4, [1])]);
     await world.run();
@@ -214,7 +214,7 @@ describe('what a session appends', () => {
     expect(engineSession.appended).toEqual([]);
   });
 
-  it('is not even with what was asked for before, if other entries were written into its bytes', async () => {
+  it('is refused if its bytes were overwritten with other entries', async () => {
     const { world, sync, engineSession, answers } = await session();
     const bytes = frames(3, [1, 2]).slice();
     const verified = sync.cx.verify(bytes);
@@ -235,7 +235,7 @@ describe('what a session appends', () => {
     expect(Buffer.compare(joinFrames(engineSession.appended), frames(3, [1, 2]))).toBe(0);
   });
 
-  it('is still chained after verify', async () => {
+  it('must still be contiguous after verify', async () => {
     const { world, sync, answers } = await session();
     const entries = sync.cx.verify(frames(3, [1, 2, 2]));
     answers.append(entries.filter(({ index }) => index !== 4));
@@ -243,7 +243,7 @@ describe('what a session appends', () => {
     expect(answers.got[0]).toContain('the run is not chained: 5 comes after 3');
   });
 
-  it('is not above the ceiling after verify, also if an older session has verified it', async () => {
+  it('must stay within the ceiling after verify, even if an older session verified it', async () => {
     const { world, sync, engineSession, answers } = await session();
     const entries = sync.cx.verify(frames(3, [1, 2, 2]));
     world.host.sessionOver(engineSession.epoch, 'replication');
@@ -265,7 +265,7 @@ describe('what a session appends', () => {
     expect(answers.errors[0]?.details).toEqual({ strategy: 'replay', epoch: 1, index: 3 });
   });
 
-  it('is bounded while it is not answered', async () => {
+  it('is limited while unanswered', async () => {
     const { sync, answers } = await session();
     for (let i = 0; i < 1024; i++) answers.append([]);
     expect(codeOf(() => answers.append([]))).toBe('SYNC_REFUSED');
@@ -273,7 +273,7 @@ describe('what a session appends', () => {
   });
 });
 
-describe('what a session asks to be applied', () => {
+describe('a session’s commit request', () => {
   it.each([
     ['not verified', cursor(1, 3), 'is not verified: what is held ends at 2'],
     ['above the ceiling', cursor(2, 7), 'entry 7 is above the ceiling 6'],
@@ -287,7 +287,7 @@ describe('what a session asks to be applied', () => {
     expect(engineSession.commits).toEqual([]);
   });
 
-  it('is held against the log where no leader tells its term any more', async () => {
+  it('is checked against the log if no leader’s table covers it any more', async () => {
     const { sync, engineSession } = await session();
     Object.assign(engineSession, { termAt: () => undefined });
     expect(textOf(() => sync.cx.setCommitted(cursor(2, 2)))).toContain('the committed one is of term 1');
@@ -295,7 +295,7 @@ describe('what a session asks to be applied', () => {
     expect(engineSession.commits).toEqual([cursor(1, 2)]);
   });
 
-  it('is refused while it is not durable, and taken after', async () => {
+  it('is refused until it is durable, and then accepted', async () => {
     const { sync, engineSession, answers } = await session();
     answers.append(entriesOf(3, [1]));
     expect(textOf(() => sync.cx.setCommitted(cursor(1, 3)))).toBe('replay: 3 is not durable');

@@ -44,7 +44,7 @@ function told() {
 }
 
 describe('the checkpoints of a session', () => {
-  it('are none where the node keeps none', async () => {
+  it('are null if the node keeps none', async () => {
     const sync = new Scripted('snapshots');
     const world = new World([sync]);
     world.open();
@@ -52,7 +52,7 @@ describe('the checkpoints of a session', () => {
     expect([sync.cx.snapshots, sync.providerCx?.snapshots]).toEqual([null, null]);
   });
 
-  it('that would cost a log which outlasts them are given when all has failed, and never to repair a state', async () => {
+  it('that would replace a more durable log are offered only as a last resort, and never for a repair', async () => {
     const fails = { failed: new SmaltiError('CANNOT_SYNC', 'nobody has the entries') };
     const given: boolean[] = [];
     const sync = new Scripted('snapshots', {
@@ -73,7 +73,7 @@ describe('the checkpoints of a session', () => {
     expect(given).toEqual([false, true, false]);
   });
 
-  it('are not given to others by a node whose state has diverged, and are its own to repair it with', async () => {
+  it('are not served by a diverged node, but are available for its own repair', async () => {
     const all = await setup();
     const { world, sync, store, cx } = all;
     store.all.push({ anchor: cursor(1, 2), root: part(1), format: 1, bytes: 9, agreed: true });
@@ -97,7 +97,7 @@ describe('the checkpoints of a session', () => {
     expect(await seen()).toEqual([1, true, 1, [-9, 9]]);
   });
 
-  it('are shown as they are', async () => {
+  it('are exposed unchanged', async () => {
     const all = await setup();
     const manifest = { anchor: cursor(1, 2), root: part(1), format: 1, bytes: 9, agreed: true };
     all.store.all.push(manifest);
@@ -143,7 +143,7 @@ describe('the checkpoints of a session', () => {
     expect(answers[1]?.code).toBe('STORAGE_FULL');
   });
 
-  it('fail their group when their store fails for good, whatever a session makes of that', async () => {
+  it('stop the group if their store fails fatally, however the session reacts', async () => {
     const broken = new SmaltiError('STORAGE_FAILED', 'the disk is gone');
     const all = await setup();
     const { answers, done } = told();
@@ -168,7 +168,7 @@ describe('the checkpoints of a session', () => {
     expect(reading.world.faults).toEqual([broken, broken]);
   });
 
-  it('do not fail their group when something passes', async () => {
+  it('do not stop the group on a temporary error', async () => {
     const all = await setup();
     for (const error of [diskFull(), new SmaltiError('STORAGE_CLOSED', 'closed')]) {
       snapshots(all).put(new Map([[part(1), new Uint8Array(1)]]), () => {});
@@ -195,7 +195,7 @@ describe('the checkpoints of a session', () => {
     expect(codeOf(() => snapshots(all))).toBe('CONTEXT_REVOKED');
   });
 
-  it('H27: are kept by no more than 16 leases, of which those count that have not ended', async () => {
+  it('H27: are kept by at most 16 unexpired leases', async () => {
     const all = await setup();
     for (let i = 0; i < 16; i++) snapshots(all).lease(null, 50);
     expect(codeOf(() => snapshots(all).lease(null, 50))).toBe('SYNC_REFUSED');
@@ -204,7 +204,7 @@ describe('the checkpoints of a session', () => {
     expect(all.store.leases).toHaveLength(17);
   });
 
-  it('are dead with the session: nothing is told, and nothing can be asked', async () => {
+  it('are revoked with the session: no callbacks, and no further requests', async () => {
     const all = await setup();
     const view = snapshots(all);
     const { answers, done } = told();
@@ -223,7 +223,7 @@ describe('the checkpoints of a session', () => {
 });
 
 describe('an install', () => {
-  it('is of what the leader announced, and moves verified', async () => {
+  it('takes the announced checkpoint, and advances verified', async () => {
     const all = await setup();
     expect(all.cx.anchor).toEqual(ANCHOR);
     expect(all.cx.mustInstall).toBe(false);
@@ -238,7 +238,7 @@ describe('an install', () => {
     expect(all.cx.verified).toEqual(ANCHOR.at);
   });
 
-  it('is one at a time, and refused with the reason as late as any other answer', async () => {
+  it('runs one at a time, and a refusal is delivered asynchronously with its reason', async () => {
     const all = await setup();
     const { answers, done } = told();
     all.cx.install({ at: ANCHOR.at, root: part(8) }, done);
@@ -255,7 +255,7 @@ describe('an install', () => {
     expect(codeOf(() => all.cx.install(ANCHOR, null as never))).toBe('TypeError');
   });
 
-  it('names a part that is missing, and can be asked for again', async () => {
+  it('names a missing part, and can be retried', async () => {
     const all = await setup();
     const { answers, done } = told();
     all.cx.install(ANCHOR, done);
@@ -270,7 +270,7 @@ describe('an install', () => {
     expect(answers[1]).toBeNull();
   });
 
-  it('ends the session when the disk is full, after that was told', async () => {
+  it('reports a full disk, and then ends the session', async () => {
     const all = await setup();
     const { answers, done } = told();
     all.cx.install(ANCHOR, done);
@@ -281,7 +281,7 @@ describe('an install', () => {
     expect(all.world.host.status().failure?.message).toContain('no room');
   });
 
-  it('is not told after the session', async () => {
+  it('does not call back after the session has ended', async () => {
     const all = await setup();
     const { answers, done } = told();
     all.cx.install(ANCHOR, done);
@@ -291,7 +291,7 @@ describe('an install', () => {
     expect(answers).toEqual([]);
   });
 
-  it('may take twenty deadlines, and no longer', async () => {
+  it('may take up to twenty stall timeouts', async () => {
     for (const ms of [19_000, 22_000]) {
       const all = await setup();
       const { answers, done } = told();
@@ -311,7 +311,7 @@ describe('an install', () => {
 });
 
 describe('parts', () => {
-  it('that were missing and are durable put the deadline off, for ever; those that were there do not', async () => {
+  it('reset the stall timer indefinitely if they are new and durable, but not if they already existed', async () => {
     for (const fresh of [true, false]) {
       const all = await setup();
       let bytes = 0;

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { Gate } from '../../src/catch-up/gate.ts';
 import { StrategyInstance } from '../../src/catch-up/strategy-instance.ts';
 
-it('what is told may end a strategy: it is not polled after that', () => {
+it('a strategy that ends during a callback is not polled afterwards', () => {
   const { ports } = new Simulation().node('a');
   const host = { port: { platform: ports }, gate: new Gate((work) => work()), wake: () => {} };
   let polls = 0;

@@ -53,7 +53,7 @@ describe('work that was started', () => {
     expect([...told].sort()).toEqual(['reject later', 'throw at once', 'value 5']);
   });
 
-  it('is told to stop at the end, and is not told of after it', async () => {
+  it('is aborted at the end, and its result is not delivered afterwards', async () => {
     const { world, sync, told } = setup();
     await world.run();
     let aborted = 0;
@@ -78,7 +78,7 @@ describe('work that was started', () => {
     expect(sync.calls.at(-1)).toBe('session 1 close');
   });
 
-  it('may listen carelessly to its signal: the node goes on', async () => {
+  it('cannot crash the node with an abort listener that throws', async () => {
     const { world, sync } = setup();
     await world.run();
     const heard: string[] = [];
@@ -98,7 +98,7 @@ describe('work that was started', () => {
     expect(world.texts('warn')[0]).toContain('a: a listener of the signal of a session that has ended threw');
   });
 
-  it('is bounded while it was not told of', async () => {
+  it('is limited while its results are undelivered', async () => {
     const { world, sync, told } = setup();
     await world.run();
     let settle = (): void => {};
@@ -113,7 +113,7 @@ describe('work that was started', () => {
     expect(codeOf(() => sync.cx.start(() => wait, 'more'))).toBe('nothing');
   });
 
-  it('may use the context, and finds it dead after the end', async () => {
+  it('may use the context, which is revoked after the end', async () => {
     const codes: string[] = [];
     const { world, sync } = setup();
     await world.run();
@@ -135,7 +135,7 @@ describe('work that was started', () => {
     expect(world.log.last.index).toBe(3);
   });
 
-  it('that ends the session from within a use of the context is not called within it', async () => {
+  it('that ends the session during a context call is not called re-entrantly', async () => {
     const order: string[] = [];
     const sync: Scripted = new Scripted('a', { session: { close: () => order.push('close') } });
     const world = new World([sync]);
@@ -183,7 +183,7 @@ describe('wakeAfter', () => {
     expect(codeOf(() => sync.providerCx?.wakeAfter(ms))).toBe('RangeError');
   });
 
-  it('may be called as often as a strategy likes, with any delay, and ends with its owner', async () => {
+  it('may be called any number of times, with any delay, and ends with its owner', async () => {
     const sync = new Scripted('a');
     const world = new World([sync]);
     world.open();
@@ -213,7 +213,7 @@ describe('a turn', () => {
     expect(world.turns).toBe(3);
   });
 
-  it('ends when its time is over, and everybody else has theirs', () => {
+  it('ends at its time limit, and every other strategy gets its own', () => {
     const polls: Record<string, number> = { busy: 0, other: 0, session: 0 };
     let now = 0;
     const busy = polling('busy', () => {
@@ -248,7 +248,7 @@ describe('a turn', () => {
     expect(polls).toEqual({ other: 32, busy: 4, session: 32 });
   });
 
-  it('tells no more once its time is over, and the rest in the next one', () => {
+  it('delivers no more callbacks after its time limit, and the rest in the next turn', () => {
     let now = 0;
     const told: number[] = [];
     const receive = (): boolean => {
@@ -271,7 +271,7 @@ describe('a turn', () => {
     expect(told).toEqual([0, 3, 6, 9]);
   });
 
-  it('tells what came in its order, and then polls', async () => {
+  it('delivers callbacks in order, and then polls', async () => {
     const sync = new Scripted('a', {
       provider: { committed: () => {}, poll: () => 'pending', receive: () => true },
     });
@@ -293,7 +293,7 @@ describe('a turn', () => {
     ]);
   });
 
-  it('of a group without news polls nobody', async () => {
+  it('of an idle group polls nothing', async () => {
     const sync = polling('a', () => 'pending');
     const world = new World([sync]);
     await world.run();
@@ -302,8 +302,8 @@ describe('a turn', () => {
   });
 });
 
-describe('calls of strategies', () => {
-  it('never come within a call that one of them makes', async () => {
+describe('calls into strategies', () => {
+  it('never happen during a strategy’s own call', async () => {
     const stack: string[] = [];
     let commits = 1;
     const events = (): void => {
@@ -367,7 +367,7 @@ describe('calls of strategies', () => {
     expect([...first.overlaps, ...second.overlaps]).toEqual([]);
   });
 
-  it('leave the group its turns, however much one causes in another', () => {
+  it('yield to the group, however much work one causes in another', () => {
     let commits = 0;
     const sync: Scripted = new Scripted('a', {
       provider: {
@@ -385,7 +385,7 @@ describe('calls of strategies', () => {
     expect(commits).toBeLessThan(12);
   });
 
-  it('leave the group its turns, however soon a session is answered what it asks for', () => {
+  it('yield to the group, however quickly a session’s requests are answered', () => {
     let polls = 0;
     const sync: Scripted = new Scripted('a', {
       session: {
@@ -406,7 +406,7 @@ describe('calls of strategies', () => {
     expect(polls).toBeLessThan(12);
   });
 
-  it('end when the group is left from within one', async () => {
+  it('end when the group is closed from within one', async () => {
     const order: string[] = [];
     const sync: Scripted = new Scripted('a', {
       provider: {

@@ -16,8 +16,8 @@ function setup(): {
   return { world, sync, send: (name, text = 'hi') => sync.providerCx?.sendTo(peer(name), text) };
 }
 
-describe('versions of messages', () => {
-  it('are told when a bond begins', () => {
+describe('wire versions', () => {
+  it('are sent when a bond starts', () => {
     const { world } = setup();
     world.bond('n2');
     expect(world.offers).toEqual([{ to: 'n2', offers: [{ strategy: 'replay', ...RANGE }], ask: false }]);
@@ -52,7 +52,7 @@ describe('versions of messages', () => {
     expect(world.texts('warn')[0]).toMatch(/^replay: n2 speaks .*, and this node 2 to 4/);
   });
 
-  it('that are not known are asked for, once in an election timeout', async () => {
+  it('are requested once per election timeout while unknown', async () => {
     const { world, send } = setup();
     world.bond('n2');
     expect(send('n2')).toBe(false);
@@ -68,7 +68,7 @@ describe('versions of messages', () => {
     expect(send('n2')).toBe(true);
   });
 
-  it('are told to who asks, and only then', () => {
+  it('are sent in reply only on request', () => {
     const { world } = setup();
     world.bond('n2');
     world.host.offered(peer('n2'), offerOf(1, 3), false);
@@ -108,7 +108,7 @@ describe('versions of messages', () => {
 });
 
 describe('sending', () => {
-  it('gives false without a bond or room', () => {
+  it('returns false without a bond or buffer space', () => {
     const { world, send } = setup();
     expect(send('n2')).toBe(false);
     world.bond('n2', offerOf(2, 2));
@@ -116,7 +116,7 @@ describe('sending', () => {
     expect(send('n2')).toBe(false);
   });
 
-  it('may succeed when a poll comes: bonds, versions and room have changed', async () => {
+  it('may succeed at the next poll, after bonds, versions or buffer space have changed', async () => {
     const polled = new Scripted('polled', { provider: { poll: () => 'pending' } });
     const other = new World([polled]);
     for (const event of [
@@ -141,7 +141,7 @@ describe('sending', () => {
   });
 });
 
-describe('a message that comes', () => {
+describe('an incoming message', () => {
   const message = (version: number, text: string, strategy = 'replay') => ({
     strategy,
     version,
@@ -205,7 +205,7 @@ describe('a message that comes', () => {
     expect(world.texts('warn')[1]).toContain('(and 49 times since it was last told)');
   });
 
-  it('that is not readable is told to the session', async () => {
+  it('is reported to the session if it is unreadable', async () => {
     const told: string[] = [];
     const sync = new Scripted('replay', { session: { unreadable: (sender) => told.push(sender) } });
     const world = new World([sync]);
@@ -217,7 +217,7 @@ describe('a message that comes', () => {
     expect(told).toEqual(['n2']);
   });
 
-  it('is dropped if too many bytes wait for their turn', async () => {
+  it('is dropped if the queue is full', async () => {
     const { world, sync } = setup();
     world.bond('n2');
     const bytes = new Uint8Array(8 * 1024 * 1024);

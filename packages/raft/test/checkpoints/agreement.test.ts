@@ -37,8 +37,8 @@ function most(names: readonly string[], yes: (of: MemberKey) => boolean): boolea
   return names.length === 0 || names.filter((name) => yes(key(name))).length * 2 > names.length;
 }
 
-describe('what reports come to', () => {
-  it('is a root exactly if more than half of each configuration reported it, whoever leads and learns', () => {
+describe('the verdict on reports', () => {
+  it('is a root exactly if a majority of each configuration reported it, regardless of leader and learners', () => {
     void fc.assert(
       fc.property(configurations, reported, ({ voters, outgoing, of }, list) => {
         const reports = mapOf(list);
@@ -53,7 +53,7 @@ describe('what reports come to', () => {
     );
   });
 
-  it('is a dispute exactly if no further reports can bring a root', () => {
+  it('is a dispute exactly if no further reports can produce a root', () => {
     void fc.assert(
       fc.property(configurations, reported, ({ of }, list) => {
         const reports = mapOf(list);
@@ -69,7 +69,7 @@ describe('what reports come to', () => {
     );
   });
 
-  it('stays what it is, whatever else is reported', () => {
+  it('does not change with further reports', () => {
     void fc.assert(
       fc.property(configurations, reported, reported, ({ of }, list, more) => {
         const reports = mapOf(list);
@@ -92,7 +92,7 @@ describe('what reports come to', () => {
   });
 });
 
-it('a leader keeps markers apart that somebody asks for', () => {
+it('a leader spaces out requested markers', () => {
   const term = 2 as Term;
   const configurationNow = configuration(['a']);
   const log = {

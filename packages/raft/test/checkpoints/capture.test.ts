@@ -26,8 +26,8 @@ function scripted(before: number, after: number): { script: Script; marker: Inde
   return { script, marker: index };
 }
 
-describe('a state that is captured', () => {
-  it('H16: is that of the marker, however the batches of a replica fall, and whenever it is cut', async () => {
+describe('a captured state', () => {
+  it('H16: is the state at the marker, regardless of batching and of when it is chunked', async () => {
     const sim = new Simulation();
     const { script, marker } = scripted(500, 300);
     const names: PartName[] = [];
@@ -43,7 +43,7 @@ describe('a state that is captured', () => {
     expect(new Set(names).size).toBe(1);
   });
 
-  it('is another one if a word, a session or the time differs', async () => {
+  it('differs if a word, a session or the time differs', async () => {
     const sim = new Simulation();
     const names = new Set<PartName>();
     for (const [word, session] of [
@@ -86,7 +86,7 @@ describe('a state that is captured', () => {
     ]);
   });
 
-  it('is taken without reading an item, and 10,000 commands after it change nothing of it', async () => {
+  it('is taken without reading an item, and is unaffected by 10,000 later commands', async () => {
     const sim = new Simulation();
     const { script, marker } = scripted(2_000, 10_000);
     const now = await new Applying(script, { sim }).run(sim, marker);

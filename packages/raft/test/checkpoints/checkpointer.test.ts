@@ -55,7 +55,7 @@ describe('the checkpoints of a group', () => {
     expect(node.prunedTo.length > 0).toBe(!logLasts);
   });
 
-  it('are not cut again by a node that comes by their marker once more', async () => {
+  it('are not recomputed by a node that applies their marker again', async () => {
     const world = await grown();
     await world.sim.runFor(2_000);
     const node = world.at(1);
@@ -68,7 +68,7 @@ describe('the checkpoints of a group', () => {
     expect(node.store.manifests()).toEqual(kept);
   });
 
-  it('are agreed on once, however often the log says so', async () => {
+  it('are agreed once, however often the log repeats the outcome', async () => {
     const world = await grown();
     await world.sim.runFor(2_000);
     const said = world.log.filter(({ kind }) => kind === EntryKind.outcome);
@@ -89,7 +89,7 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toHaveLength(1);
   });
 
-  it('come after a time if anything has changed, and never after nothing but their own entries', async () => {
+  it('are due after a time if anything has changed, but never after only their own entries', async () => {
     const world = new CheckpointerWorld(3, { everyMs: MINUTE });
     await world.sim.runFor(MINUTE + 2_000);
     expect(world.markers()).toHaveLength(1);
@@ -129,7 +129,7 @@ describe('the checkpoints of a group', () => {
     }
   });
 
-  it('are cut by a leader at a quarter of the time after which they are given up, if nobody reports', async () => {
+  it('are cut by a leader after a quarter of abandonMs if no follower reports', async () => {
     const world = await grown(3, { abandonMs: 4 * MINUTE });
     world.loses = true;
     await world.sim.runFor(MINUTE - 1_000);
@@ -152,7 +152,7 @@ describe('the checkpoints of a group', () => {
     expect(world.outcomes()).toEqual([expect.stringContaining('agreed')]);
   });
 
-  it('are cut by a leader that waits for none that is not there, or keeps no checkpoints', async () => {
+  it('are cut by a leader without waiting for voters that are disconnected or keep no checkpoints', async () => {
     const without: ((world: CheckpointerWorld) => void)[] = [
       (world) => {
         world.at(1).connected = false;
@@ -174,14 +174,14 @@ describe('the checkpoints of a group', () => {
     }
   });
 
-  it('are cut by a leader in time to be agreed on, however soon they are given up', async () => {
+  it('are cut by a leader in time to be agreed on, however short abandonMs is', async () => {
     const world = await grown(3, { abandonMs: 3_000 });
     world.at(1).connected = false;
     await world.sim.runFor(2_000);
     expect(world.outcomes()).toEqual([expect.stringContaining('agreed')]);
   });
 
-  it('are kept by a node that cuts so slowly that others were agreed on meanwhile, and show if it has diverged', async () => {
+  it('are kept by a node so slow that later ones were agreed meanwhile, and reveal its divergence', async () => {
     const world = new CheckpointerWorld(3, { everyEntries: 4 });
     const slow = world.at(2);
     slow.begin({ everyEntries: 4, cutBytesPerSecond: 64 * 1024 });
@@ -203,7 +203,7 @@ describe('the checkpoints of a group', () => {
     expect(slow.quarantined).not.toBeNull();
   });
 
-  it('H26: that fifty ask for on each node are one, and one more for those who come while it is made', async () => {
+  it('H26: are shared by fifty requests per node, with one more for requests made meanwhile', async () => {
     const world = new CheckpointerWorld(3);
     const taken: Promise<Anchor>[] = [];
     const ask = (): void => {
@@ -225,7 +225,7 @@ describe('the checkpoints of a group', () => {
     expect(world.outcomes().map((said) => said.split(' ')[0])).toEqual(['agreed', 'agreed']);
   });
 
-  it('H40: are what the majority has, and a leader with another root hands over and is repaired', async () => {
+  it('H40: follow the majority, and a leader with another root hands over and is repaired', async () => {
     const world = new CheckpointerWorld(3, { everyEntries: 10 });
     world.at(0).odd = 'rot';
     await world.sim.runFor(100);
@@ -250,7 +250,7 @@ describe('the checkpoints of a group', () => {
     expect(leader.news.at(-1)).toEqual({ stage: 'repaired' });
   });
 
-  it('stop a node that diverges again soon after it was repaired, and not one that does after long', async () => {
+  it('stop a node that diverges again soon after a repair, but not much later', async () => {
     const diverge = async (between: number): Promise<CheckpointerWorld> => {
       const world = new CheckpointerWorld(3, { everyEntries: 3, divergenceSpan: 2 });
       const node = world.at(2);
@@ -278,7 +278,7 @@ describe('the checkpoints of a group', () => {
     expect(late.quarantined).not.toBeNull();
   });
 
-  it('are disputed if no root can be a majority\u2019s any more, with an alarm, and the next one may be agreed', async () => {
+  it('are disputed with an alarm if no root can reach a majority, and the next one may be agreed', async () => {
     const world = new CheckpointerWorld(3, { everyEntries: 10 });
     for (const [i, node] of world.nodes.entries()) node.odd = `${i}`;
     await world.sim.runFor(100);
@@ -296,7 +296,7 @@ describe('the checkpoints of a group', () => {
     expect(world.outcomes().at(-1)).toBe(`agreed ${world.markers()[1]}`);
   });
 
-  it('H43: are of a format that all who keep them can write, new nodes and old', async () => {
+  it('H43: use a format that both old and new nodes can write', async () => {
     const world = new CheckpointerWorld(3, { everyEntries: 10 });
     world.at(1).format = CHECKPOINT_VERSION + 1;
     // Older than the first version: none is known here yet.
@@ -312,7 +312,7 @@ describe('the checkpoints of a group', () => {
     expect(world.at(1).store.manifests()).toMatchObject([{ agreed: true, format: CHECKPOINT_VERSION }]);
   });
 
-  it('are begun without a word of a voter that keeps none, and not held up by it', async () => {
+  it('neither need a report from a voter that keeps none, nor wait for it', async () => {
     const world = new CheckpointerWorld(3, { everyEntries: 10 });
     world.at(2).format = 0;
     await world.sim.runFor(100);
@@ -333,7 +333,7 @@ describe('the checkpoints of a group', () => {
     expect(world.at(2).store.manifests()).toEqual([]);
   });
 
-  it('are not begun before a majority is known to write them', async () => {
+  it('do not start before a majority is known to support their format', async () => {
     const world = new CheckpointerWorld(3, { everyEntries: 10 });
     world.at(1).connected = false;
     world.at(2).connected = false;
@@ -346,7 +346,7 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toHaveLength(1);
   });
 
-  it('are begun by what members say in this term, not by what they said in another', async () => {
+  it('start on reports of this term, and not of another', async () => {
     const world = new CheckpointerWorld(3, { everyEntries: 10 });
     await world.sim.runFor(100);
     world.lead(1);
@@ -359,7 +359,7 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toEqual([]);
   });
 
-  it('are taken though nothing has changed since one of which nothing came', async () => {
+  it('are taken without any change if the previous one failed', async () => {
     const world = await grown(3, { abandonMs: 20_000 });
     world.loses = true;
     await world.sim.runFor(MINUTE);
@@ -374,7 +374,7 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toHaveLength(2);
   });
 
-  it('are taken though nothing has changed since one that a node could not cut', async () => {
+  it('are taken without any change if a node could not cut the previous one', async () => {
     const world = await grown();
     const odd = world.at(1);
     odd.writes = false;
@@ -385,7 +385,7 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toEqual([expect.any(Number), taken.at.index]);
   });
 
-  it('are waited for, and no other is taken, where one is agreed on and is still being cut', async () => {
+  it('are awaited, and not repeated, while an agreed one is still being cut', async () => {
     const world = await grown(3, { cutBytesPerSecond: PACE });
     for (const node of world.nodes) node.ballast = 3 * PACE;
     const leader = world.at(0);
@@ -433,7 +433,7 @@ describe('the checkpoints of a group', () => {
     expect(second).toBeGreaterThan(closed);
   });
 
-  it('H46: are not written by a leader that has not applied yet what others wrote before it', async () => {
+  it('H46: are not written by a leader that has not yet applied its predecessors’ entries', async () => {
     const world = await grown();
     const late = world.at(1);
     late.applies = false;
@@ -448,7 +448,7 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toHaveLength(1);
   });
 
-  it('H46: on which nobody agrees for long are given up, with an alarm', async () => {
+  it('H46: are abandoned with an alarm if there is no agreement for long', async () => {
     const world = await grown(3, { abandonMs: MINUTE });
     world.at(1).store.capacity = 0;
     world.at(2).store.capacity = 0;
@@ -482,7 +482,7 @@ describe('the checkpoints of a group', () => {
     expect(world.outcomes()).toEqual([`agreed ${world.markers()[0]}`]);
   });
 
-  it('that are old go: the newest stays, and the one before it', async () => {
+  it('are deleted except for the two newest', async () => {
     const world = new CheckpointerWorld(3, { everyEntries: 10 });
     for (let round = 0; round < 5; round++) {
       for (let i = 0; i < 10; i++) world.command();
@@ -554,8 +554,8 @@ describe('a restart', () => {
   });
 });
 
-describe('a checkpoint that is taken', () => {
-  it('is agreed on and here, on whichever node it is asked for; those who ask together share one', async () => {
+describe('a requested checkpoint', () => {
+  it('is agreed and stored on the requesting node, and concurrent requests share it', async () => {
     const world = new CheckpointerWorld(3);
     world.command();
     await world.sim.runFor(100);
@@ -573,7 +573,7 @@ describe('a checkpoint that is taken', () => {
     expect(world.markers()).toHaveLength(1);
   });
 
-  it('ends with an error if there is no agreement, if its caller wants it no more, and when the group ends', async () => {
+  it('fails without agreement, on abort, and when the group ends', async () => {
     const world = new CheckpointerWorld(3);
     for (const [i, node] of world.nodes.entries()) node.odd = `${i}`;
     world.command();
@@ -594,7 +594,7 @@ describe('a checkpoint that is taken', () => {
     await expect(over).rejects.toThrow('over');
   });
 
-  it('is let go of when the group ends while it is cut', async () => {
+  it('is released if the group ends while it is being cut', async () => {
     const world = await grown();
     const node = world.at(1);
     node.ballast = 8 * 1024 * 1024;
@@ -607,8 +607,8 @@ describe('a checkpoint that is taken', () => {
   });
 });
 
-describe('an entry that tells of a checkpoint', () => {
-  it('H43: in a way that is not known here, or of a state that cannot be captured, is passed with a note', async () => {
+describe('a checkpoint entry', () => {
+  it('H43: is skipped with a warning if its format is unknown or the state cannot be captured', async () => {
     const world = new CheckpointerWorld(1);
     const node = world.at(0);
     node.writes = false;

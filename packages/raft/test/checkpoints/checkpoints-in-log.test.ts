@@ -18,8 +18,8 @@ function checkpointsAt(index: number): CheckpointsInLog {
   return checkpoints;
 }
 
-describe('what the log says of checkpoints', () => {
-  it('is that a marker is open until its own outcome comes', () => {
+describe('the checkpoint state in the log', () => {
+  it('keeps a marker open until its own outcome is applied', () => {
     const checkpoints = checkpointsAt(9);
     checkpoints.marker(null, at(10));
     expect(checkpoints.open?.at).toEqual(at(10));
@@ -33,7 +33,7 @@ describe('what the log says of checkpoints', () => {
     expect(checkpoints.outcome({ verdict: 'abandoned', marker: 10 as Index })).toBeNull();
   });
 
-  it('is how much there is since the newest marker, and when that was', () => {
+  it('tracks the size and time since the newest marker', () => {
     const checkpoints = checkpointsAt(9);
     expect(checkpoints.entries).toBe(9);
     checkpoints.marker(null, at(10));

@@ -3,7 +3,7 @@ import { Simulation, simHasher } from '@smalti/simulator';
 import { expect, it } from 'vitest';
 import { ComingParts } from '../../src/checkpoints/coming-parts.ts';
 
-it('a part that has come is read from memory if it was verified, and else from the store, once it is there', async () => {
+it('a fetched part is read from memory if it was verified, and otherwise from the store once it is there', async () => {
   const sim = new Simulation();
   const { clock, scheduler } = sim.node('a').ports;
   const stored = new Map<PartName, Uint8Array>();

@@ -99,7 +99,7 @@ function bench({ bytesPerSecond = 64 * MIB, capacity = Number.POSITIVE_INFINITY 
 }
 
 describe('cutting', () => {
-  it('takes as long as its pace says, and releases what was captured', async () => {
+  it('follows its rate limit, and releases the captured state', async () => {
     const { sim, cutting, captured, take, seen, under } = bench({ bytesPerSecond: MIB / 2 });
     take(captured(5, 2 * MIB));
     await sim.runFor(3_500);
@@ -124,7 +124,7 @@ describe('cutting', () => {
     expect(memory).toBeLessThan(1.5 * MIB);
   });
 
-  it('lets go of what is cut and of what waits, when there is no memory for it', async () => {
+  it('releases the current and the waiting state when memory is short', async () => {
     const { sim, cutting, captured, take, seen, under } = bench({ bytesPerSecond: MIB });
     take(captured(5, 8 * MIB));
     take(captured(6, 8 * MIB));
@@ -138,7 +138,7 @@ describe('cutting', () => {
     expect([seen.gaveUp.length, seen.cut]).toEqual([2, [7]]);
   });
 
-  it('never takes ten milliseconds at once, however dear the items of the machine are', async () => {
+  it('never blocks for ten milliseconds, however expensive the machine’s items are', async () => {
     const { sim, captured, take, seen, spent } = bench();
     // They may become dearer at any time.
     take(captured(5, 2 * MIB, (i) => (i < 1024 ? 0.001 : 1)));
@@ -177,7 +177,7 @@ describe('cutting', () => {
     expect(under.released).toBe(3);
   });
 
-  it('waits as long as it is told to, or until it is told otherwise', async () => {
+  it('waits for the requested delay, or until that is lifted', async () => {
     const { sim, cutting, captured, take, seen, hold } = bench();
     hold.ms = 1_000;
     take(captured(5, 1024));
@@ -189,7 +189,7 @@ describe('cutting', () => {
     expect(seen.cut).toEqual([5]);
   });
 
-  it('lets go of what is of no use any more, and of all when it ends', async () => {
+  it('releases cancelled states, and all states when it is closed', async () => {
     const { sim, cutting, captured, take, seen, under } = bench({ bytesPerSecond: MIB });
     take(captured(5, 8 * MIB));
     take(captured(6, 8 * MIB));
@@ -204,7 +204,7 @@ describe('cutting', () => {
     expect([seen.cut, under.released]).toEqual([[], 4]);
   });
 
-  it('waits for room on a full disk, without harm', async () => {
+  it('waits for space on a full disk, without harm', async () => {
     const { sim, store, captured, take, seen, under } = bench({ capacity: MIB });
     take(captured(5, 2 * MIB));
     await sim.runFor(60_000);
@@ -215,7 +215,7 @@ describe('cutting', () => {
     expect([seen.cut, under.released]).toEqual([[5], 1]);
   });
 
-  it('keeps what it has put, however long it takes', async () => {
+  it('keeps its stored parts, however long it takes', async () => {
     const { sim, captured, take, seen } = bench({ bytesPerSecond: 16 * 1024 });
     take(captured(5, 4 * MIB));
     await sim.runFor(600_000);
@@ -231,7 +231,7 @@ describe('cutting', () => {
     expect([seen.faults, under.released]).toEqual([['STORAGE_FAILED'], 1]);
   });
 
-  it('stops the node if the disk has failed under a checkpoint that nobody wants any more', async () => {
+  it('stops the node if the disk fails under a cancelled checkpoint', async () => {
     const { sim, store, cutting, captured, take, seen, under } = bench();
     take(captured(5, 4 * MIB));
     while (under.puts === 0) {
@@ -269,7 +269,7 @@ describe('cutting', () => {
     expect(store.manifests()).toEqual([other, installed]);
   });
 
-  it('gives up a state that cannot be read, and nothing else', async () => {
+  it('fails only the checkpoint if the state cannot be read', async () => {
     const { sim, captured, take, seen, under } = bench();
     const bad = captured(5, 1024);
     const items = (): never => {

@@ -126,7 +126,7 @@ describe('an install', () => {
     expect(one?.items(0, one.length)).toEqual(other?.items(0, other.length));
   });
 
-  it('H39: touches nothing before the checkpoint is known as agreed, nor the machine before the log is', async () => {
+  it('H39: changes nothing before the checkpoint is marked as agreed, and replaces the machine after the log', async () => {
     const world = await World.make();
     const { behind, driver, store, sim } = world;
     const words = behind.machine.words;
@@ -147,7 +147,7 @@ describe('an install', () => {
     expect(behind.faults).toEqual([]);
   });
 
-  it('H19: that lacks a part, or has a damaged one, says which, and the state goes on', async () => {
+  it('H19: names a missing or damaged part, and keeps the old state', async () => {
     const world = await World.make();
     const { behind, store, sim, driver } = world;
     const parts = [...store.parts];
@@ -196,7 +196,7 @@ describe('an install', () => {
     expect(world.told).toEqual([null]);
   });
 
-  it('that fails lets nothing be applied where there was no state to apply it to', async () => {
+  it('that fails keeps applying paused if there was no state before', async () => {
     const world = await World.make();
     const { behind, script, sim } = world;
     const { index } = behind.applier.at;
@@ -227,7 +227,7 @@ describe('an install', () => {
     expect(behind.machine.said).toEqual(world.ahead.machine.said);
   });
 
-  it('ends with its session, and is not told', async () => {
+  it('ends with its session, without a callback', async () => {
     const world = await World.make();
     const { behind, driver, sim, store } = world;
     world.install();
@@ -283,7 +283,7 @@ describe('a checkpoint that is expected', () => {
     return { world, parts, coming, come };
   }
 
-  it('is loaded from memory while its parts come, in whatever order', async () => {
+  it('is loaded from memory while its parts arrive, in any order', async () => {
     const { world, parts, come } = await expected();
     for (const [name, bytes] of parts) expect(isNameOf(name, bytes, simHasher)).toBe(true);
     for (let i = 0; i < parts.length; i += 3) await come(parts.slice(i, i + 3));
@@ -296,7 +296,7 @@ describe('a checkpoint that is expected', () => {
     expect(world.behind.machine.snapshotsAlive).toBe(0);
   });
 
-  it('is read from the store where nobody has verified what came', async () => {
+  it('is read from the store if the arriving parts were not verified', async () => {
     const { world, parts, come } = await expected();
     const own = parts.map(([name, bytes]) => [name, bytes.slice()] as const);
     await come(own as typeof parts);
@@ -307,7 +307,7 @@ describe('a checkpoint that is expected', () => {
     expect(world.behind.applier.at).toEqual(world.anchor.at);
   });
 
-  it('H19: is not installed if a part has not come', async () => {
+  it('H19: is not installed if a part has not arrived', async () => {
     const { parts: all } = await expected();
     for (const place of all.keys()) {
       const { world, parts, come } = await expected();
@@ -329,7 +329,7 @@ describe('a checkpoint that is expected', () => {
     expect(world.installer.expect(world.anchor)).not.toBeNull();
   });
 
-  it('is let go of with its session', async () => {
+  it('is released with its session', async () => {
     for (const share of [0, 0.5, 1]) {
       const { world, parts, coming, come } = await expected();
       await come(parts.slice(0, Math.ceil(share * parts.length)));
@@ -340,8 +340,8 @@ describe('a checkpoint that is expected', () => {
   });
 });
 
-describe('what an install passes over', () => {
-  it('ends by the sessions of the checkpoint, or as unknown', async () => {
+describe('an entry that an install skips', () => {
+  it('settles its request from the checkpoint’s sessions, or as unknown', async () => {
     const world = await World.make();
     const given = (n: number, sequence: number) =>
       world.ask({ type: 'given', id: { session: sessionIdOf(keyNumber(n)), sequence }, through: 0 });
@@ -366,7 +366,7 @@ describe('what an install passes over', () => {
     expect(own.ended).toBe('SESSION_UNKNOWN unknown');
   });
 
-  it('is looked at no more; what waits for the anchor or what comes later sees it', async () => {
+  it('is not seen by watchers, unlike the anchor and later entries', async () => {
     const world = await World.make();
     const { watches } = world.behind;
     const { at } = world.anchor;
@@ -384,7 +384,7 @@ describe('what an install passes over', () => {
     expect(seen.at(-1)).toBe(`${at.index + 1} at ${at.index + 1}`);
   });
 
-  it('is applied again if the state had gone further: a repair', async () => {
+  it('is applied again after a repair, if the state had gone further', async () => {
     const world = await World.make();
     const { behind, sim } = world;
     await behind.run(sim);

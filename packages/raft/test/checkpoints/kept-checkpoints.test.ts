@@ -10,7 +10,7 @@ function manifest(index: number, root: PartName, agreed: boolean): Manifest {
   return { anchor: cursor(2, index), root, format: 1, bytes: 1, agreed };
 }
 
-it('a checkpoint of which nothing will come goes, and not the agreed one that was installed in its place meanwhile', async () => {
+it('a failed checkpoint is deleted, but not an agreed one that was installed at the same marker', async () => {
   const sim = new Simulation();
   const store = new PartStore(sim.node('n').ports.scheduler);
   const context = { note: () => {}, wake: () => {}, fail: () => {} };

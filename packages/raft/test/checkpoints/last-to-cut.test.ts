@@ -26,7 +26,7 @@ describe('a leader cuts its checkpoint', () => {
     expect(waitMs(['b'], [])).toBe(ABANDON_MS / 8);
   });
 
-  it('at once if there is nobody to wait for, or most have reported', () => {
+  it('immediately if there is no follower to wait for, or a majority has reported', () => {
     expect(waitMs([], [])).toBe(0);
     expect(waitMs(['b', 'c'], ['b', 'c'])).toBe(0);
   });

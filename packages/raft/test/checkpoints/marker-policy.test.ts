@@ -21,7 +21,7 @@ function view(changes: Partial<Record<keyof MarkerView, unknown>> = {}): MarkerV
 }
 
 describe('a marker', () => {
-  it('is due after so many bytes, entries or milliseconds', () => {
+  it('is due after the configured bytes, entries or milliseconds', () => {
     expect(markerIn(RULES, view())).toBe(40_000);
     expect(markerIn(RULES, view({ bytes: 4096 }))).toBe(0);
     expect(markerIn(RULES, view({ bytes: 4095 }))).toBe(40_000);
@@ -37,13 +37,13 @@ describe('a marker', () => {
     }
   });
 
-  it('is due though nothing has changed, if another one is asked for: of the last one nothing came there', () => {
+  it('is due without any change if a member requests one because the last one failed there', () => {
     const idle = { newsAt: 9, bytes: 9999, groupTime: 9_999_999 };
     expect(markerIn(RULES, view({ ...idle, wanted: 11 }))).toBe(0);
     expect(markerIn(RULES, view({ ...idle, wanted: 11, wroteAt: 4_900 }))).toBe(REQUEST_GAP_MS - 100);
   });
 
-  it('H26: that is asked for is one for all who ask at the time, and not long after another', () => {
+  it('H26: is shared by concurrent requests, and keeps a minimum gap to the previous one', () => {
     expect(markerIn(RULES, view({ wanted: 11 }))).toBe(0);
     // What was written after the request is what was asked for.
     expect(markerIn(RULES, view({ wanted: 10 }))).toBe(40_000);

@@ -66,7 +66,7 @@ describe('pruning', () => {
     }
   });
 
-  it('does not happen without two checkpoints, or if no strategy says that it can do without the log', () => {
+  it('does not happen without two checkpoints, or if all strategies abstain', () => {
     const { now, pruned, anchor, look } = bench();
     now.safe = 900;
     expect(look()).toBe(NEVER);
@@ -79,7 +79,7 @@ describe('pruning', () => {
     expect(pruned).toEqual([]);
   });
 
-  it('goes on when a strategy needs less, and looks for that only while it can help', () => {
+  it('continues when a strategy needs less, and checks for that only while it can help', () => {
     const { now, pruned, anchor, look } = bench();
     now.safe = 100;
     anchor(500);
@@ -95,7 +95,7 @@ describe('pruning', () => {
     expect(pruned).toEqual([100, 500]);
   });
 
-  it('leaves so many bytes before the checkpoint, and not much more', () => {
+  it('keeps keepBytes before the checkpoint, and not much more', () => {
     const { now, pruner, pruned, anchor, look } = bench(1_000_000);
     now.safe = 9_999;
     for (let index = 1; index <= 3_000; index++) pruner.passed(index as Index, 1_000);
@@ -120,8 +120,8 @@ describe('pruning', () => {
   });
 });
 
-describe('lengths of the log', () => {
-  it('never say that there is more between two entries than there is', () => {
+describe('log size estimates', () => {
+  it('never overestimate the bytes between two entries', () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 200_000 }), { minLength: 1, maxLength: 300 });
     void fc.assert(
       fc.property(sizes, fc.nat(), fc.nat(5_000_000), (list, pick, bytes) => {
@@ -135,7 +135,7 @@ describe('lengths of the log', () => {
     );
   });
 
-  it('say the latest place that is known to be far enough', () => {
+  it('give the latest sample that is far enough back', () => {
     const lengths = new LogLengths();
     const size = 64 * 1024;
     for (let index = 1; index <= 20; index++) lengths.add(index as Index, size);

@@ -36,7 +36,7 @@ describe('the span in which a node may not diverge twice', () => {
     expect(entered).toEqual([cursor(1, 30)]);
   });
 
-  it('is none before the state is repaired: it is found to be wrong once', () => {
+  it('does not start before the repair, so one divergence counts once', () => {
     const { quarantine, stops, entered, diverge } = setup(3);
     diverge(cursor(1, 30));
     diverge(cursor(1, 40));
@@ -44,7 +44,7 @@ describe('the span in which a node may not diverge twice', () => {
     expect(quarantine.why?.code).toBe('DIVERGED');
   });
 
-  it('ends after so many', () => {
+  it('ends after the configured number of checkpoints', () => {
     const { quarantine, stops, diverge } = setup(3);
     diverge(cursor(1, 30));
     quarantine.replaced();
@@ -55,7 +55,7 @@ describe('the span in which a node may not diverge twice', () => {
   });
 });
 
-it('why a state is not repaired is told once for each reason', () => {
+it('each reason for a refused repair is logged once', () => {
   const { quarantine, notes, diverge } = setup(3, ['no room', 'no room', null, 'no peer']);
   const agreed = { at: cursor(1, 30), root: part(1) };
   diverge(agreed.at);

@@ -40,7 +40,7 @@ class World {
 }
 
 describe('a report', () => {
-  it('is told to each leader once in a term, and again over a new bond', () => {
+  it('is sent to each leader once per term, and again over a new bond', () => {
     const world = new World();
     const tell = (): number => world.reports.tell(0, NOTHING_CUT);
     expect([tell(), tell()]).toEqual([Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]);
@@ -56,7 +56,7 @@ describe('a report', () => {
     expect(world.sent).toHaveLength(4);
   });
 
-  it('is told later if it could not be sent', () => {
+  it('is retried if it could not be sent', () => {
     const world = new World();
     world.connected = false;
     expect(world.reports.tell(0, NOTHING_CUT)).toBe(REPEAT_MS);
@@ -65,7 +65,7 @@ describe('a report', () => {
     expect(world.sent).toHaveLength(1);
   });
 
-  it('counts in the term in which it was told, and of the program only over the bond that there is', () => {
+  it('counts only in its term, and describes the program only while its bond lasts', () => {
     const world = new World();
     const { reports } = world;
     reports.received(key('n3'), NOTHING_CUT);

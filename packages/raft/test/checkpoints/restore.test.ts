@@ -111,7 +111,7 @@ describe('a checkpoint that is loaded', () => {
     }
   });
 
-  it('H19: names the part that is damaged, whichever it is, and holds nothing', async () => {
+  it('H19: names whichever part is damaged, and releases everything', async () => {
     const world = await World.make();
     const { root, anchor } = world.store.list[1] as PartStore['list'][number];
     const { store, machine, ports } = world;
@@ -168,7 +168,7 @@ describe('a checkpoint that is loaded', () => {
     }
   });
 
-  it('can be given up, and holds nothing then', async () => {
+  it('can be cancelled, and then releases everything', async () => {
     const world = await World.make();
     const { store, machine, ports, sim } = world;
     const { root, anchor } = store.list[1] as PartStore['list'][number];
@@ -202,7 +202,7 @@ describe('a restart', () => {
     expect(world.notes).toEqual([]);
   });
 
-  it('does not believe a checkpoint that nobody agreed on, nor one of a log that is not born', async () => {
+  it('ignores an unagreed checkpoint, and any checkpoint of an uninitialized log', async () => {
     const world = await World.make();
     world.store.list = world.store.list.map((manifest, i) => ({ ...manifest, agreed: i === 0 }));
     expect(world.restore()).toMatchObject({ loaded: { anchor: { at: { index: 302 } } } });
@@ -226,14 +226,14 @@ describe('a restart', () => {
     expect(world.restore().type).toBe('checkpoint');
   });
 
-  it('H39: finishes half an install in the term of the anchor, where the log knows of none so late', async () => {
+  it('H39: finishes half an install in the anchor’s term, if the log’s term is older', async () => {
     const world = await World.make();
     world.write(world.script.entries.slice(0, 100), { ...VOTED, term: 1 as Term });
     expect(world.restore().type).toBe('checkpoint');
     expect(world.log.hardState).toEqual({ ...VOTED, term: 2, vote: null, commit: 603 });
   });
 
-  it('H23: needs no room to know that what its checkpoint covers is committed', async () => {
+  it('H23: needs no disk space to treat its checkpoint as committed', async () => {
     const world = await World.make();
     const full = new SmaltiError('STORAGE_FULL', 'no room');
     world.log.write = (_, done) => world.ports.scheduler.nextTurn(() => done(full));
@@ -258,7 +258,7 @@ describe('a restart', () => {
     expect(world.log.last).toEqual({ index: 603, term: 2 });
   });
 
-  it('goes back to an older checkpoint, or to the birth, if the log reaches so far back', async () => {
+  it('falls back to an older checkpoint, or to the genesis entry, if the log reaches that far', async () => {
     const world = await World.make();
     world.damage(1);
     expect(world.restore()).toMatchObject({ loaded: { anchor: { at: { index: 302 } } } });
@@ -270,7 +270,7 @@ describe('a restart', () => {
     expect(world.store.list).toEqual([]);
   });
 
-  it('without its state, of a log that was cut, knows its group and what it has to install', async () => {
+  it('with a compacted log and no state knows its group and which checkpoint to install', async () => {
     const world = await World.make();
     world.sim.call<void>((done) => world.log.prunePrefix(400 as Index, done));
     const part = world.damage(1);
@@ -284,7 +284,7 @@ describe('a restart', () => {
     expect(world.store.list).toHaveLength(2);
   });
 
-  it('finds its birth in a checkpoint where the log does not have it any more', async () => {
+  it('finds the genesis entry in a checkpoint if the log no longer has it', async () => {
     const world = await World.make();
     const { configuration } = world.script.born.genesis;
     const changed = world.script.add(EntryKind.configuration, encodeConfiguration(configuration));
@@ -305,7 +305,7 @@ describe('a restart', () => {
     expect(world.restore()).toMatchObject({ type: 'needs-state', born: { genesis: {} } });
   });
 
-  it('puts the part again that says how the cluster was born, which all checkpoints share, out of the log', async () => {
+  it('rebuilds the shared genesis part from the log', async () => {
     const world = await World.make();
     const [newest] = world.store.list.slice(-1);
     const root = decodeRoot(world.store.parts.get(newest?.root as PartName) as Uint8Array);
@@ -318,7 +318,7 @@ describe('a restart', () => {
     expect(world.notes).toEqual([expect.stringContaining('is put again')]);
   });
 
-  it('goes on without that part where there is no room for it, and not where the store has failed', async () => {
+  it('continues without that part if the disk is full, but not if the store has failed', async () => {
     for (const code of ['STORAGE_FULL', 'STORAGE_FAILED'] as const) {
       const world = await World.make();
       const { store } = world;
@@ -332,7 +332,7 @@ describe('a restart', () => {
     }
   });
 
-  it('cannot make it again where entry 1 is known from nowhere else', async () => {
+  it('cannot rebuild that part without another copy of entry 1', async () => {
     const world = await World.make();
     const { script, sim, store } = world;
     const { configuration } = script.born.genesis;
@@ -348,7 +348,7 @@ describe('a restart', () => {
     expect(world.restore()).toMatchObject({ type: 'needs-state', anchor: { root: part } });
   });
 
-  it('of a log that was cut, without any checkpoint, says what to do', async () => {
+  it('with a compacted log and no checkpoint explains what to do', async () => {
     const world = await World.make();
     world.sim.call<void>((done) => world.log.prunePrefix(400 as Index, done));
     world.store.list = [];
@@ -357,7 +357,7 @@ describe('a restart', () => {
     );
   });
 
-  it('fails where its checkpoint is whole and cannot be taken in', async () => {
+  it('fails if its checkpoint is intact but cannot be loaded', async () => {
     const world = await World.make();
     Object.assign(world.machine, { signature: 'other' });
     expect(() => world.restore()).toThrow(expect.objectContaining({ code: 'STORAGE_FOREIGN' }));
@@ -373,7 +373,7 @@ describe('a restart', () => {
     expect(world.machine.snapshotsAlive).toBe(0);
   });
 
-  it('H35: does not take the name of another cluster out of checkpoints that are damaged', async () => {
+  it('H35: does not adopt another cluster’s id from damaged checkpoints', async () => {
     const world = await World.make();
     const entries = entriesOfAnother(world);
     world.write(entries);

@@ -36,7 +36,7 @@ describe('the catch-up gate, at a leader', () => {
     return bench;
   }
 
-  it('asks for what is committed and not at hand to be fetched, with its table of terms', () => {
+  it('requests a fetch of committed entries that are not in memory, with its term table', () => {
     const bench = leads(7);
     const [asked] = to(bench.hear('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index }), 'b');
     expect(asked).toMatchObject({
@@ -54,7 +54,7 @@ describe('the catch-up gate, at a leader', () => {
     });
   });
 
-  it('H10: reads what is not committed from its disk, and sends it itself', () => {
+  it('H10: reads uncommitted entries from its disk, and sends them itself', () => {
     const bench = new Bench({ log: [1, 1, 2, 2, 2], commit: 1, tune: { windowBytes: 600 } });
     bench.lead();
     bench.sync();
@@ -75,7 +75,7 @@ describe('the catch-up gate, at a leader', () => {
     expect(next).toMatchObject({ type: 'append', prev: at(8, 3), entries: [{ index: 9 }] });
   });
 
-  it('sends what is committed after the position an append a heartbeat, and the rest once the session is over', () => {
+  it('sends committed entries after the position at one append per heartbeat, and the rest after the session', () => {
     const bench = new Bench({ log: [1, 1, 2, 2, 2], commit: 1, tune: { maxAppendBytes: 1 } });
     bench.lead();
     bench.step({ type: 'propose', drafts: ['v', 'w', 'x', 'y'].map((each) => command(each)) });
@@ -108,7 +108,7 @@ describe('the catch-up gate, at a leader', () => {
     expect((again as CatchUp).ticket).not.toBe((first as CatchUp).ticket);
   });
 
-  it('H44: tells of so many terms only as fit, and of no position beyond them', () => {
+  it('H44: sends only as many terms as fit, and no position beyond them', () => {
     const terms = Array.from({ length: 5000 }, (_, i) => i + 2);
     const bench = new Bench({ log: terms, commit: 1, tune: { windowBytes: 600 } });
     bench.lead();
@@ -122,7 +122,7 @@ describe('the catch-up gate, at a leader', () => {
 });
 
 describe('the catch-up gate, at a follower', () => {
-  it('opens a session, and says so in its answers until it is over', () => {
+  it('opens a session, and reports it in its replies until it ends', () => {
     const bench = new Bench();
     const effects = bench.hear('b', catchUp({ term: 3, log: LOG, position: 9, commit: 10, more: 2 }));
     expect(effects).toMatchObject([
@@ -214,7 +214,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(finish(9, 2)).toMatch(/session 1 is over/);
   });
 
-  it('raises the ceiling at the word of the leader whose table has no end, and of no other', () => {
+  it('raises the ceiling only for the leader whose table is open-ended', () => {
     const bench = inSession();
     const told = (term: number, commit: number): Message => ({
       ...(heartbeat(term, 1, 1, 30) as Extract<Message, { type: 'heartbeat' }>),
@@ -255,7 +255,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(ask(bench, entriesOf(longer, 11, 12))).toBeNull();
   });
 
-  it('H44: goes by an older table beyond the end of one that was cut', () => {
+  it('H44: uses an older table beyond the end of a shortened one', () => {
     const bench = inSession();
     const longer = [...LOG, 4];
     bench.hear('c', catchUp({ term: 4, log: longer, position: 7, commit: 13, through: 7 }));
@@ -271,7 +271,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(ask(bench, entriesOf(LOG, 11, 11))).toMatch(/above the ceiling 10/);
   });
 
-  it('drops what the leader sent if its own table says otherwise', () => {
+  it('drops the leader’s entries if its own table contradicts them', () => {
     const bench = new Bench();
     const entries = logOf(voters, [...LOG.slice(0, 8), 2, 2]).slice(9);
     bench.hear('b', { ...catchUp({ term: 3, log: LOG, position: 9, commit: 10 }), entries });
@@ -293,21 +293,21 @@ describe('the catch-up gate, at a follower', () => {
     expect(bench.engine.session).toBeNull();
   });
 
-  it('gives the end of the log back when the leader has at hand what is missing', () => {
+  it('returns to replication when the leader has the missing entries in memory', () => {
     const bench = inSession();
     const effects = bench.hear('b', append(3, at(1, 1), [1, 1]));
     expect(over(effects)).toEqual(['replication']);
     expect(bench.engine.view.last).toEqual(at(3, 1));
   });
 
-  it('answers a question about what it has without ending the session', () => {
+  it('answers a probe without ending the session', () => {
     const bench = inSession([1, 1]);
     const effects = bench.hear('b', append(3, at(3, 1), []));
     expect(over(effects)).toEqual([]);
     expect(messages(effects)).toMatchObject([{ match: 3, refused: null, session: 7 }]);
   });
 
-  it('H20: keeps of what the leader sends only as much as its bound allows', () => {
+  it('H20: buffers the leader’s entries only up to its limit', () => {
     const bench = new Bench({ tune: { maxInflightBytes: 1500 } });
     bench.hear('b', catchUp({ term: 3, log: LOG, position: 9, commit: 9, more: 1 }));
     let kept = 0;
@@ -328,7 +328,7 @@ describe('the catch-up gate, at a follower', () => {
     ]);
   });
 
-  it('drops what it has kept when the term changes', () => {
+  it('drops its buffer when the term changes', () => {
     const bench = new Bench();
     bench.hear('b', catchUp({ term: 3, log: LOG, position: 9, commit: 9, more: 2 }));
     bench.hear('c', heartbeat(4, 0, 1, 14));
@@ -340,7 +340,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(bench.engine.view.last).toEqual(at(9, 2));
   });
 
-  it('refuses a request that cannot be one, and opens nothing', () => {
+  it('refuses an invalid request, and opens nothing', () => {
     const good = catchUp({ term: 3, log: LOG, position: 9, commit: 10, more: 1 });
     const bad: CatchUp[] = [
       { ...good, ticket: 0 },
@@ -362,7 +362,7 @@ describe('the catch-up gate, at a follower', () => {
     }
   });
 
-  it('refuses with a hint if it lacks what the table begins after', () => {
+  it('refuses with a hint if it lacks the entry at which the table starts', () => {
     const bench = new Bench({ log: [1] });
     const message = catchUp({ term: 3, log: LOG, since: at(5, 1), position: 9 });
     expect(messages(bench.hear('b', message))).toMatchObject([{ refused: { prev: 5, hint: at(2, 1) } }]);
@@ -383,7 +383,7 @@ describe('the catch-up gate, at a follower', () => {
 });
 
 describe('engines together', () => {
-  it('H23: a follower without room begins no session, and one as soon as there is room', () => {
+  it('H23: a follower with a full disk opens a session only once it has space', () => {
     const cluster = new Cluster({ tune: { windowBytes: 600, maxAppendBytes: 200 } });
     cluster.elect('a');
     cluster.crash('c');
@@ -400,7 +400,7 @@ describe('engines together', () => {
     expect(c.engine.commit).toBe(cluster.node('a').engine.commit);
   });
 
-  it('H10: two that blinked get what is not committed from the leader, and it is committed', () => {
+  it('H10: two followers that were briefly away get uncommitted entries from the leader, and commit them', () => {
     const cluster = new Cluster({ tune: { windowBytes: 600 } });
     cluster.elect('a');
     for (let i = 0; i < 10; i++) {
@@ -434,7 +434,7 @@ describe('engines together', () => {
     expect(before).toBeGreaterThanOrEqual(30);
   });
 
-  it('pushes nothing that is committed from beyond the window', () => {
+  it('pushes no committed entries from beyond the window', () => {
     const cluster = new Cluster({ tune: { windowBytes: 3000 } });
     cluster.elect('a');
     cluster.crash('c');

@@ -54,7 +54,7 @@ describe('checkpoints, at a leader', () => {
     expect(bench.engine.view.everNamed(bench.engine.view.leader ?? ('' as never))).toBe(true);
   });
 
-  it('names it to a follower that lacks what the log begins after, once for each question', () => {
+  it('announces it to a follower that is behind the log’s base, once per probe', () => {
     const bench = new Bench();
     bench.lead('c');
     for (let i = 3; i <= 12; i++) bench.step({ type: 'propose', drafts: [command(`${i}`)] });
@@ -81,7 +81,7 @@ describe('checkpoints, at a leader', () => {
     expect(to(bench.hear('b', refusal(2, 9, at(1, 1))), 'b')).toEqual([]);
   });
 
-  it('names it also if the log ends where it begins', () => {
+  it('announces it even if the log is empty', () => {
     const bench = leads();
     bench.step({ type: 'anchor', anchor: anchorAt(13, 4) });
     prune(bench, 13);
@@ -99,7 +99,7 @@ describe('checkpoints, at a leader', () => {
     expect(follower.engine.session).toMatchObject({ mustInstall: true, position: at(13, 4) });
   });
 
-  it('names none that its log does not go on from', () => {
+  it('announces none that its log does not continue from', () => {
     const bench = leads();
     bench.step({ type: 'anchor', anchor: anchorAt(12, 3) });
     prune(bench, 12);
@@ -110,7 +110,7 @@ describe('checkpoints, at a leader', () => {
     expect(asked).toMatchObject({ type: 'catch-up', since: at(12, 3), position: at(12, 3), anchor: null });
   });
 
-  it('tells whoever still fetches of a younger one, and nobody else', () => {
+  it('announces a newer one only to followers that are still fetching', () => {
     const bench = leads();
     bench.step({ type: 'anchor', anchor: anchorAt(9, 2) });
     prune(bench, 9);
@@ -182,7 +182,7 @@ describe('checkpoints, at a follower', () => {
     }
   });
 
-  it('refuses a checkpoint that cannot be one', () => {
+  it('refuses an invalid checkpoint', () => {
     for (const anchor of [anchorAt(9, 3), anchorAt(13, 3)]) {
       const bench = new Bench();
       const effects = bench.hear('b', { ...asks(), anchor });
@@ -238,7 +238,7 @@ describe('checkpoints, at a follower', () => {
     expect(first?.stamp).toBeGreaterThanOrEqual(77);
   });
 
-  it('H38, H45: a write under way vouches for nothing that the install cut', () => {
+  it('H38, H45: a pending write vouches for nothing that the install truncated', () => {
     const bench = new Bench({ log: [1, 1], commit: 3 });
     // 4 and 5 of term 2 are being written when the leader of term 3 shows that it knows better.
     bench.hear('b', append(2, at(3, 1), [2, 2]), 'slow');
@@ -275,7 +275,7 @@ describe('checkpoints, at a follower', () => {
     expect(resets(install(bench, anchorAt(9, 2)))).toEqual([]);
   });
 
-  it('takes the last three that were announced, by index and root, and moves to the youngest', () => {
+  it('accepts the last three announced, by index and root, and moves to the newest', () => {
     const bench = behind();
     for (const [i, index] of [10, 11, 12].entries()) {
       const since = at(index, 3);
@@ -332,7 +332,7 @@ describe('checkpoints, at a follower', () => {
     expect(bench.engine.session?.end).toEqual(at(12, 3));
   });
 
-  it('H32: a reset for which there is no room leaves the log as the store has it', () => {
+  it('H32: a reset that fails on a full disk leaves the log as the store has it', () => {
     const bench = behind();
     const [reset] = resets(install(bench, anchorAt(9, 2)));
     const shape = shapeOf(bench.entries);
@@ -360,7 +360,7 @@ describe('checkpoints, at a follower', () => {
     expect(bench.engine.view.last).toEqual(at(11, 3));
   });
 
-  it('goes by the configuration of the checkpoint at once, and by no other kind of entry', () => {
+  it('adopts the checkpoint’s configuration immediately, and no other kind of entry', () => {
     const bench = behind();
     const [other] = entriesOf(2, 2);
     if (other === undefined) throw new Error('there is an entry 2');

@@ -26,7 +26,7 @@ function commit(bench: Bench, index: number, writers: readonly string[] = []): r
 }
 
 describe('a new commit index', () => {
-  it('goes with the next entries', () => {
+  it('travels with the next entries', () => {
     const bench = led();
     expect(to(commit(bench, 3), 'b')).toEqual([]);
     const next = bench.step({ type: 'propose', drafts: [command('next')] });
@@ -35,7 +35,7 @@ describe('a new commit index', () => {
     expect(bench.engine.nextDeadline()).toBeGreaterThan(bench.now + DELAY_MS);
   });
 
-  it('is told by itself if none follow', () => {
+  it('is sent on its own if no entries follow', () => {
     const bench = led();
     commit(bench, 3);
     expect(bench.engine.nextDeadline()).toBe(bench.now + DELAY_MS);
@@ -44,14 +44,14 @@ describe('a new commit index', () => {
     expect(to(bench.after(DELAY_MS), 'b')).toEqual([]);
   });
 
-  it('is told at once where somebody waits for it', () => {
+  it('is sent immediately to a follower with a waiting caller', () => {
     const bench = led();
     const told = commit(bench, 3, ['b']);
     expect(to(told, 'b')).toMatchObject([{ type: 'heartbeat', commit: 3 }]);
     expect(to(told, 'c')).toEqual([]);
   });
 
-  it('is told at once to who reads, also if it has its entries late', () => {
+  it('is sent immediately to a reading follower, even if its entries arrive late', () => {
     const bench = led();
     bench.step({ type: 'propose', drafts: [command('x')] });
     bench.sync();
@@ -67,7 +67,7 @@ describe('a new commit index', () => {
     expect(to(bench.step({ type: 'turn-end' }), 'c')).toMatchObject([{ type: 'heartbeat', commit: 3 }]);
   });
 
-  it('is told at once by a leader that votes no more: it sends no further entries', () => {
+  it('is sent immediately by a leader that no longer votes, since it sends no further entries', () => {
     const bench = new Bench({
       voters: ['b', 'c'],
       outgoing: ['a', 'b', 'c'],

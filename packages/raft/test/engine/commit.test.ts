@@ -52,7 +52,7 @@ describe('commitment (Raft §5.3, §5.4)', () => {
     for (const node of cluster.up) expect(node.engine.commit).toBe(3);
   });
 
-  it('is told to followers, who follow as far as they have it on disk and verified', () => {
+  it('is sent to followers, which commit as far as they have verified and stored', () => {
     const bench = new Bench();
     bench.hear('b', append(2, at(1, 1), [2, 2], 3), 'slow');
     expect(bench.engine.commit).toBe(1);
@@ -92,7 +92,7 @@ describe('commitment (Raft §5.3, §5.4)', () => {
     expect(log.filter(({ kind }) => kind === 3).length).toBe(5);
   });
 
-  it('gives group time that never goes back, whatever the clocks say', () => {
+  it('gives group time that never goes back, whatever the clocks do', () => {
     const cluster = new Cluster();
     cluster.wallOf = (name) => ({ a: 5_000_000, b: 10, c: 700 })[name] ?? 0;
     cluster.elect('a');

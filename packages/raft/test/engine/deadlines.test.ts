@@ -11,7 +11,7 @@ function runsOnDeadlines(bench: Bench, ticks: number): void {
 }
 
 describe('deadlines', () => {
-  it('are over once they have come, to the last bit of the clock', () => {
+  it('expire when they are due, despite floating-point rounding', () => {
     for (let i = 0; i < 300; i++) {
       // Any fraction of a millisecond: what is added and subtracted again is seldom what it was.
       const follower = new Bench();
@@ -31,7 +31,7 @@ describe('deadlines', () => {
     }
   });
 
-  it('wake a leader whose disk hangs when its patience ends', () => {
+  it('wake a leader whose disk hangs when its stall timeout ends', () => {
     for (let i = 0; i < 100; i++) {
       const bench = new Bench({ voters: ['a'] });
       bench.now = i / 3;

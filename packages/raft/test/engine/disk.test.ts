@@ -103,7 +103,7 @@ describe('disks', () => {
     expect(bench.engine.view.full).toBe(false);
   });
 
-  it('H5: a vote that the disk refuses is not told, and is written before anything else of its term leaves', () => {
+  it('H5: a vote that the disk refuses is not sent, and is written before any other message of its term', () => {
     const bench = new Bench();
     const vote = { type: 'vote', transfer: false, term: 2 as never, last: at(1, 1) } as const;
     bench.hear('b', vote, 'slow');
@@ -119,7 +119,7 @@ describe('disks', () => {
     ]);
   });
 
-  it('H20: what waits for a hung disk is bounded, and the newest of it is kept', () => {
+  it('H20: messages that wait for a hung disk are limited, and the newest are kept', () => {
     const bench = new Bench();
     bench.hear('b', heartbeat(2, 1, 1), 'slow');
     for (let round = 2; round <= 5000; round++) {
@@ -131,7 +131,7 @@ describe('disks', () => {
     expect(messages(bench.hear('b', heartbeat(2, 1, 5001), 'slow'))).toHaveLength(1);
   });
 
-  it('H38: a completion vouches for nothing that was cut since the write was asked for', () => {
+  it('H38: a completion vouches for nothing that was truncated since the write was submitted', () => {
     const bench = new Bench();
     bench.hear('b', append(2, at(1, 1), [2, 2, 2]), 'slow');
     bench.hear('c', append(3, at(2, 2), [3, 3]), 'slow');
@@ -142,7 +142,7 @@ describe('disks', () => {
     expect(bench.engine.view.durable).toBe(4);
   });
 
-  it('H45: nor if the same entry stands there again', () => {
+  it('H45: not even if the same entry is appended again', () => {
     const bench = new Bench();
     bench.hear('b', append(2, at(1, 1), [2, 2]), 'slow');
     bench.hear('c', append(3, at(1, 1), [3]), 'slow');
@@ -155,7 +155,7 @@ describe('disks', () => {
     expect(messages(bench.complete())).toContainEqual(ack(4, 3));
   });
 
-  it('H38: a cut lowers what is durable at once, though the disk still has it', () => {
+  it('H38: a truncation lowers the durable index immediately, although the disk still has the entries', () => {
     const bench = new Bench({ log: [1, 1, 1] });
     bench.hear('b', append(2, at(2, 1), [2]), 'slow');
     expect(bench.engine.view.durable).toBe(2);

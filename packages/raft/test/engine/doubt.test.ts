@@ -29,7 +29,7 @@ function rot(cluster: Cluster, name: string, entries = 1): void {
 }
 
 describe('doubt after a damaged tail', () => {
-  it('H42: one rotten tail with its co-holder down: nobody leads without the entry', () => {
+  it('H42: one damaged tail with the other holder down: no node leads without the entry', () => {
     const cluster = acknowledgedByTwo();
     cluster.crash('a');
     rot(cluster, 'b');
@@ -45,7 +45,7 @@ describe('doubt after a damaged tail', () => {
     expect(cluster.node('b').disk.hardState.doubt).toBe(false);
   });
 
-  it('H42: one rotten tail, the third voter lags: the co-holder wins, with everybody’s votes', () => {
+  it('H42: one damaged tail with a lagging third voter: the other holder wins unanimously', () => {
     const cluster = acknowledgedByTwo();
     cluster.crash('a');
     rot(cluster, 'b');
@@ -88,7 +88,7 @@ describe('doubt after a damaged tail', () => {
     });
   }
 
-  it('H42: a second restart during doubt doubts on', () => {
+  it('H42: doubt survives a second restart', () => {
     const cluster = acknowledgedByTwo();
     cluster.crash('a');
     rot(cluster, 'b');
@@ -112,7 +112,7 @@ describe('doubt after a damaged tail', () => {
     expect(cluster.node('b').engine.view.doubt).toBe(false);
   });
 
-  it('H42: doubt with the third voter down, and the leader restarted: it waits for everybody', () => {
+  it('H42: doubt with the third voter down and the leader restarted: the election waits for all voters', () => {
     const cluster = acknowledgedByTwo();
     cluster.crash('c');
     cluster.crash('a');
@@ -143,7 +143,7 @@ describe('doubt after a damaged tail', () => {
     expect(other.leader).toBeUndefined();
   });
 
-  it('H42: ends when all that the leader had when it was first heard is committed and here, not before', () => {
+  it('H42: ends only when the leader’s log, as first heard, is committed on this node', () => {
     const bench = new Bench({ doubt: true });
     bench.hear('b', heartbeat(2, 1, 1, 4));
     bench.hear('b', append(2, at(1, 1), [2, 2], 2));
@@ -156,7 +156,7 @@ describe('doubt after a damaged tail', () => {
     expect(persists(ended)).toMatchObject([{ hardState: { doubt: false } }]);
   });
 
-  it('H42: does not end by what an earlier leader’s log was, nor by a commit that no leader told', () => {
+  it('H42: is not ended by an earlier leader’s log, nor by a commit that no leader announced', () => {
     const bench = new Bench({ log: [1, 1], commit: 3, doubt: true });
     bench.hear('b', heartbeat(2, 1, 1, 3));
     expect(bench.engine.view.doubt).toBe(true);
@@ -181,7 +181,7 @@ describe('doubt after a damaged tail', () => {
   });
 });
 
-describe('a directory that went back in time', () => {
+describe('a node whose directory was rolled back', () => {
   const vote = (term: number): Message => ({
     type: 'vote',
     term: term as Term,
@@ -195,7 +195,7 @@ describe('a directory that went back in time', () => {
         : [],
     );
 
-  it('sends no vote that is beyond doubt any more, not even one that waits for the disk', () => {
+  it('sends no more undoubted votes, not even one that is waiting for the disk', () => {
     const bench = new Bench({ log: [1] });
     bench.hear('b', vote(2), 'slow');
     bench.step({ type: 'distrust', witness: key('c'), term: 1 as Term });
@@ -211,7 +211,7 @@ describe('a directory that went back in time', () => {
     expect(messages(bench.sync())).not.toEqual([]);
   });
 
-  it('leads no more, and follows nobody of an older term than its witness has', () => {
+  it('steps down, and follows no leader of an older term than its witness’s', () => {
     const bench = new Bench({ log: [1] });
     bench.lead();
     bench.step({ type: 'distrust', witness: key('c'), term: 9 as Term });
@@ -223,7 +223,7 @@ describe('a directory that went back in time', () => {
     expect(bench.engine.view.term).toBe(9);
   });
 
-  it('of the time when it was the only voter does not lead without its witness', () => {
+  it('to when it was the only voter does not lead without its witness', () => {
     const bench = new Bench({ voters: ['a'], log: [1] });
     bench.step({ type: 'distrust', witness: key('b'), term: 1 as Term });
     bench.sync();
@@ -236,7 +236,7 @@ describe('a directory that went back in time', () => {
     expect(bench.engine.view.doubt).toBe(false);
   });
 
-  it('may be a new one: votes are in doubt for a while after a start, until all voters are there', () => {
+  it('may be undetected, so votes are doubtful after a start until all voters connect', () => {
     const tune = { awaitVotersMs: 500 };
     const bench = new Bench({ log: [1], tune });
     expect(sent(bench.hear('b', vote(2)))).toEqual(['vote-reply']);
@@ -247,7 +247,7 @@ describe('a directory that went back in time', () => {
   });
 });
 
-describe('the only voter, with learners that have more', () => {
+describe('a sole voter whose learners have more entries', () => {
   /** `x`, index 3, is on the disk of the learner b. The only voter, a, has lost it, and c never had it. */
   function aheadOfTheVoter(engine?: EngineMaker): Cluster {
     const genesis = configuration(['a'], ['b', 'c']);
@@ -267,7 +267,7 @@ describe('the only voter, with learners that have more', () => {
     cluster.runUntil(() => cluster.leader?.name === 'a' && cluster.node('c').engine.commit >= 4);
   }
 
-  it('H42: gets it back from who has most, and leads again', () => {
+  it('H42: recovers them from the most complete learner, and leads again', () => {
     const cluster = aheadOfTheVoter();
     leadsAgain(cluster);
     expect(cluster.node('a').engine.view.doubt).toBe(false);
@@ -286,7 +286,7 @@ describe('the only voter, with learners that have more', () => {
     leadsAgain(cluster);
   });
 
-  it('H42: gets back that a learner was removed, and does not wait for it', () => {
+  it('H42: recovers the removal of a learner, and does not wait for it', () => {
     const cluster = new Cluster({ genesis: configuration(['a'], ['b', 'c']) });
     cluster.runUntil(() => cluster.node('b').engine.commit === 2);
     expect(cluster.change('a', [{ type: 'remove', node: 'c' }])).toBe(3);
@@ -298,7 +298,7 @@ describe('the only voter, with learners that have more', () => {
     expect(cluster.node('a').engine.view.configuration).toEqual(configuration(['a'], ['b']));
   });
 
-  it('H42: gets it back from a former voter, if it has lost that this one votes no more', () => {
+  it('H42: recovers them from a former voter, if it lost that voter’s demotion', () => {
     const cluster = new Cluster({ genesis: configuration(['a', 'b']), size: 2 });
     cluster.elect('a');
     cluster.run(30);
@@ -310,7 +310,7 @@ describe('the only voter, with learners that have more', () => {
     expect(cluster.node('a').engine.view.configuration).toEqual(configuration(['a'], ['b']));
   });
 
-  it('is found to wait for ever if none of these leads', async () => {
+  it('waits forever if none of them leads', async () => {
     const engine = await engineWith<typeof import('../../src/engine/doubt.ts')>('doubt', () => ({
       standsIn: () => false,
     }));

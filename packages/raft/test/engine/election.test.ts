@@ -31,7 +31,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     expect(bench.engine.role).toBe('pre-candidate');
   });
 
-  it('are put off by whoever leads', () => {
+  it('are postponed by a live leader', () => {
     const bench = new Bench();
     for (let i = 0; i < 50; i++) {
       bench.now += TIMING.heartbeatMs;
@@ -40,7 +40,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     }
   });
 
-  it('draw another timeout each time', () => {
+  it('pick a new random timeout each time', () => {
     const bench = new Bench({ voters: ['a', 'b', 'c'] });
     const waits = new Set<number>();
     for (let i = 0; i < 20; i++) {
@@ -50,7 +50,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     expect(waits.size).toBe(20);
   });
 
-  it('make a leader of who has a majority of votes, and of nobody else', () => {
+  it('elect only a candidate with a majority of votes', () => {
     for (const [voters, needed] of [
       [['a', 'b', 'c'], 1],
       [['a', 'b', 'c', 'd'], 2],
@@ -110,7 +110,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     }
   });
 
-  it('H5: put a vote on disk before it is told, and their own before it is counted', () => {
+  it('H5: store a vote before it is sent, and a candidate’s own before it is counted', () => {
     const bench = new Bench();
     const heard = bench.hear('b', vote(2), 'slow');
     expect(messages(heard)).toEqual([]);
@@ -141,7 +141,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     ]);
   });
 
-  it('H5: forget a vote that a crash took from the disk, since it was not told', () => {
+  it('H5: forget a vote that a crash lost, since it was never sent', () => {
     const cluster = new Cluster();
     cluster.node('c').disk.held = true;
     cluster.tell('c', 'b', vote(2));
@@ -177,7 +177,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     expect(cluster.node('a').engine.role).not.toBe('leader');
   });
 
-  it('H3: keep one leader when one link is cut, and the third node votes for who is up to date', () => {
+  it('H3: keep one leader when one link is cut, and the third node votes for an up-to-date candidate', () => {
     const cluster = new Cluster();
     cluster.elect('a');
     cluster.cut('a', 'b');
@@ -229,7 +229,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     expect(bench.engine.view.term).toBe(2 ** 32 + 1);
   });
 
-  it('do not raise the term by asking first, however long nobody answers (Thesis §9.6)', () => {
+  it('do not raise the term during pre-vote, however long no node answers (Thesis §9.6)', () => {
     const bench = new Bench();
     for (let i = 0; i < 100; i++) expect(persists(bench.tick())).toEqual([]);
     expect(bench.engine.view.term).toBe(1);
@@ -247,7 +247,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     expect(cluster.leader).toBeDefined();
   });
 
-  it('come to an end when the leader’s words arrive nowhere, or nothing reaches it (Thesis §6.2)', () => {
+  it('succeed when the leader cannot send, or cannot receive (Thesis §6.2)', () => {
     for (const deaf of [true, false]) {
       const cluster = new Cluster({ seed: 3 });
       cluster.elect('a');
@@ -260,7 +260,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     }
   });
 
-  it('are won by the node with the whole log, whoever is impatient', () => {
+  it('are won by the node with the whole log, whichever times out first', () => {
     const cluster = new Cluster({ logs: { a: [2], b: [2, 2, 3], c: [2, 2] } });
     cluster.campaign('a');
     expect(cluster.node('a').engine.role).not.toBe('leader');
@@ -270,7 +270,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     expect(cluster.node('a').engine.commit).toBe(cluster.leader?.engine.commit);
   });
 
-  it('leave out learners, removed nodes, and who gives up leading', () => {
+  it('leave out learners, removed nodes, and a leader that steps down', () => {
     const learner = new Bench({ voters: ['b', 'c'], learners: ['a'] });
     for (let i = 0; i < 5; i++) expect(messages(learner.tick())).toEqual([]);
     expect(learner.engine.role).toBe('follower');
@@ -282,7 +282,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     expect(cluster.leader?.name).not.toBe('a');
   });
 
-  it('come as soon as ever on a node that stepped down for lasting, once it has recovered', () => {
+  it('use the normal timeout again once a node has recovered from a lasting step-down', () => {
     const bench = new Bench();
     const waits = (): number => {
       bench.hear('b', heartbeat(2));

@@ -20,7 +20,7 @@ describe('the lease of a leader', () => {
     expect(holdsLease(core)).toBe(true);
   });
 
-  it('is over when the configuration is another, until a quorum of that has answered', () => {
+  it('ends with a new configuration, until a quorum of that has answered', () => {
     const shape = shapeOf(logOf(configuration(['a', 'b', 'c']), []));
     const recovered = { hardState: hardState(1, null, 1), shape, lastStamp: 0 };
     const core = newCore(optionsOf(key('a'), 1, { leaseMs: 90 }), recovered, 0);

@@ -67,7 +67,7 @@ it.each([1, 3_000, 20_000])('a window of %i bytes has what a list of the last en
   for (const [slice, then] of given) expect(shown(slice)).toEqual(then);
 });
 
-it('holds on to an entry as it came only while it is new or not committed', () => {
+it('keeps an entry unpacked only while it is recent or uncommitted', () => {
   const window = new EntryWindow(128_000);
   const entries = sealed(1, 1, Array(20).fill(8));
   const held = () => entries.filter((entry, i) => window.at(i) === entry).map(({ index }) => index);
@@ -79,7 +79,7 @@ it('holds on to an entry as it came only while it is new or not committed', () =
   expect(() => window.truncate(10)).toThrow('what is committed is not cut off');
 });
 
-it('frames that come take the memory of those that went, until it is given back', () => {
+it('new frames reuse the memory of dropped ones, until it is freed', () => {
   const queue = new FrameQueue(64);
   const fill = (): void => {
     while (queue.length < 64) queue.push(new Uint8Array(100));

@@ -14,7 +14,7 @@ const entriesIn = (appends: readonly Append[]): number =>
   appends.reduce((sum, { entries }) => sum + entries.length, 0);
 
 describe('the flow of the log to followers', () => {
-  it('is not asked for twice on a line whose round trip is longer than a heartbeat', () => {
+  it('is not sent twice on a link whose round trip is longer than a heartbeat', () => {
     const cluster = new Cluster({ tune: { electionMinMs: 400, electionMaxMs: 800, diskStallMs: 2000 } });
     cluster.elect('a');
     cluster.run(100);
@@ -46,7 +46,7 @@ describe('the flow of the log to followers', () => {
     expect(cluster.node('b').engine.commit).toBe(5);
   });
 
-  it('goes on after the answer to a question, or the question, was lost again and again', () => {
+  it('continues after a probe or its reply was lost repeatedly', () => {
     for (const lossy of ['append', 'append-reply']) {
       const cluster = new Cluster();
       let lost = 0;
@@ -99,7 +99,7 @@ describe('the flow of the log to followers', () => {
     ]);
   });
 
-  it('keeps within its bound of what is under way, and goes on as it is acknowledged', () => {
+  it('stays within its in-flight limit, and continues as entries are acknowledged', () => {
     const bench = new Bench({ tune: { maxAppendBytes: 100, maxInflightBytes: 1500 } });
     bench.lead();
     bench.sync();
@@ -150,7 +150,7 @@ describe('the flow of the log to followers', () => {
     for (const seq of bench.writes) expect(bench.step({ type: 'persisted', seq })).toEqual([]);
   });
 
-  it('tells at a turn’s end that more is committed, once', () => {
+  it('announces a new commit index once, at the end of a turn', () => {
     const bench = new Bench();
     bench.lead();
     bench.sync();

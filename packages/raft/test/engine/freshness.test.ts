@@ -63,7 +63,7 @@ describe('how fresh a state is', () => {
     expect(cluster.node('b').engine.fresh?.at).toBeGreaterThanOrEqual(asked);
   });
 
-  it('H34: grows with the time for which a node stood still', () => {
+  it('H34: ages by the time for which a node was paused', () => {
     const cluster = led();
     cluster.run(5 * TIMING.heartbeatMs);
     for (const name of ['a', 'b']) {
@@ -74,7 +74,7 @@ describe('how fresh a state is', () => {
     }
   });
 
-  it('grows on both sides of a cut, where nobody commits', () => {
+  it('ages on both sides of a partition in which nothing commits', () => {
     const cluster = led();
     cluster.run(5 * TIMING.heartbeatMs);
     cluster.partition(['a'], ['b'], ['c']);
@@ -82,7 +82,7 @@ describe('how fresh a state is', () => {
     for (const name of ['a', 'b', 'c']) expect(ageAt(cluster, name)).toBeGreaterThanOrEqual(990);
   });
 
-  it('is never better than the truth, whatever happens', () => {
+  it('is never overestimated, in any history', () => {
     const seeds = often(10, 40);
     let known = 0;
     for (let seed = 1000; seed < 1000 + seeds; seed++) {

@@ -51,7 +51,7 @@ describe('H18: group time', () => {
     expect(Math.abs((entry?.stamp ?? 0) - RIGHT - bench.now)).toBeLessThan(2);
   });
 
-  it('is what the leader says among peers of a release that tells no clock', () => {
+  it('follows the leader among peers of a release that sends no clock', () => {
     const bench = elected(HOUR_MS, [null]);
     expect(aheadOf(bench)).toBe(HOUR_MS);
     // Only entries keep an error of one clock for ever.
@@ -72,7 +72,7 @@ describe('H18: group time', () => {
     expect(Math.abs(aheadOf(bench))).toBeLessThan(50);
   });
 
-  it('has the others asked at once when the clock of the leader jumps, and now and then while it is ahead', () => {
+  it('queries the peers immediately when the leader’s clock jumps, and periodically while it is ahead', () => {
     const bench = elected(0, [0]);
     bench.hear('b', ack(2, 2));
     bench.step({ type: 'turn-end' });

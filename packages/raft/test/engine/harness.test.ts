@@ -14,7 +14,7 @@ describe('the test cluster', () => {
     for (const node of cluster.nodes.values()) expect(node.engine.commit).toBe(entry?.index);
   });
 
-  it('elects whom the test wants', () => {
+  it('elects the node that the test chooses', () => {
     const cluster = new Cluster({ size: 5 });
     for (const name of ['c', 'a', 'e']) {
       if (cluster.leader !== undefined) cluster.crash(cluster.leader.name);

@@ -89,7 +89,7 @@ describe('leases (Thesis §6.4.1)', () => {
     expect(messages(effects)).toContainEqual(expect.objectContaining({ granted: true }));
   });
 
-  it('keep a voter from voting though it has learned of a higher term from somebody else', () => {
+  it('keep a voter from voting even after it has learned a higher term from another node', () => {
     const bench = new Bench(LEASE);
     bench.hear('b', heartbeat(2));
     bench.now += 10;

@@ -34,7 +34,7 @@ describe('two incarnations of one node', () => {
   });
 });
 
-it('H33: a node is seen as removed also when it has the entry that removed it', () => {
+it('H33: a node counts as removed even if it has the entry that removed it', () => {
   const cluster = new Cluster();
   cluster.elect('a');
   expect(cluster.change('a', [{ type: 'remove', node: 'c' }])).toBeTypeOf('number');
@@ -64,7 +64,7 @@ describe('a leader that dies when one node alone has the entry that ends a chang
     return cluster;
   }
 
-  it('is succeeded by that node, though it is to be a member no more, until the others have it too (Thesis §4.2.2)', () => {
+  it('is succeeded by that node, although it is being removed, until the others have the entry (Thesis §4.2.2)', () => {
     const cluster = interrupted();
     expect(cluster.node('b').engine.view.changing).toBe(true);
     cluster.runUntil(() => cluster.leader !== undefined && !cluster.leader.engine.view.changing);
@@ -87,7 +87,7 @@ describe('a leader that dies when one node alone has the entry that ends a chang
   });
 });
 
-it('H33: a removed node is told also when its log has a later change, which its leader never committed', () => {
+it('H33: a removed node is notified even if its log has a later change that was never committed', () => {
   const cluster = new Cluster({ size: 4, genesis: configuration(['a', 'b', 'c'], ['d']) });
   cluster.elect('a');
   cluster.isolate('a');
@@ -109,7 +109,7 @@ it('H33: a removed node is told also when its log has a later change, which its 
 });
 
 describe('a bond that comes in the step in which a transfer expires', () => {
-  it('takes nothing from what the leaving configuration is sent with', () => {
+  it('does not stop the final configuration from being sent', () => {
     const bench = new Bench({ voters: ['a', 'b', 'c'], learners: ['d'] });
     bench.step({ type: 'bonded', peer: key('d'), boot: '1' });
     bench.lead();

@@ -30,7 +30,7 @@ const indicesOf = (effects: readonly Effect[], name: string): number[] =>
   );
 
 describe('observers', () => {
-  it('get what a moment has brought in one message, the same for all, and voters at once', () => {
+  it('get recent entries batched in one shared message, while voters get them immediately', () => {
     const bench = led();
     const effects = [...propose(bench, 'x'), ...propose(bench, 'y'), ...propose(bench, 'z')];
     expect(indicesOf(effects, 'b')).toEqual([3, 4, 5]);
@@ -42,7 +42,7 @@ describe('observers', () => {
     expect(bench.engine.nextDeadline()).toBeGreaterThan(bench.now + SERVED_MS);
   });
 
-  it('are told in the next one what was committed meanwhile', () => {
+  it('get the new commit index with the next batch', () => {
     const bench = led();
     propose(bench, 'x');
     bench.tick();
@@ -88,7 +88,7 @@ describe('observers', () => {
     expect(indicesOf(propose(bench, 'z'), 'd')).toEqual([]);
   });
 
-  it('that become voters get everything at once, and are put off again when they only read', () => {
+  it('that become voters get everything at once, and are delayed again as observers', () => {
     const bench = led();
     const everybody = (index: number): void => {
       for (const peer of ['b', 'c', 'd']) bench.hear(peer, ack(2, index));

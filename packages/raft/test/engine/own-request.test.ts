@@ -31,43 +31,43 @@ function logWith(configurations: Readonly<Record<number, Configuration>>, base =
 
 const asked = (log: EngineLog, node = member('d'), asOf = 0) => outdated(log, node, asOf as Index);
 
-describe('a node that asks to be named', () => {
-  it('is, if nobody ever was of its id', () => {
+describe('a node that asks to be added', () => {
+  it('is added if its id was never a member', () => {
     expect(asked(logWith({ 1: without }))).toBeNull();
     expect(asked(logWith({ 1: without }, 50))).toBeNull();
   });
 
-  it('is not, if it was removed: that it asked before, or was not told, makes no difference', () => {
+  it('is refused if it was removed, even if it asked earlier or was not notified', () => {
     const log = logWith({ 1: without, 10: withD, 20: without });
     expect(asked(log)).toMatchObject({ reason: 'removed', at: 20 });
     expect(asked(log, member('d'), 20)).toMatchObject({ reason: 'removed', at: 20 });
   });
 
-  it('is told as of when it is none, where removals may be forgotten, and is named when it knows that', () => {
+  it('gets the current configuration index if removals may be forgotten, and is added once it quotes that', () => {
     const log = logWith({ 1: without, 10: withD, 20: without }, 50);
     expect(asked(log)).toMatchObject({ reason: 'not-a-member', at: 20 });
     expect(asked(log, member('d'), 15)).toMatchObject({ reason: 'not-a-member', at: 20 });
     expect(asked(log, member('d'), 20)).toBeNull();
   });
 
-  it('is named though others have come and gone since', () => {
+  it('is added even if other nodes have joined and left since', () => {
     const log = logWith({ 1: without, 20: configuration(['a', 'b']), 30: without }, 25);
     expect(asked(log, member('d'), 20)).toBeNull();
   });
 
-  it('is not in the place of who came after it', () => {
+  it('does not replace a later incarnation', () => {
     const later = { ...without, learners: [member('d', 2)] };
     const log = logWith({ 1: without, 10: withD, 20: without, 30: later }, 20);
     expect(asked(log, member('d', 1), 20)).toMatchObject({ reason: 'outdated', at: 30 });
     expect(asked(log, member('d', 1), 30)).toBeNull();
   });
 
-  it('has its address changed without being asked what it knows', () => {
+  it('has its address changed without a check of its configuration index', () => {
     expect(asked(logWith({ 1: without, 10: withD }, 50))).toBeNull();
   });
 });
 
-it('a leader names again whom an operator wants, and not who asks without knowing of its removal', () => {
+it('a leader re-adds a node for an operator, but not for a node that is unaware of its removal', () => {
   const bench = new Bench({ learners: ['d'] });
   bench.lead();
   bench.sync();
@@ -113,7 +113,7 @@ describe('two nodes of one id', () => {
     return effects.find((effect) => effect.type === 'change-answer')?.answer;
   }
 
-  it('are not both members because the second asks to be: it is told where the first one runs', () => {
+  it('do not both become members: the second learns where the first one runs', () => {
     const bench = led();
     const refusal = { reason: 'running', text: expect.stringContaining('b is a member at') };
     expect(change(bench, { type: 'add', member: other }, { asOf: ASK })).toMatchObject(refusal);
@@ -139,7 +139,7 @@ describe('two nodes of one id', () => {
     });
   });
 
-  it('are one that lost its disk, if the first is not heard: at once, or when it has been silent for long', () => {
+  it('are treated as a lost disk if the first is not heard: immediately, or after a long silence', () => {
     const ended = led();
     ended.step({ type: 'unbonded', peer: key('b') });
     expect(change(ended, { type: 'add', member: other }, { asOf: ASK })).toBe(3);

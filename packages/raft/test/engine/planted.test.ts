@@ -104,7 +104,7 @@ describe('the tests find', () => {
     expect(() => figure8(engine)).toThrow(/leads term \d+ without 2\.2/);
   });
 
-  it('H38, H45: a completion that vouches for what was cut meanwhile', async () => {
+  it('H38, H45: a completion that vouches for entries truncated in the meantime', async () => {
     const engine = await engineWith<Persistence>('persistence', (original) => ({
       completeWrite(core: Core, seq: number): boolean {
         for (const write of core.disk.pending) write.vouches = write.last;
@@ -154,7 +154,7 @@ describe('the tests find', () => {
     expect(verdict(engine)).toMatch(/leads term \d+ without|committed/);
   });
 
-  it('H1: a probe that cuts', async () => {
+  it('H1: a probe that truncates', async () => {
     const { stageTruncation } = await import('../../src/engine/persistence.ts');
     const engine = await engineWith<Follower>('follower', (original) => ({
       handleAppend(core: Core, from, message: Append): void {

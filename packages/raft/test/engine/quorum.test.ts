@@ -55,7 +55,7 @@ describe('quorums, joint ones too (Raft §5.1, §6)', () => {
     );
   });
 
-  it('are lost exactly when those who have not refused are none', () => {
+  it('are lost exactly when the remaining voters cannot form one', () => {
     void fc.assert(
       fc.property(configurations, subset, (of, names) => {
         const no = new Set(names.map((name) => key(name)));
@@ -144,7 +144,7 @@ function mustAgree(
     expect.fail(`${said} instead of ${right} for ${JSON.stringify({ of, given: [...given] })}`);
 }
 
-describe('quorums against the definition, tried out (Raft §5.3, §5.2, §6)', () => {
+describe('quorums compared with their definition (Raft §5.3, §5.2, §6)', () => {
   const small = namesOf(4);
   const large = Array.from({ length: 12 }, (_, i) => `m${i}`);
   const joint = fc

@@ -6,7 +6,7 @@ import { happening, happeningWithCheckpoints, MemberHistory } from './support/me
 /** More runs when somebody wants to look harder: SMALTI_RUNS. */
 const RUNS = Number(process.env.SMALTI_RUNS ?? often(100, 400));
 
-it('H4: members that change at random, with crashes, cuts and hand-overs, keep every promise of Raft', {
+it('H4: random membership changes with crashes, partitions and transfers keep all of Raft’s guarantees', {
   timeout: 3_600_000,
 }, () => {
   let changes = 0;
@@ -24,7 +24,7 @@ it('H4: members that change at random, with crashes, cuts and hand-overs, keep e
   expect(transfers).toBeGreaterThan(RUNS / 4);
 });
 
-it('H4: members change, and logs are pruned up to what is committed: nobody is lost or forgotten', {
+it('H4: no member is lost when the membership changes and logs are compacted up to the commit', {
   timeout: 3_600_000,
 }, () => {
   let changes = 0;

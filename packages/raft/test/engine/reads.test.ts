@@ -59,7 +59,7 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     expect(readyIds(bench.hear('c', beat(2, round, 2)))).toEqual(['read-ready']);
   });
 
-  it('that come while a round is under way share the next one', () => {
+  it('that arrive while a round is in flight share the next one', () => {
     const bench = new Bench();
     bench.lead();
     bench.sync();
@@ -108,7 +108,7 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     expect(cluster.node('a').ready.has(asked)).toBe(false);
   });
 
-  it('H34: are answered afresh by a leader that was stopped for less than anybody noticed', () => {
+  it('H34: are confirmed afresh by a leader whose pause went unnoticed', () => {
     const cluster = led();
     cluster.pause('a');
     cluster.run(TIMING.electionMinMs / 2);
@@ -121,7 +121,7 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     expect(cluster.node('a').ready.get(asked)?.index).toBe(3);
   });
 
-  it('H9: of an earlier life of a follower are not taken for those of its present one', () => {
+  it('H9: of a follower’s earlier process are not confused with those of its current one', () => {
     const cluster = led();
     cluster.fate = (_from, _to, { type }) => (type === 'heartbeat-reply' ? [] : [1]);
     cluster.read('b');
@@ -151,7 +151,7 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     expect(cluster.node('b').failed.has(refused)).toBe(true);
   });
 
-  it('tell the group time of the newest committed entry, not of one that may never be', () => {
+  it('return the group time of the newest committed entry, not of an uncommitted one', () => {
     const cluster = led();
     const { stamp } = cluster.node('a').disk.durable[2] ?? { stamp: -1 };
     cluster.fate = (_from, _to, { type }) => (type === 'append' ? [] : [1]);

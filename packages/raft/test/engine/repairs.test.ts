@@ -27,7 +27,7 @@ function install(bench: Bench, index: number, term: number): readonly Effect[] {
 }
 
 describe('a repair', () => {
-  it('opens a session without a word of a leader, in which nothing is fetched for the log', () => {
+  it('opens a session without a leader’s request, and fetches no entries', () => {
     const bench = damaged();
     expect(bench.engine.session).toMatchObject({
       mustInstall: true,
@@ -88,7 +88,7 @@ describe('a repair', () => {
     expect(refusalOf(bench.step({ type: 'repair', anchor: anchorAt(6, 2) }))).toMatch(/is being installed/);
   });
 
-  it('becomes part of a catch-up, is not over with it, and takes a younger checkpoint', () => {
+  it('joins a catch-up, outlasts it, and accepts a newer checkpoint', () => {
     const bench = damaged();
     bench.hear('b', catchUp({ term: 3, log: LOG, since: at(8, 2), position: 11, anchor: anchorAt(11, 3) }));
     expect(bench.engine.session).toMatchObject({ epoch: 1, lacks: true, mustInstall: true, end: at(9, 2) });
@@ -106,7 +106,7 @@ describe('a repair', () => {
     expect(refusalOf(bench.step({ type: 'session-finish', epoch: 1, at: at(11, 3) }))).toBeNull();
   });
 
-  it('of a session that is open already makes one that must install', () => {
+  it('makes an already open session one that must install', () => {
     const bench = new Bench({ log: [1, 1, 1, 1], commit: 5 });
     bench.hear('b', catchUp({ term: 3, log: LOG, since: at(5, 1), position: 9 }));
     expect(bench.engine.session).toMatchObject({ mustInstall: false });
@@ -166,7 +166,7 @@ describe('engines with checkpoints', () => {
     expect(cluster.node('b').engine.commit).toBe(34);
   });
 
-  it('a leader that prunes under a session names a younger checkpoint, and the session ends', () => {
+  it('a leader that compacts during a session announces a newer checkpoint, and the session ends', () => {
     const cluster = new Cluster({ tune: { windowBytes: 600, maxAppendBytes: 200 } });
     cluster.elect('a');
     cluster.crash('c');

@@ -19,7 +19,7 @@ const refusal = (term: number, prev: number, hint: { index: Index; term: Term })
 };
 
 describe('replication (Raft §5.3)', () => {
-  it('gives each command its place, and sends it with the entry before it', () => {
+  it('gives each command an index, and sends it with the previous entry’s cursor', () => {
     const bench = new Bench({ log: [1] });
     bench.lead();
     bench.sync();
@@ -35,7 +35,7 @@ describe('replication (Raft §5.3)', () => {
     expect(bench.step({ type: 'propose', drafts: [command('x')] })).toEqual([{ type: 'refused' }]);
   });
 
-  it('sends and writes side by side, and acknowledges only what is on disk', () => {
+  it('sends and writes in parallel, and acknowledges only what is on disk', () => {
     const bench = new Bench();
     const taken = bench.hear('b', append(2, at(1, 1), [2, 2]), 'slow');
     expect(persists(taken)).toHaveLength(1);
@@ -43,7 +43,7 @@ describe('replication (Raft §5.3)', () => {
     expect(messages(bench.complete())).toEqual([ack(2, 3)]);
   });
 
-  it('acknowledges writes one by one as several are under way', () => {
+  it('acknowledges writes one by one when several are in flight', () => {
     const bench = new Bench();
     bench.hear('b', append(2, at(1, 1), [2]));
     bench.hear('b', append(2, at(2, 2), [2]), 'slow');
@@ -100,7 +100,7 @@ describe('replication (Raft §5.3)', () => {
     }
   });
 
-  it('finds the place with few questions, however many terms differ', () => {
+  it('finds the matching index with few probes, however many terms differ', () => {
     const many = Array.from({ length: 200 }, (_, i) => 2 + (i >> 2) * 2);
     const other = Array.from({ length: 200 }, (_, i) => 3 + (i >> 2) * 2);
     const cluster = new Cluster({ logs: { a: [1, ...other], b: [1, ...many], c: [1, ...other] } });
@@ -124,7 +124,7 @@ describe('replication (Raft §5.3)', () => {
     expect(bench.engine.view.last).toEqual(at(4, 2));
   });
 
-  it('H1: deletes from the first entry that another term is shown at, and no other', () => {
+  it('H1: truncates only from the first entry with a conflicting term', () => {
     const bench = new Bench({ log: [1, 2, 2, 2], commit: 2 });
     const effects = bench.hear('b', append(3, at(2, 1), [2, 3]), 'slow');
     expect(persists(effects)).toMatchObject([{ truncateFrom: 4, entries: [{ index: 4, term: 3 }] }]);
@@ -165,7 +165,7 @@ describe('replication (Raft §5.3)', () => {
     expect(bench.engine.view).toMatchObject({ last: at(2, 3), verified: 2 });
   });
 
-  it('H22: stops rather than cut what is committed', () => {
+  it('H22: stops rather than truncate committed entries', () => {
     const bench = new Bench({ log: [1, 1, 1], commit: 3 });
     expect(() => bench.hear('b', append(2, at(3, 2), [2]))).toThrow(/contradicts committed entry 3/);
     const other = new Bench({ log: [1, 1, 1], commit: 3 });
@@ -188,7 +188,7 @@ describe('replication (Raft §5.3)', () => {
     expect(bench.engine.view.last).toEqual(at(6, 1));
   });
 
-  it('believes no hint, and no match beyond its log', () => {
+  it('trusts no hint, and no match beyond its log', () => {
     const bench = new Bench({ log: [1, 1, 1] });
     bench.lead();
     bench.sync();
@@ -200,7 +200,7 @@ describe('replication (Raft §5.3)', () => {
     expect(bench.engine.commit).toBe(1);
   });
 
-  it('hears late refusals without going back behind what matches', () => {
+  it('handles late refusals without moving back behind the match index', () => {
     const bench = new Bench({ log: [1, 1, 1] });
     bench.lead();
     bench.sync();
@@ -251,7 +251,7 @@ describe('replication (Raft §5.3)', () => {
     expect(messages(stranger)).toEqual([]);
   });
 
-  it('leaves all logs alike when everybody has another one', () => {
+  it('makes all logs equal when every node starts with a different one', () => {
     const cluster = new Cluster({
       size: 5,
       logs: { a: [1, 2], b: [1, 3, 3], c: [4], d: [], e: [1, 2, 2, 5] },

@@ -35,8 +35,8 @@ function beats(bench: Bench, agree: readonly string[]): readonly Effect[] {
   return effects;
 }
 
-describe('a leader in whose group nothing happens', () => {
-  it('asks whether pulses shall stand for heartbeats, and sends none to who agreed', () => {
+describe('the leader of an idle group', () => {
+  it('offers pulses instead of heartbeats, and sends no heartbeats to followers that agree', () => {
     const bench = leader();
     const asked = messages(beats(bench, ['b', 'c']));
     expect(asked.map((message) => message.type === 'heartbeat' && message.rest)).toEqual([true, true]);
@@ -57,7 +57,7 @@ describe('a leader in whose group nothing happens', () => {
     expect(looks).toBeLessThan(1_000 / TIMING.heartbeatMs / 2);
   });
 
-  it('asks nobody whose bond cannot pulse, nor who has not everything', () => {
+  it('makes no offer to a follower that lags, or whose bond cannot pulse', () => {
     expect(messages(beats(leader(false), [])).some((message) => 'rest' in message)).toBe(false);
     const bench = leader();
     bench.step({ type: 'propose', drafts: [{ kind: 2, payload: new Uint8Array(1) }] });
@@ -81,7 +81,7 @@ describe('a leader in whose group nothing happens', () => {
     expect(to(bench.tick(), 'c').map(({ type }) => type)).toContain('heartbeat');
   });
 
-  it('H9: asks everybody anew for a read, and takes no pulse for an answer', () => {
+  it('H9: starts a new round for a read, and does not accept a pulse as a reply', () => {
     const bench = leader();
     beats(bench, ['b', 'c']);
     bench.step({ type: 'read', id: 1 });
@@ -109,7 +109,7 @@ describe('a leader in whose group nothing happens', () => {
     expect(bench.engine.role).toBe('follower');
   });
 
-  it('asks by messages whom no pulse confirms, who objects, and who has a new bond', () => {
+  it('sends heartbeats to a follower that confirms no pulse, objects, or has a new bond', () => {
     const silent = leader();
     beats(silent, ['b', 'c']);
     silent.now += TIMING.electionMinMs / 2;
@@ -132,7 +132,7 @@ describe('a leader in whose group nothing happens', () => {
   });
 });
 
-describe('a follower in whose group nothing happens', () => {
+describe('a follower in an idle group', () => {
   function follower(): Bench {
     const bench = new Bench();
     bench.step({ type: 'bonded', peer: key('b'), boot: '1', pulses: true });
@@ -159,7 +159,7 @@ describe('a follower in whose group nothing happens', () => {
     expect(bench.engine.role).toBe('pre-candidate');
   });
 
-  it('H21: refuses its vote to others while pulses tell that its leader lives', () => {
+  it('H21: refuses its vote to others while pulses show that its leader is alive', () => {
     const bench = follower();
     bench.hear('b', restful(heartbeat(2, 2, 1, 2)));
     bench.now += TIMING.electionMinMs;
@@ -170,7 +170,7 @@ describe('a follower in whose group nothing happens', () => {
     expect(bench.engine.view.term).toBe(2);
   });
 
-  it('hears no pulses of who is not its leader', () => {
+  it('ignores pulses from other nodes than its leader', () => {
     const bench = follower();
     bench.hear('b', restful(heartbeat(2, 2, 1, 2)));
     const due = bench.engine.nextDeadline();

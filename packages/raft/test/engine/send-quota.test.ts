@@ -67,8 +67,8 @@ class Group {
 
 const LEARNER = { learners: ['d'] };
 
-describe('a learner that is behind a group at work', () => {
-  it('gets three times what was committed from one heartbeat to the next, in short appends', () => {
+describe('a lagging learner in a busy group', () => {
+  it('gets three times the entries committed per heartbeat interval, in short appends', () => {
     const group = new Group(LEARNER, 20);
     group.commit(20);
     group.beat();
@@ -89,7 +89,7 @@ describe('a learner that is behind a group at work', () => {
     expect(group.got).toBe(group.last);
   });
 
-  it('gets 256 KiB while the group stands still, and the rest after an election timeout', () => {
+  it('gets 256 KiB while the group pauses, and the rest after an election timeout', () => {
     const group = new Group(LEARNER, 20);
     group.beat();
     expect([group.beat(), group.beat(), group.beat()]).toEqual([18, 18, 18]);
@@ -108,7 +108,7 @@ describe('a learner that is behind a group at work', () => {
   });
 });
 
-describe('all that is lacking goes at once', () => {
+describe('all missing entries are sent at once', () => {
   it.each([
     ['to a learner of a group that commits little', LEARNER, 7],
     ['to a voter', { voters: ['a', 'b', 'd'] }, 20],

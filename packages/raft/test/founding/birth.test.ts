@@ -44,8 +44,8 @@ function blank(id: string, address = '', transport: Pick<Transport, 'isPlace'> =
   return { sim, birth, born };
 }
 
-describe('a node that meets nobody', () => {
-  it('H5: founds a cluster only after members of one could have reached it', () => {
+describe('a node without connected peers', () => {
+  it('H5: bootstraps only after members of an existing cluster could have reached it', () => {
     const { sim, birth, born } = blank('n1');
     sim.runSync(LISTEN_MS - 1);
     expect(born).toHaveLength(0);
@@ -54,7 +54,7 @@ describe('a node that meets nobody', () => {
     expect(born).toHaveLength(1);
   });
 
-  it('H5: founds none if one reaches it before: its disk may be the one that is not there', () => {
+  it('H5: does not bootstrap if a member reaches it first, since its disk may be missing', () => {
     const other = blank('n2');
     other.sim.runSync(LISTEN_MS);
     const [cluster] = other.born;
@@ -65,7 +65,7 @@ describe('a node that meets nobody', () => {
     expect(born.map(({ genesis }) => genesis)).toEqual([cluster?.genesis]);
   });
 
-  it('founds one although somebody sends what is no birth', () => {
+  it('bootstraps even if a peer sends an invalid genesis entry', () => {
     const { sim, birth, born } = blank('n1');
     birth.received(toPeerId('n2'), GROUP, Uint8Array.of(1, 2, 3), true);
     expect(born).toHaveLength(0);
@@ -73,7 +73,7 @@ describe('a node that meets nobody', () => {
     expect(born).toHaveLength(1);
   });
 
-  it('lists itself nowhere if what it was told of itself leads everybody to themselves', () => {
+  it('records no address for itself if it was given a wildcard address', () => {
     const addressOf = (isPlace: boolean): string | undefined => {
       const { sim, born } = blank('n1', '0.0.0.0:9001', { isPlace: () => isPlace });
       sim.runSync(LISTEN_MS);
@@ -82,7 +82,7 @@ describe('a node that meets nobody', () => {
     expect([true, false].map(addressOf)).toEqual(['0.0.0.0:9001', '']);
   });
 
-  it('listens only if somebody can reach it', () => {
+  it('listens first only if it can be dialled', () => {
     const store = { durable: true } as LogStore;
     const waits = ['n1:9001', ''].map((address) => listenMsOf(store, { address } as Transport));
     expect(waits).toEqual([8_000, 0]);

@@ -28,7 +28,7 @@ function met(id: string, founders: string | null, changes: Partial<Met['peer']> 
 const ALL = 'n1 n2 n3';
 const told = { bootstrapping: true };
 
-describe('who founds a cluster', () => {
+describe('the node that bootstraps', () => {
   it('is the lowest id of those with equal peers', () => {
     const founding = foundingOf(founder('n1', ALL), [met('n3', ALL), met('n2', ALL)]);
     expect(founding).toMatchObject({
@@ -41,7 +41,7 @@ describe('who founds a cluster', () => {
     });
   });
 
-  it('is nobody while one is missing, which may be there by another name', () => {
+  it('is none while a peer is missing, which may be connected under another id', () => {
     const me = founder('127.0.0.1-1', '127.0.0.1-1 localhost-2');
     const waits = 'waits for localhost-2 to found the cluster';
     expect(foundingOf(me, [])).toMatchObject({ type: 'waits', why: waits });
@@ -52,7 +52,7 @@ describe('who founds a cluster', () => {
     });
   });
 
-  it('is the lowest id of those that were told to, if several were', () => {
+  it('is the lowest id of those with the bootstrap option, if several have it', () => {
     const me = founder('n2', ALL, { bootstrap: true });
     expect(foundingOf(me, [met('n1', ALL), met('n3', ALL, told)]).type).toBe('founds');
     expect(foundingOf(me, [met('n1', ALL, told), met('n3', ALL)]).type).toBe('waits');
@@ -79,7 +79,7 @@ describe('who founds a cluster', () => {
     expect(founding).toMatchObject({ type: 'waits', missing: [], why: expect.stringContaining(why) });
   });
 
-  it('is nobody while one is missing, or is there twice', () => {
+  it('is none while a peer is missing, or is connected twice', () => {
     const me = founder('n1', ALL, { bootstrap: true });
     expect(foundingOf(me, [met('n2', ALL)])).toMatchObject({ type: 'waits', missing: ['n3'] });
     const twice = met('n2', ALL, { incarnation: toIncarnation('f'.repeat(32)) });
@@ -87,14 +87,14 @@ describe('who founds a cluster', () => {
     expect(founding).toMatchObject({ type: 'waits', missing: ['n2'] });
   });
 
-  it('is nobody once anybody who is there belongs to a cluster, named or not', () => {
+  it('is none once any connected peer belongs to a cluster, listed or not', () => {
     const cluster = 'c'.repeat(32) as ClusterId;
     const me = founder('n1', 'n1', { bootstrap: true });
     expect(foundingOf(me, []).type).toBe('founds');
     expect(foundingOf(me, [met('n7', '', { cluster })]).type).toBe('born');
   });
 
-  it('is never two nodes, whatever each of three names and was told', () => {
+  it('is never two nodes, for any peers and options of three nodes', () => {
     const lists = ['n1 n2 n3', 'n1 n2', 'n1 n3', 'n2 n3'];
     const ids = ['n1', 'n2', 'n3'];
     const ways = lists.flatMap((peers) => [false, true].map((bootstrap) => ({ peers, bootstrap })));

@@ -5,7 +5,7 @@ import { Bonds, keyOfBond } from '../../src/group/bonds.ts';
 import { Greetings } from '../../src/group/greetings.ts';
 import type { GroupParts } from '../../src/group/parts.ts';
 
-it('nothing is owed to a follower that is gone: it may never come back', () => {
+it('replies to a disconnected follower are dropped, since it may never return', () => {
   const nothing = (): void => {};
   const [bonds, forgotten]: [Bonds, string[]] = [new Bonds(), []];
   const parts = {
@@ -34,7 +34,7 @@ it('nothing is owed to a follower that is gone: it may never come back', () => {
   expect(forgotten).toEqual([keyOfBond(bond)]);
 });
 
-it('questions of members and their answers reach who asks them, and nobody else', () => {
+it('questions and their answers reach only the intended member', () => {
   const heard: unknown[] = [];
   const bond = {} as Bond;
   const parts = {
@@ -51,7 +51,7 @@ it('questions of members and their answers reach who asks them, and nobody else'
   expect(heard).toEqual([{ type: 'question' }, { type: 'question-reply' }]);
 });
 
-it('a refusal is told, and kept for the status', () => {
+it('a refusal is emitted, and kept for the status', () => {
   const [bonds, told]: [Bonds, unknown[]] = [new Bonds(), []];
   const parts = {
     bonds,
@@ -65,7 +65,7 @@ it('a refusal is told, and kept for the status', () => {
   expect(bonds.refusals).toEqual([{ ...refusal, at: 7, times: 1 }]);
 });
 
-it('what waited for a leader goes on as soon as a peer is there', () => {
+it('calls that wait for a leader are retried as soon as a peer connects', () => {
   const nothing = (): void => {};
   let released = 0;
   const parts = {
@@ -91,7 +91,7 @@ it('what waited for a leader goes on as soon as a peer is there', () => {
   expect(released).toBe(1);
 });
 
-it('what comes late over a bond that another has replaced is not heard, nor is a second greeting', () => {
+it('late messages on a replaced bond are ignored, as is a second greeting', () => {
   const heard: string[] = [];
   const hear = (what: string) => () => heard.push(what);
   const bonds = new Bonds();

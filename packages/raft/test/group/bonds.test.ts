@@ -11,8 +11,8 @@ const peer = (id: string, address: string) => ({ peer: { id, address } as PeerId
 const refusal = (claimed: string | null, address: string) =>
   ({ code: 'BAD_PROOF', detail: 'another key', address, claimed }) as Refusal;
 
-describe('why a node hears no leader', () => {
-  it('is the last refusal, but for those of peers with whom there is a bond by now', () => {
+describe('the reason why a node has no leader', () => {
+  it('is the last refusal, except for peers that have since connected', () => {
     const bonds = new Bonds();
     expect(bonds.lastRefusal).toBeNull();
     for (const each of [refusal(null, 'a:1'), refusal('n2', 'b:1'), refusal(null, 'c:1')])
@@ -27,7 +27,7 @@ describe('why a node hears no leader', () => {
     expect(bonds.lastRefusal).toBeNull();
   });
 
-  it('is one line for all times that the same happened, and none when the node is back', () => {
+  it('is one item for repeated refusals, and is removed when the node connects', () => {
     const bonds = new Bonds();
     const down = refusal(null, 'c:1');
     for (const at of [5, 6.5, 7]) bonds.refused(down, at);
@@ -50,7 +50,7 @@ describe('why a node hears no leader', () => {
     expect(bonds.refusals.map(({ at }) => at)).toEqual(Array.from({ length: 16 }, (_, i) => i + 5));
   });
 
-  it('is told with what did not come of it', async () => {
+  it('is included in the errors that it causes', async () => {
     const why = offlineReasonOf(refusal('n2', 'b:1'), null);
     expect(offline(why)).toMatchObject({ code: 'OFFLINE', cause: { code: 'BAD_PROOF' } });
     expect(offline(why).message).toMatch(
@@ -72,7 +72,7 @@ describe('why a node hears no leader', () => {
     });
   });
 
-  it('is that too few members are there, and who is missing', () => {
+  it('can be that too few members are connected, and names the missing ones', () => {
     const member = (id: string) =>
       ({ id, incarnation: id.repeat(32), address: `${id}:1`, preference: 'normal' }) as unknown as Member;
     const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(member) as [Member, Member, Member, Member];

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ClockWatch } from '../../src/group/clock-watch.ts';
 
-it('a clock that is far from group time is told of once, and looked at once a second', () => {
+it('a clock far from group time is logged once, and checked once per second', () => {
   const notes: string[] = [];
   const watch = new ClockWatch((level, text) => notes.push(`${level}: ${text}`));
   let looks = 0;

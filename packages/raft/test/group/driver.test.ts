@@ -108,7 +108,7 @@ describe('the driver of an engine', () => {
     expect(shelf.entries().map(({ index }) => index)).toEqual([8, 9, 10, 11, 12]);
   });
 
-  it('H39: installs in one write of the log, and tells when it is on disk', () => {
+  it('H39: installs in one write of the log, and calls back when it is on disk', () => {
     const shelf = behind();
     const anchor = anchorAt(9, 2);
     const { syncSession } = shelf.driver;
@@ -136,7 +136,7 @@ describe('the driver of an engine', () => {
     expect(shelf.driver.repair(anchorAt(9, 2))).toMatch(/has stopped/);
   });
 
-  it('H32: tells that there was no room for an install, and has the log as it was', () => {
+  it('H32: reports a full disk during an install, and leaves the log unchanged', () => {
     const shelf = new Shelf([1, 1, 1, 1], 5);
     shelf.store.capacity = 0;
     // The write before it finds no room, so that nothing after it is done.
@@ -181,7 +181,7 @@ describe('a disk that fails', () => {
     expect(shelf.told).toEqual(['fault STORAGE_FAILED', 'prune STORAGE_FAILED']);
   });
 
-  it('when it was full, and is asked whether it has room, stops the node', () => {
+  it('during a probe for free space stops the node', () => {
     const shelf = new Shelf([1, 1, 1, 1], 5);
     shelf.store.capacity = 0;
     vi.spyOn(shelf.log, 'probe').mockImplementation((_, done) => done(failed));
@@ -193,7 +193,7 @@ describe('a disk that fails', () => {
   });
 });
 
-it('a session that is over is none any more for the ways to catch up, which see the log as it is', () => {
+it('the sync port hides an ended session, and exposes the current log', () => {
   const { driver, log } = behind();
   const options = { log, identity: {}, timing: {}, transport: {}, checkpoints: null };
   const port = syncPortOf({ options } as never, { driver, born: { genesis: {} } } as never);

@@ -5,7 +5,7 @@ import { catchUp } from '../engine/support/catch-up.ts';
 import { anchorAt, framer } from '../engine/support/members.ts';
 
 describe('entries that arrive', () => {
-  it('keep nothing in memory of what else came with them', () => {
+  it('do not retain the rest of their receive buffer', () => {
     const sent = catchUp({ term: 3, log: [1, 1, 2, 3], since: at(2, 1), position: 4, more: 1 });
     const body = bodyOf(sent);
     if (body.type !== 'catch-up') throw new Error(body.type);
@@ -19,7 +19,7 @@ describe('entries that arrive', () => {
   });
 });
 
-describe('a catch-up on its way', () => {
+describe('an encoded catch-up request', () => {
   it('names the checkpoint of its leader, or none', () => {
     const bare = catchUp({ term: 3, log: [1, 1, 2, 3], since: at(2, 1), position: 4, more: 1 });
     for (const anchor of [null, anchorAt(3, 1)]) {

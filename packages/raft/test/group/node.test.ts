@@ -109,14 +109,14 @@ describe('a node whose store of checkpoints fails', () => {
   });
 });
 
-it('shows each group that it joins to whoever measures, once', async () => {
+it('passes each joined group to the meter once', async () => {
   const { sim, node, join, joined } = nodeThat([]);
   const groups = [await join('one'), await join('one'), await join('two')];
   expect(joined).toEqual([groups[0]?.id, groups[2]?.id]);
   await sim.complete(node.close());
 });
 
-it('says whose the checkpoints of a group are before it joins', async () => {
+it('returns the owner of a group’s checkpoints before it joins', async () => {
   const { sim, node, store, join } = nodeThat([]);
   const keys = [new TextEncoder().encode('one'.padEnd(16))];
   const owner = node.ownerOf({ keys, machine: noopMachine(), sync: [] });
@@ -126,7 +126,7 @@ it('says whose the checkpoints of a group are before it joins', async () => {
   await sim.complete(node.close());
 });
 
-it('says what it knew to be committed, while it still reads its log', async () => {
+it('reports its stored commit index while it is still reading its log', async () => {
   const keys = [new TextEncoder().encode('one'.padEnd(16))];
   const alone = { keys, machine: noopMachine(), sync: [], peers: { n1: 'n1' }, bootstrap: true };
   const before = nodeThat([]);
@@ -168,7 +168,7 @@ it('refuses a machine whose apply is async', async () => {
   await sim.complete(node.close());
 });
 
-it('leads the cluster that it has founded alone as soon as that is born, and waits after a restart', async () => {
+it('leads immediately after bootstrapping alone, but waits after a restart', async () => {
   const keys = [new TextEncoder().encode('one'.padEnd(16))];
   const timing = { heartbeatMs: 1_000, electionMinMs: 60_000, electionMaxMs: 70_000 };
   const alone = { keys, machine: noopMachine(), sync: [], peers: { n1: 'n1' }, bootstrap: true, timing };
@@ -185,7 +185,7 @@ it('leads the cluster that it has founded alone as soon as that is born, and wai
   await sim.complete(node.close());
 });
 
-it('looks once at the end of a turn, however much was asked in it', async () => {
+it('runs its end-of-turn work once, however many calls were made', async () => {
   const { sim, platform, node, join } = nodeThat([]);
   const group = await join('one');
   const looks = vi.spyOn(platform.scheduler, 'endOfTurn');
@@ -230,7 +230,7 @@ describe('a node that was in a cluster', () => {
     await sim.complete(node.close());
   });
 
-  it('says why it cannot begin, even if its log cannot be closed then', async () => {
+  it('reports why it cannot start, even if closing its log then fails', async () => {
     const { sim, platform, node, store, closed } = nodeThat(['log'], await left());
     const openGroup = store.openGroup.bind(store);
     store.openGroup = (id, done) =>
@@ -243,7 +243,7 @@ describe('a node that was in a cluster', () => {
     expect(closed).toEqual(['log']);
   });
 
-  it('goes on when somebody who looks at its machine throws, or gives up in the midst of it', async () => {
+  it('continues if a callback that inspects its machine throws or aborts', async () => {
     const { sim, node } = nodeThat([], await left());
     const group = await sim.complete(node.join(alone));
     await sim.complete(group.execute());

@@ -30,26 +30,26 @@ beforeEach(() => {
   ends = [];
 });
 
-it('a cluster is never taken for none', () => {
+it('a cluster’s tag is never that of an uninitialized node', () => {
   expect(clusterTag(framer.cluster, { ...simHasher, crc32: () => 0 })).toBe(1);
 });
 
-describe('what a peer says', () => {
-  it('is heard if it is of the same cluster, and ends the bond if it is of another', () => {
+describe('a peer’s message', () => {
+  it('is accepted from the same cluster, and ends the bond if it is from another', () => {
     expect(member().open(bond, encodeMessage(OWN, REPLY))).toEqual(REPLY);
     expect(ends).toEqual([]);
     expect(member().open(bond, encodeMessage(OWN + 1, REPLY))).toBeNull();
     expect(ends).toEqual(['WRONG_CLUSTER']);
   });
 
-  it('is passed over while one of the two belongs to no cluster, but for what helps it to one', () => {
+  it('is ignored while either side is uninitialized, except for bootstrap messages', () => {
     expect(member().open(bond, encodeMessage(0, REPLY))).toBeNull();
     expect(new PeerWire(new Bonds()).open(bond, encodeMessage(OWN, REPLY))).toBeNull();
     expect(member().open(bond, encodeMessage(0, MEMORY))).toEqual(MEMORY);
     expect(ends).toEqual([]);
   });
 
-  it('ends the bond if it is nonsense; a bug of this node is none', () => {
+  it('ends the bond if it is malformed, but not if this node has a bug', () => {
     expect(member().open(bond, new Uint8Array([255, 255, 255]))).toBeNull();
     expect(ends).toEqual(['BAD_MESSAGE']);
     const bug = new TypeError('a bug');

@@ -13,8 +13,8 @@ function resting(): Pulses {
   return rests;
 }
 
-describe('a group at rest', () => {
-  it('is never looked at before what it is looked at for is due', () => {
+describe('a quiescent group', () => {
+  it('is never checked before its deadline', () => {
     const rests = resting();
     const early: number[] = [];
     for (let k = 1; k < 20_000; k++) {
@@ -24,7 +24,7 @@ describe('a group at rest', () => {
     expect(early).toEqual([]);
   });
 
-  it('is looked at together with others, but for what is due before the next pulse', () => {
+  it('is checked together with others, except for deadlines before the next pulse', () => {
     const rests = resting();
     expect(rests.look(1_001)).toBe(rests.look(1_080));
     expect(rests.look(10)).toBe(10);

@@ -11,7 +11,7 @@ import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { Applying, Script } from '../group/support/applying.ts';
 
-it('an entry that the store gives back with another bit is not applied, and stops the node', async () => {
+it('an entry with a flipped bit in the store is not applied, and stops the node', async () => {
   const script = new Script(simHasher);
   for (const word of ['a', 'b', 'c']) script.say(word);
   const { frame, ...entry } = script.entries[2] as Entry;
@@ -43,7 +43,7 @@ it('an entry out of its order is never applied', async () => {
   expect(applying.machine.words).toEqual([]);
 });
 
-it('a command whose envelope cannot be read is no command that operators could skip', async () => {
+it('a command with an unreadable envelope cannot be skipped', async () => {
   const script = new Script(simHasher);
   script.add(EntryKind.command, Uint8Array.of(99));
   const sim = new Simulation();
@@ -52,12 +52,12 @@ it('a command whose envelope cannot be read is no command that operators could s
   expect(applier.failure).toEqual({ at: { index: 2, term: 2 }, command: null });
 });
 
-describe('a run of commands that is not whole', () => {
+describe('an incomplete run of commands', () => {
   const command = new TextEncoder().encode('half');
   const part = (request: number, of: number, place: number): Uint8Array =>
     encodeEnvelope({ type: 'plain', origin: '0'.repeat(16), request, part: place, of, command });
 
-  it('is not filled up with a part of another one', async () => {
+  it('is not completed by a part of another run', async () => {
     const script = new Script(simHasher);
     script.add(EntryKind.command, part(1, 2, 0));
     script.add(EntryKind.command, part(1, 3, 1));
@@ -67,7 +67,7 @@ describe('a run of commands that is not whole', () => {
     expect(machine.words).toEqual(['whole']);
   });
 
-  it('is told to whoever has fed it, and does not know its place', async () => {
+  it('fails its feed call if that has no index yet', async () => {
     const script = new Script(simHasher);
     const sim = new Simulation();
     const applying = new Applying(script, { sim });

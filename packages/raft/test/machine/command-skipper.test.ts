@@ -217,7 +217,7 @@ describe('a leader is asked to skip a command', () => {
     expect(await new World().asked({}, index)).toBe('BAD_OPTION');
   });
 
-  it('takes what is told while it does not lead for nothing', async () => {
+  it('ignores reports received while it does not lead', async () => {
     const world = new World();
     world.reports.bonded(key('n2'));
     world.leads = false;
@@ -229,7 +229,7 @@ describe('a leader is asked to skip a command', () => {
     expect(world.written.length).toBe(1);
   });
 
-  it('says so if another leader has taken its place before it was committed', async () => {
+  it('reports if another leader replaced it before the commit', async () => {
     const world = new World();
     world.ask();
     const [entry] = world.script.entries.splice(2, 1) as [Entry];

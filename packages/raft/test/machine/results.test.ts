@@ -68,10 +68,10 @@ it.each([
   expect((await send()).results).toEqual([read]);
 });
 
-describe('what callers are given is none of the state', () => {
+describe('results for callers share no data with the state', () => {
   const user = { name: 'Ada', roles: ['admin'] };
 
-  it('nor of what the session keeps', async () => {
+  it('nor with the session’s stored results', async () => {
     const bytes = Uint8Array.of(1, 2, 3);
     const { send } = replica(() => bytes, bytesCodec as Codec<unknown>);
     for (let time = 0; time < 3; time++) {
@@ -82,7 +82,7 @@ describe('what callers are given is none of the state', () => {
     expect([...bytes]).toEqual([1, 2, 3]);
   });
 
-  it('unless the machine says that it keeps none of it, or it cannot be changed', async () => {
+  it('unless the machine declares them fresh, or they are immutable', async () => {
     const machine = { results: jsonCodec<unknown>() };
     const constant = Object.freeze({ kind: 'ok' });
     expect(answerFor(machine, user)).toEqual(user);
@@ -100,7 +100,7 @@ describe('what callers are given is none of the state', () => {
     expect(answerFor({ results: bytesCodec }, bytes)).not.toBe(bytes);
   });
 
-  it('and a query whose answer cannot be read says so', () => {
+  it('and a query whose answer cannot be encoded fails', () => {
     expect(() => answerFor({ results: jsonCodec<unknown>() }, { a: 1n })).toThrow(
       expect.objectContaining({ code: 'ENCODING', outcome: 'none' }),
     );
@@ -137,7 +137,7 @@ it.each([
   expect([one.applier.stopped, one.failures, one.faults]).toEqual([false, [], []]);
 });
 
-it('a machine that answers later is stopped before anything is built upon it', async () => {
+it('a machine that returns a promise is stopped before its state is used', async () => {
   const { one, send } = replica(() => Promise.resolve(1));
   await expect(send()).rejects.toThrow('nobody was told');
   expect(one.failures).toEqual([

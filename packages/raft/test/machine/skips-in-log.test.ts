@@ -42,8 +42,8 @@ class World {
 
 const cursorOf = ({ index, term }: Entry): Cursor => ({ index, term });
 
-describe('what the log says of commands that are skipped', () => {
-  it('is of an entry of that index, term and checksum, and of no other', () => {
+describe('a skip in the log', () => {
+  it('applies only to the entry with that index, term and checksum', () => {
     const world = new World();
     const entry = world.script.say('one');
     const name = nameOfEntry(entry);
@@ -56,7 +56,7 @@ describe('what the log says of commands that are skipped', () => {
     expect(world.skipsInLog.look(entry)).toMatchObject({ at: cursorOf(added), skip: { entry: name } });
   });
 
-  it('is waited for until it is committed, or cut', () => {
+  it('blocks applying until it is committed or truncated', () => {
     const world = new World();
     const entry = world.script.say('one');
     const added = world.skip(nameOfEntry(entry));
@@ -78,7 +78,7 @@ describe('what the log says of commands that are skipped', () => {
     expect(world.skipsInLog.committed).toMatchObject([{ at: cursorOf(added) }]);
   });
 
-  it('is across what is between the two, as long as it is in the log', () => {
+  it('spans the entries between the command and itself, while it is in the log', () => {
     const world = new World();
     world.script.say('before');
     const entry = world.script.say('one');
@@ -91,7 +91,7 @@ describe('what the log says of commands that are skipped', () => {
     expect(across()).toEqual([false, false, false, false]);
   });
 
-  it('is what the first one says, however many there are', () => {
+  it('is the first one, if there are several', () => {
     const world = new World();
     const entry = world.script.say('one');
     const first = world.skip(nameOfEntry(entry));
@@ -100,7 +100,7 @@ describe('what the log says of commands that are skipped', () => {
     expect(world.skipsInLog.look(entry)).toMatchObject({ at: cursorOf(first) });
   });
 
-  it('is found in the log that a node begins with, while more is written', async () => {
+  it('is found in the initial log, even while more is written', async () => {
     const world = new World();
     const { script, sim, ports } = world;
     const entry = script.say('one');
@@ -126,7 +126,7 @@ describe('what the log says of commands that are skipped', () => {
     expect(world.skipsInLog.committed.map(({ at }) => at)).toEqual([cursorOf(old), cursorOf(newer)]);
   });
 
-  it('is not complete if the log cannot be read', () => {
+  it('leaves the search incomplete if the log cannot be read', () => {
     const world = new World();
     const broken = new SmaltiError('STORAGE_CORRUPT', 'rotten');
     const read = (...[, , , done]: [number, number, number, (e: SmaltiError) => void]) => done(broken);
@@ -157,8 +157,8 @@ describe('what the log says of commands that are skipped', () => {
   });
 });
 
-describe('what the log says of agreed checkpoints', () => {
-  it('is the newest that is committed, of the marker before its outcome', () => {
+describe('the agreed checkpoint in the log', () => {
+  it('is the newest committed one whose marker directly precedes its outcome', () => {
     const world = new World();
     const root = toPartName('ab'.repeat(32));
     const mark = (): Entry => {

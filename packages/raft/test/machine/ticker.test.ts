@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest';
 import { BLANK } from '../../src/group/context.ts';
 import { Ticker } from '../../src/machine/ticker.ts';
 
-it('a machine that throws when it is asked for its deadline is asked no more, by whoever is told of it neither', () => {
+it('a machine that throws in nextDeadline is not asked again, even from the failure callback', () => {
   const term = 2 as Term;
   const context = {
     platform: new Simulation().node('a').ports as never,
@@ -45,7 +45,7 @@ it.each([
   expect(reads).toBe(1);
 });
 
-it('a leader looks at the end of a turn, once, however much was applied in it', () => {
+it('a leader checks once at the end of a turn, however much was applied', () => {
   const { ports } = new Simulation().node('a');
   const looks = vi.spyOn(ports.scheduler, 'endOfTurn');
   const context = {
@@ -60,7 +60,7 @@ it('a leader looks at the end of a turn, once, however much was applied in it', 
   expect(looks).toHaveBeenCalledTimes(1);
 });
 
-it('a tick that another leader has cut is not waited for when this node leads again', async () => {
+it('a tick that another leader truncated is not awaited when this node leads again', async () => {
   const sim = new Simulation();
   const proposed: number[] = [];
   const consensus = { ...BLANK, leads: true, term: 2 as Term, groupTime: 7, termAt: () => 2 as Term };

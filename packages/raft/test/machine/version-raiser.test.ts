@@ -85,7 +85,7 @@ class World {
 }
 
 describe('a leader', () => {
-  it('raises the version to what every member knows, once all have told', () => {
+  it('raises the version to what every member supports, once all have reported', () => {
     const world = new World();
     world.hear('n2', 3);
     expect(world.written).toEqual([]);
@@ -94,7 +94,7 @@ describe('a leader', () => {
     expect(world.notes).toEqual(['every member knows version 2 of the state machine: it comes into force']);
   });
 
-  it('writes no other entry while one is not applied, nor what is in force', () => {
+  it('writes no second entry while one is unapplied, and none for the version in force', () => {
     const world = new World();
     for (const name of ['n2', 'n3']) world.hear(name, 2);
     world.hear('n3', 3);
@@ -109,7 +109,7 @@ describe('a leader', () => {
     expect(world.written).toEqual([2, 3]);
   });
 
-  it('waits for learners, for those on the way out, and for nobody else', () => {
+  it('waits for learners and outgoing voters, and for no other node', () => {
     const world = new World();
     world.members = configuration(['n1', 'n2'], ['n4'], ['n1', 'n3']);
     for (const name of ['n2', 'n3', 'n5']) world.hear(name, 2);
@@ -137,7 +137,7 @@ describe('a leader', () => {
     },
   );
 
-  it('goes by nothing that was told in another term, or before it has applied an entry of its own', () => {
+  it('ignores reports of another term, and waits until it has applied an entry of its own', () => {
     const world = new World();
     world.hear('n2', 2);
     world.term = 3 as Term;
@@ -150,7 +150,7 @@ describe('a leader', () => {
     expect(world.written).toEqual([2]);
   });
 
-  it('listens to nobody while it does not lead', () => {
+  it('ignores reports while it does not lead', () => {
     const world = new World();
     world.leads = false;
     for (const name of ['n2', 'n3']) world.hear(name, 2);

@@ -59,14 +59,14 @@ describe('the version in force', () => {
     expect(again.machine.captured).toEqual([2, 4]);
   });
 
-  it('is the oldest that the founder knew, from entry 1 on', async () => {
+  it('starts at the oldest version of the node that bootstrapped', async () => {
     const script = new Script(simHasher, 3);
     script.say('a');
     const { seen } = await applied(script, { version: 5, oldestVersion: 2 });
     expect(seen).toEqual([['a', 3]]);
   });
 
-  it('stops a node that does not know it: what follows would be applied in another way than elsewhere', async () => {
+  it('stops a node that does not support it, which would apply later entries differently', async () => {
     const script = new Script(simHasher);
     script.say('a');
     raise(script, 2);
@@ -84,7 +84,7 @@ describe('the version in force', () => {
     ]);
   });
 
-  it('stops a node that knows it no more, at the first command', async () => {
+  it('stops a node that no longer supports it, at the first command', async () => {
     const script = new Script(simHasher);
     script.mark();
     script.say('a');
@@ -96,7 +96,7 @@ describe('the version in force', () => {
     );
   });
 
-  it('stops a node at an entry that names none', async () => {
+  it('stops a node at an entry without a valid version', async () => {
     const script = new Script(simHasher);
     script.add(EntryKind.version, new Uint8Array([9]));
     const { again } = await applied(script);
@@ -105,7 +105,7 @@ describe('the version in force', () => {
     );
   });
 
-  it('changes in the midst of no run of commands', async () => {
+  it('never changes in the middle of a run of commands', async () => {
     const script = new Script(simHasher);
     const run = { type: 'plain', origin: '1'.repeat(16), request: 1, of: 2 } as const;
     const command = new TextEncoder().encode('half');
@@ -119,7 +119,7 @@ describe('the version in force', () => {
 });
 
 describe('a machine', () => {
-  it('is refused if its versions cannot be', () => {
+  it('is rejected if its versions are invalid', () => {
     expect(() => checkVersions({ ...noopMachine(), version: 2, oldestVersion: 2 })).not.toThrow();
     expect(() => checkVersions({ ...noopMachine(), oldestVersion: 2 })).toThrow(
       expect.objectContaining({

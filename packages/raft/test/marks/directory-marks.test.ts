@@ -125,7 +125,7 @@ class OneGroup {
 /** A bond with n2. */
 const BOND = { peer: { id: 'n2', incarnation: '0f'.repeat(16) }, protocol: 2 } as Bond;
 
-describe('a group of a directory that went back in time', () => {
+describe('a group in a directory that was rolled back', () => {
   function directory(): DirectoryMarks {
     const paper = new Paper();
     const { marks } = start(paper);
@@ -133,7 +133,7 @@ describe('a group of a directory that went back in time', () => {
     return marks;
   }
 
-  it('begins in doubt if that was said before', () => {
+  it('starts in doubt if the rollback was already known', () => {
     const group = new OneGroup(directory());
     group.begun = false;
     group.marks.greeted(BOND, { known: OTHER, term: 3 } as Greeting);
@@ -147,7 +147,7 @@ describe('a group of a directory that went back in time', () => {
     expect(group.marks.lacks).toBe('something');
   });
 
-  it('is in doubt as well if another one has found it out, by whoever knows no term of it', () => {
+  it('is also in doubt if another group detected it, through a peer that knows none of its terms', () => {
     const marks = directory();
     const [one, other] = GROUPS.map((id) => new OneGroup(marks, id)) as [OneGroup, OneGroup];
     one.marks.heard(BOND, { ...OTHER, of: N1 } as Mark);
@@ -155,7 +155,7 @@ describe('a group of a directory that went back in time', () => {
     expect([one.told, other.told]).toEqual([doubt, doubt]);
   });
 
-  it('lacks all of it while it is blank, and when it is over, which nobody waits for', () => {
+  it('is not waited for while it is uninitialized, or after it has ended', () => {
     const marks = directory();
     const blank = new OneGroup(marks, GROUPS[0], 0);
     blank.begun = false;
@@ -174,7 +174,7 @@ describe('a group of a directory that went back in time', () => {
 });
 
 describe('the marks of a directory', () => {
-  it('are told when they are on disk, and not before', () => {
+  it('are sent only once they are on disk', () => {
     const paper = new Paper();
     const group = new FakeGroup();
     const { marks, begun } = start(paper, group);
@@ -201,7 +201,7 @@ describe('the marks of a directory', () => {
     expect([marks.newest?.number, group.told]).toEqual([3, ['own 2', 'own 3']]);
   });
 
-  it('that a peer remembers and that are not here say that the directory went back; very old ones say nothing', () => {
+  it('reveal a rollback if a peer remembers a missing one, unless it is very old', () => {
     const paper = new Paper();
     const { marks } = start(paper);
     paper.settle();
@@ -214,7 +214,7 @@ describe('the marks of a directory', () => {
     expect(start(paper).marks.lacks(OTHER)).toBe(false);
   });
 
-  it('are not told while a group lacks something, and begin anew above those that are missing', () => {
+  it('are not sent while a group is in doubt, and restart above the missing ones', () => {
     const paper = new Paper();
     const groups = GROUPS.map((id) => new FakeGroup(id));
     const [first, second] = groups as [FakeGroup, FakeGroup];
@@ -236,7 +236,7 @@ describe('the marks of a directory', () => {
     expect(first.told).toEqual(['own 1', 'own 8']);
   });
 
-  it('have groups that come later make up for it too, whether their logs are here or not', () => {
+  it('also put later groups in doubt, whether or not their logs are here', () => {
     const paper = new Paper();
     const group = new FakeGroup();
     const { marks } = start(paper, group);
@@ -265,7 +265,7 @@ describe('the marks of a directory', () => {
     expect(group.told).toEqual(['own 1', 'n2 7']);
   });
 
-  it('do not keep a node from starting when there is no room, and are made up for later', () => {
+  it('do not keep a node from starting on a full disk, and are written later', () => {
     const paper = new Paper();
     paper.full = true;
     const group = new FakeGroup();
@@ -294,14 +294,14 @@ describe('the marks of a directory', () => {
     expect([closed, paper.record.known.size]).toEqual([true, 2]);
   });
 
-  it('are not there without a place in the store: then nothing says that the directory went back', () => {
+  it('do not exist without a node record, so no rollback is reported', () => {
     const { marks, begun } = start(undefined);
     expect([begun(), marks.newest, marks.lacks(OTHER)]).toEqual([true, null, false]);
     marks.heard(N2, OTHER, N2);
     expect(marks.knownOf(N2)).toEqual(OTHER);
   });
 
-  it('are none if the record is not one, or of a later version', () => {
+  it('are empty if the record is invalid, or of a later version', () => {
     for (const bytes of [[], [9], [1, 200], [1, 1, 1, 2, 3]]) {
       expect(decodeMarks(new Uint8Array(bytes))).toEqual({
         own: [],
@@ -313,7 +313,7 @@ describe('the marks of a directory', () => {
   });
 });
 
-it('a record says for which groups a directory went back in time, and was not made up for', () => {
+it('a record shows which groups have not recovered from a rollback', () => {
   const [one, other] = GROUPS as [GroupId, GroupId];
   const record = (sure: MarkRecord['sure']) => encodeMarks({ own: [], known: new Map(), sure, births: [] });
   expect(wentBack(new Uint8Array(0), one)).toBe(false);
@@ -321,7 +321,7 @@ it('a record says for which groups a directory went back in time, and was not ma
   expect([one, other].map((group) => wentBack(record([one]), group))).toEqual([false, true]);
 });
 
-it('a record keeps how groups began, the last ones if that is more than it may be', () => {
+it('a record keeps the newest genesis entries that fit', () => {
   const births = Array.from({ length: 5 }, (_, i) => new Uint8Array(20_000).fill(i));
   const kept = births.reduce<readonly Uint8Array[]>(withBirth, []);
   expect(kept.map(([first]) => first)).toEqual([2, 3, 4]);

@@ -21,7 +21,7 @@ function decide(full: boolean) {
   return autopilot().decide({ self: keyOf(n1), configuration, others });
 }
 
-it('a learner that has no memory left does not become a voter: all would have to wait for it', () => {
+it('a learner without free memory is not promoted, because it would block all writes', () => {
   expect(decide(false)).toHaveLength(2);
   expect(decide(true)).toBeNull();
 });

@@ -97,19 +97,19 @@ class World {
   }
 }
 
-describe('a node that is to be named', () => {
-  it('asks anew at once when it is told as of when it is no member, and says that it knows', async () => {
+describe('a node that wants to be added', () => {
+  it('asks again immediately with the configuration index from a refusal', async () => {
     const world = await new World([{ reason: 'not-a-member', asOf: 40 }]).run(1.5 * EVERY_MS);
     expect(world.asked).toEqual([0, 40]);
     expect(world.notes).toEqual([]);
   });
 
-  it('ends when it was removed, though its log never named it', async () => {
+  it('ends if it was removed, even though its log never included it', async () => {
     const world = await new World([{ reason: 'removed', asOf: 40 }]).run(10 * EVERY_MS);
     expect(world).toMatchObject({ asked: [0], removed: [40] });
   });
 
-  it('ends when a leader that has a longer log knows that it was named and removed', async () => {
+  it('ends if a leader with a longer log knows that it was added and removed', async () => {
     const answers = [
       { reason: 'not-a-member', asOf: 40 },
       { reason: 'removed', asOf: 40 },
@@ -118,17 +118,17 @@ describe('a node that is to be named', () => {
     expect(world).toMatchObject({ asked: [0, 40], removed: [40], notes: [] });
   });
 
-  it('H53: ends when it was named, and is not any more by a later entry, which is all that the leader knows', async () => {
+  it('H53: ends if it was added and a later configuration lacks it, even if the leader knows nothing else', async () => {
     const world = await new World([30, { reason: 'not-a-member', asOf: 40 }]).run(10 * EVERY_MS);
     expect(world).toMatchObject({ asked: [0, 0], removed: [40] });
   });
 
-  it('does not end for what a leader says that does not know yet that it is named', async () => {
+  it('does not end on a refusal from a leader that does not yet know of its addition', async () => {
     const world = await new World([30, { reason: 'not-a-member', asOf: 20 }]).run(10 * EVERY_MS);
     expect(world).toMatchObject({ asked: [0, 0, 0], removed: [] });
   });
 
-  it('takes the place of its lost disk, and none if the group has removed that', async () => {
+  it('replaces its lost incarnation, unless the group has removed that', async () => {
     const old = { joins: false, known: true };
     const named = await new World([{ reason: 'outdated', asOf: 40 }], old).run(1.5 * EVERY_MS);
     expect(named).toMatchObject({ asked: [0, 40], unknown: 0 });
@@ -140,7 +140,7 @@ describe('a node that is to be named', () => {
     expect(await new World([], { removed: true }).run(10 * EVERY_MS)).toMatchObject({ asked: [] });
   });
 
-  it('stays where it was listed before it lost its disk, unless it knows where it is', async () => {
+  it('keeps the address from before it lost its disk, unless it knows its own', async () => {
     const placeOf = async (options: { readonly known?: boolean; readonly address?: string }) =>
       (await new World([], options).run(1.5 * EVERY_MS)).places;
     expect(await placeOf({ known: true, address: 'd:2' })).toEqual(['d:2']);
@@ -148,7 +148,7 @@ describe('a node that is to be named', () => {
     expect(await placeOf({ address: '' })).toEqual(['']);
   });
 
-  it('stays where the group has listed it, though its own log is behind and has it where it was before', async () => {
+  it('keeps the address that the group lists, even if its lagging log has an older one', async () => {
     const world = await new World([30, 30], { address: 'd:2' }).run(1.5 * EVERY_MS);
     world.lists('d:1', 10);
     await world.run(3 * EVERY_MS);
@@ -156,7 +156,7 @@ describe('a node that is to be named', () => {
     expect(world.places.length).toBeGreaterThan(1);
   });
 
-  it('asks again after a while when it is refused for something else, and says why once', async () => {
+  it('retries after any other refusal, and logs the reason once', async () => {
     const refusal = { reason: 'too-many' };
     const world = await new World([refusal, refusal, refusal, 7]).run(3.5 * EVERY_MS);
     expect(world.asked).toEqual([0, 0, 0]);

@@ -96,7 +96,7 @@ class Nodes {
 
 const all = (...names: string[]) => Object.fromEntries(NAMES.map((name) => [name, names]));
 
-it('is told in whole numbers, with a limit of at least one byte', () => {
+it('requires whole numbers, and a limit of at least one byte', () => {
   const memory = new Nodes().of('n1');
   expect(() => memory.report({ used: 0, limit: 1 })).not.toThrow();
   for (const use of [
@@ -108,7 +108,7 @@ it('is told in whole numbers, with a limit of at least one byte', () => {
     expect(() => memory.report(use)).toThrow(expect.objectContaining({ code: 'BAD_OPTION' }));
 });
 
-it('everybody knows which voters are full, and for learners nobody waits', () => {
+it('all members know which voters are full, and learners are ignored', () => {
   const nodes = new Nodes();
   for (const name of NAMES) nodes.of(name).report({ used: 50, limit: 100 });
   expect(nodes.full).toEqual(all());
@@ -121,7 +121,7 @@ it('everybody knows which voters are full, and for learners nobody waits', () =>
   expect(nodes.full).toEqual(all());
 });
 
-it('tells what is news, and tells it again to whom there was no room for it', () => {
+it('sends significant changes, and resends them after a full send buffer', () => {
   const nodes = new Nodes();
   nodes.of('n1').report({ used: 5_000, limit: 10_000 });
   expect(nodes.sent).toEqual(['n1 n2', 'n1 n3', 'n1 n4']);
@@ -136,7 +136,7 @@ it('tells what is news, and tells it again to whom there was no room for it', ()
   expect(nodes.of('n3').full).toEqual(['n1']);
 });
 
-it('one that a node does not hear is known through others', () => {
+it('a member that is not connected is known through other peers', () => {
   const nodes = new Nodes();
   for (const name of NAMES) nodes.of(name).report({ used: 50, limit: 100 });
   nodes.now = 20 * MINUTE;
@@ -149,7 +149,7 @@ it('one that a node does not hear is known through others', () => {
   expect(nodes.full).toEqual(all());
 });
 
-it('one that is gone counts for ten minutes, with what is added meanwhile', () => {
+it('a disconnected member counts for ten minutes, including the growth since', () => {
   const nodes = new Nodes();
   for (const name of NAMES) nodes.of(name).report({ used: 500, limit: name === 'n3' ? 600 : 1_000 });
   for (const name of ['n1', 'n2', 'n4'] as const) nodes.cut(name, 'n3');
@@ -169,14 +169,14 @@ it('one that is gone counts for ten minutes, with what is added meanwhile', () =
   expect(nodes.of('n1').full).toEqual([]);
 });
 
-it('lets go of what it can when it is far above the limit', () => {
+it('frees what it can when it is far above the limit', () => {
   const nodes = new Nodes();
   nodes.of('n1').report({ used: 1_000, limit: 900 });
   nodes.of('n2').report({ used: 999, limit: 900 });
   expect(nodes.spared).toEqual(['n1']);
 });
 
-it('says nothing to a peer of an older protocol, and takes no nonsense', () => {
+it('sends nothing to a peer with an older protocol, and rejects invalid reports', () => {
   const nodes = new Nodes(1);
   nodes.of('n1').report({ used: 100, limit: 100 });
   expect(nodes.sent).toEqual([]);

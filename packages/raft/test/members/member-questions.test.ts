@@ -87,7 +87,7 @@ it.each([false, true])(
   },
 );
 
-it('gives nothing where nobody can answer', async () => {
+it('resolves with null if no member can answer', async () => {
   expect(await pair.n1.ask(toPeerId('n3'), bytes('?'), 100)).toBeNull();
   pair.hasRoom = false;
   expect(await ask()).toBeNull();
@@ -97,7 +97,7 @@ it('gives nothing where nobody can answer', async () => {
   expect(pair.timers.size).toBe(0);
 });
 
-it('waits no longer than it was told, or than the bond lasts', async () => {
+it('waits no longer than its timeout, or than the bond lasts', async () => {
   const late = ask();
   for (const fire of pair.timers) fire();
   expect(await late).toBeNull();
@@ -127,7 +127,7 @@ it('sends nothing that is too long, and survives a program that fails', async ()
   ]);
 });
 
-it('hears nothing of a program that answers no questions', async () => {
+it('gets no answer from a program without a handler', async () => {
   const asked = ask();
   pair.deliver();
   pair.deliver();

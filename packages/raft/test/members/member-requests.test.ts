@@ -86,7 +86,7 @@ describe('a request about the members', () => {
     await expect(asked).resolves.toBe(0);
   });
 
-  it('to hand over waits, at a member, until it is known who leads', async () => {
+  it('for a transfer waits on a member until the leader is known', async () => {
     named = ['a', 'b', 'c'];
     bonded = [key('b'), key('c')];
     const asked = requestsOf(null).ask({ type: 'transfer', to: null });

@@ -37,7 +37,7 @@ class World {
   }
 }
 
-it('a member looks what the log says of it after each change, and asks for what it was started with', async () => {
+it('a member checks its own record after each change, and requests its configured settings', async () => {
   const { sim, said, view, membership } = new World();
   await sim.runFor(1_000);
   expect(said).toEqual([]);
@@ -55,7 +55,7 @@ it('a member looks what the log says of it after each change, and asks for what 
   expect(said).toEqual([[key('b'), 'member-request']]);
 });
 
-it('a leader is asked again when it may be another, and no sooner: one that has just won would hand over, too', async () => {
+it('a transfer is requested again only when the leader may have changed, since a new one would hand over too', async () => {
   const { sim, said, membership } = new World();
   const asked = membership.members.transfer().catch(() => {});
   const quarter = TIMING.electionMinMs / 4;
@@ -67,7 +67,7 @@ it('a leader is asked again when it may be another, and no sooner: one that has 
   await sim.complete(asked);
 });
 
-it('a node that was called unknown is so no longer once it has a leader', () => {
+it('a node that was reported as unknown stops being so once it has a leader', () => {
   const { membership } = new World();
   const reply = {
     type: 'member-reply',
@@ -83,7 +83,7 @@ it('a node that was called unknown is so no longer once it has a leader', () => 
   expect(membership.isUnknown).toBe(false);
 });
 
-it('of many places at which members were said to be the last ones are dialled, and those that the log has', () => {
+it('the most recently reported addresses are dialled, together with those in the log', () => {
   const dialled = new Set<string>();
   const group = {
     dial: (address: string) => void dialled.add(address),
@@ -97,7 +97,7 @@ it('of many places at which members were said to be the last ones are dialled, a
   expect([...dialled]).toEqual(['z:1', 'b:1', ...places.slice(-64)]);
 });
 
-it('a policy decides nothing between the moment when its node ceases to lead and when it hears of it', async () => {
+it('a policy makes no decision between losing leadership and being notified of it', async () => {
   const sim = new Simulation();
   const view = { role: 'follower', changing: false, transferTo: null, configuration: configuration(['a']) };
   const context = { self: key('a'), platform: sim.node('a').ports, consensus: { ...BLANK, view } };

@@ -11,7 +11,7 @@ import { configuration, key, member } from '../engine/support/members.ts';
 
 const n4 = { id: 'n4', incarnation: 'd4'.repeat(16), address: '10.0.0.4:9001' };
 
-it('changes of the members and of who leads are told with who has asked, however they end', async () => {
+it('membership changes and transfers are audited with their requester, whatever the result', async () => {
   const told: Order[] = [];
   const failures: (SmaltiError | null)[] = [null, new SmaltiError('TIMEOUT', 'late'), null];
   const requests = {
@@ -40,7 +40,7 @@ it('changes of the members and of who leads are told with who has asked, however
   ]);
 });
 
-it('a node that asks for itself is told by the leader, once, and an order that comes from elsewhere is not', () => {
+it('the leader audits a node’s own request once, but not an operation from another node', () => {
   const told: Order[] = [];
   const view = { configuration: configuration(['a']), configurationIndex: 7 as Index, changing: true };
   const consensus = {

@@ -144,8 +144,8 @@ async function recover(old: Old, log: GroupLog, remains?: Remains) {
   return { remains: found, to, entries, birth, root, applying };
 }
 
-describe('a cluster that begins with what one node has of another', () => {
-  it('has the whole log if there is no checkpoint, in the same places', async () => {
+describe('a cluster created from one surviving replica', () => {
+  it('has the whole log at the same indices if there is no checkpoint', async () => {
     const old = await Old.make();
     const { entries, birth, applying, to, remains } = await recover(old, logOf(old.script.entries));
     expect(remains).toMatchObject({ cluster: CLUSTER, group: GROUP, checkpoint: null });
@@ -184,7 +184,7 @@ describe('a cluster that begins with what one node has of another', () => {
     expect(to.checkpoints.has(newest?.root as never)).toBe(false);
   });
 
-  it('begins with the checkpoint before one that is damaged, and passes over one that is not agreed', async () => {
+  it('starts from the checkpoint before a damaged one, and ignores an unagreed one', async () => {
     const old = await Old.make(3);
     const [first, second, third] = old.store.list;
     if (first === undefined || second === undefined || third === undefined)
@@ -208,7 +208,7 @@ describe('a cluster that begins with what one node has of another', () => {
     expect(applying.machine.words).toEqual(state);
   });
 
-  it('passes over the commands that the old one has passed over', async () => {
+  it('skips the commands that the old cluster skipped', async () => {
     const old = await Old.make();
     const { script, sim } = old;
     const bad = script.say('never');
@@ -222,7 +222,7 @@ describe('a cluster that begins with what one node has of another', () => {
     expect(itemsOf(applying.applier.sessions)).toEqual(itemsOf(whole.applier.sessions));
   });
 
-  it('keeps versions of the machine, ticks and what strategies say', async () => {
+  it('keeps machine versions, ticks and the entries of strategies', async () => {
     const old = await Old.make();
     const { script, store } = old;
     const kept = [
@@ -238,7 +238,7 @@ describe('a cluster that begins with what one node has of another', () => {
     expect(facts((await entriesOf(to.log)).slice(-3))).toEqual(facts(kept));
   });
 
-  it('takes in nothing that is damaged, or that is not known', async () => {
+  it('rejects damaged or unknown data', async () => {
     const old = await Old.make();
     const { entries } = old.script;
     const damaged = entries.map((entry) =>
@@ -258,11 +258,11 @@ describe('a cluster that begins with what one node has of another', () => {
   });
 });
 
-describe('what one node has of a group', () => {
+describe('the data of a surviving replica', () => {
   const remainsOf = async (old: Old, log: GroupLog) =>
     await findRemains({ log, checkpoints: old.store }, simHasher);
 
-  it('is told in numbers', async () => {
+  it('is summarized in numbers', async () => {
     const old = await Old.make(1);
     const { script } = old;
     const { last } = script;
@@ -278,7 +278,7 @@ describe('what one node has of a group', () => {
     expect((await remainsOf(old, logOf(script.entries))).committed).toBe(anchor.index);
   });
 
-  it('is nothing, if it never belonged to a cluster', async () => {
+  it('is empty if it never belonged to a cluster', async () => {
     const log = memoryLog(scheduler);
     expect(log.last).toEqual(ORIGIN);
     await expect(findRemains({ log, checkpoints: null }, simHasher)).rejects.toMatchObject({
@@ -286,7 +286,7 @@ describe('what one node has of a group', () => {
     });
   });
 
-  it('tells what was committed and is gone with a damaged checkpoint', async () => {
+  it('shows the committed entries that were lost with a damaged checkpoint', async () => {
     const old = await Old.make(2);
     const [first, second] = old.store.list;
     if (first === undefined || second === undefined) throw new Error('there are two');
@@ -297,7 +297,7 @@ describe('what one node has of a group', () => {
     expect(found.last.index).toBe(first.anchor.index + 5);
   });
 
-  it('is not enough, if what the log goes on from is gone', async () => {
+  it('is not enough if the checkpoint before its log is gone', async () => {
     const old = await Old.make(1);
     const { entries } = old.script;
     const corrupt = { code: 'STORAGE_CORRUPT' };

@@ -64,11 +64,11 @@ function itemsOf(
   return items;
 }
 
-describe('a cluster that begins with the state of another one', () => {
+describe('a cluster created from another cluster’s checkpoint', () => {
   const founding = foundFrom(OLD, FOUNDER, simHasher);
   const root = decodeRoot(founding.parts.get(founding.manifest.root) as Uint8Array);
 
-  it('has the state of the machine, its place and its time, and is another cluster', () => {
+  it('keeps the state, index and time, and has a new cluster id', () => {
     expect(root.sections.find(({ name }) => name === 'machine')).toEqual(MACHINE);
     expect(root).toMatchObject({ time: 123_456, machine: OLD.machine, format: OLD.format });
     expect(root).toMatchObject({ cluster: FOUNDER.cluster, group: FOUNDER.group, anchor: cursor(1, 77) });
@@ -78,7 +78,7 @@ describe('a cluster that begins with the state of another one', () => {
     expect(founding.manifest.bytes).toBe(below + own);
   });
 
-  it('was born with one member, which is in force at the checkpoint', () => {
+  it('starts with one member, which is the configuration at the checkpoint', () => {
     const { birth, hardState } = founding;
     expect([birth.index, birth.term, birth.stamp]).toEqual([1, 1, 123_456]);
     expect(new Framer(FOUNDER.cluster, simHasher).verify(birth)).toBe(true);
@@ -103,7 +103,7 @@ describe('a cluster that begins with the state of another one', () => {
     expect(table.head).toEqual({ time: 0, stamp: 123_456, floor: 77 });
   });
 
-  it('was born as it was, though that is too long for one part', () => {
+  it('keeps its genesis entry, even if that is too long for one part', () => {
     const format = { ...DEFAULT_CHECKPOINT_FORMAT, minBytes: 256, targetBytes: 257, maxBytes: 258 };
     const founder = { ...FOUNDER, member: { ...FOUNDER.member, address: 'n'.repeat(250) } };
     const { birth, parts, manifest } = foundFrom({ ...OLD, format }, founder, simHasher);

@@ -62,19 +62,19 @@ describe('the members that still run', () => {
     expect(local).toMatchObject({ id: 'n3', incarnation: '3'.repeat(32), cluster: CLUSTER, address: 'n3:1' });
   });
 
-  it('are none, where nobody is, or blank nodes and those of other clusters have taken their places', async () => {
+  it('are none if no node answers, or only uninitialized nodes and those of other clusters do', async () => {
     expect(await call({ 'n1:1': null, 'n2:1': 'WRONG_CLUSTER', 'n3:1': 'UNKNOWN_GROUP' })).toMatchObject({
       found: [],
       ms: 10,
     });
   });
 
-  it('are also those that refuse what only members refuse: a copy of the directory, and one with newer keys', async () => {
+  it('include those whose refusal shows membership: a copy of the directory, and one with newer keys', async () => {
     const { found } = await call({ 'n1:1': 'BAD_PROOF', 'n2:1': 'LINK_LOST', 'n3:1': 'ALREADY_BONDED' });
     expect(found).toEqual(['n1', 'n3']);
   });
 
-  it('are not waited for longer than was said', async () => {
+  it('are not awaited beyond the timeout', async () => {
     expect(await call({ 'n2:1': CLUSTER })).toMatchObject({ found: ['n2'], ms: 3_000 });
   });
 });

@@ -16,7 +16,7 @@ read a
 const replayed = (script: string): string => replay(script, runner());
 
 describe('scripts', () => {
-  it('are themselves when their traces are right, each time', () => {
+  it('are reproduced exactly when their traces are right', () => {
     expect(replayed(golden)).toBe(golden);
     expect(replayed(golden)).toBe(golden);
   });
@@ -34,7 +34,7 @@ describe('scripts', () => {
     }
   });
 
-  it('fail for what is not understood, and say where', () => {
+  it('fail on unknown input, and report where', () => {
     for (const [text, why] of [
       ['shout a', /^line 11: shout a: there is no command shout; there are bond, campaign, /],
       ['read z', /there is no node z/],

@@ -18,7 +18,7 @@ function started(): {
   };
 }
 
-describe('the age of what is applied', () => {
+describe('the age of the applied state', () => {
   it('is unknown until all that was committed at some moment is applied', () => {
     const { age, at, note } = started();
     at(100);
@@ -34,7 +34,7 @@ describe('the age of what is applied', () => {
     expect(age.ms).toBe(41);
   });
 
-  it('is that of the newest moment whose entries are applied, in whatever order they become known', () => {
+  it('comes from the newest bound whose entries are applied, in whatever order bounds arrive', () => {
     const { age, at, note } = started();
     at(100);
     note(10, 5, 5);
@@ -48,7 +48,7 @@ describe('the age of what is applied', () => {
     expect(age.ms).toBe(70);
   });
 
-  it('is kept in bounded memory by a node that lags, and still becomes better as it catches up', () => {
+  it('needs bounded memory on a lagging node, and still improves as it catches up', () => {
     const { age, at, note } = started();
     at(10_000);
     for (let i = 1; i <= 5000; i++) note(i, i, 0);
@@ -60,7 +60,7 @@ describe('the age of what is applied', () => {
     expect(age.ms).toBe(4999);
   });
 
-  it('is not known any more once an older checkpoint took the place of the state, until as much is applied again', () => {
+  it('is unknown after an older checkpoint has replaced the state, until as much is applied again', () => {
     const { age, at, note } = started();
     at(100);
     note(90, 7, 7);

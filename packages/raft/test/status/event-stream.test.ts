@@ -22,7 +22,7 @@ async function rest(stream: AsyncIterableIterator<GroupEvent>): Promise<unknown[
 const closed = new SmaltiError('GROUP_CLOSED', 'closed');
 
 describe('the events of a group, for one reader', () => {
-  it('are kept while it is busy, the newest of them, with how many were dropped', async () => {
+  it('are buffered while it is busy, keeping the newest and counting those dropped', async () => {
     const { events, stream } = begun(4);
     const first = stream.next();
     for (let i = 0; i < 10; i++) events.emit({ type: 'note', level: 'info', text: `${i}` });
@@ -31,7 +31,7 @@ describe('the events of a group, for one reader', () => {
     expect(await rest(stream)).toEqual([6, '7', '8', '9']);
   });
 
-  it('are counted anew after the reader has been told of what it missed', async () => {
+  it('are counted from zero after a missed event has been delivered', async () => {
     const { events, stream } = begun(2);
     const note = (text: string): void => events.emit({ type: 'note', level: 'info', text });
     const first = stream.next();
