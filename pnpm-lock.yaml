@@ -608,6 +608,9 @@ importers:
       '@smalti/core':
         specifier: workspace:^
         version: link:../core
+      '@smalti/simulator':
+        specifier: workspace:^
+        version: link:../simulator
       '@smalti/storage-memory':
         specifier: workspace:^
         version: link:../storage-memory

@@ -25,6 +25,12 @@ const DEFAULT_TIMEOUT_MS = 10_000;
 const POLL_MS = 10;
 /** Bounds the commands that were sent and have not settled. A lease renewal enters the log behind no more than these. */
 const MAX_IN_FLIGHT_BYTES = 4 * 1024 * 1024;
+/**
+ * The number of commands in flight is bounded by a window, which grows while commands commit within this time and shrinks while they do not.
+ * A lease renewal therefore waits about this long behind a burst, however slow the nodes are.
+ */
+const TARGET_LATENCY_MS = 1_000;
+const MIN_WINDOW = 128;
 /** The memory of a waiting call besides its arguments: its record, promises and closures. */
 const CALL_BYTES = 512;
 /** Completions may exceed the queue's bound by this share of it. */
@@ -77,6 +83,8 @@ export class CallQueue {
   #last: Call | null = null;
   #waitingBytes = 0;
   #inFlightBytes = 0;
+  #inFlight = 0;
+  #window = MIN_WINDOW;
   readonly #signals = new Map<AbortSignal, Listening>();
   #timer: Timer | null = null;
   #isSendDue = false;
@@ -154,6 +162,7 @@ export class CallQueue {
       handle.ask(query, answered, { ...options, consistency });
       return true;
     }
+    if (this.#inFlight >= this.#window) return false;
     if (this.#inFlightBytes > 0 && this.#inFlightBytes + bytes > MAX_IN_FLIGHT_BYTES) return false;
     if (handle.hasRoom?.(bytes, timeoutMs) === false) return false;
     const verdict = this.#admit(request.command);
@@ -164,13 +173,27 @@ export class CallQueue {
       return true;
     }
     this.#inFlightBytes += bytes;
+    this.#inFlight++;
     const done = (error: SmaltiError | null, executed: Executed<KvResult> | null): void => {
       this.#inFlightBytes -= bytes;
+      this.#inFlight--;
+      this.#adjustWindow(now);
       gateway.release(verdict);
       this.#settle(call, error, executed);
     };
     handle.submit(verdict.command, done, options);
     return true;
+  }
+
+  #adjustWindow(sentAt: number): void {
+    if (this.#first === null) {
+      if (this.#inFlight === 0) this.#window = MIN_WINDOW;
+    } else if (this.#deps.clock.now() - sentAt > TARGET_LATENCY_MS) {
+      this.#window = Math.max(MIN_WINDOW, this.#window - 1);
+    } else {
+      // If another bound keeps the window from being used, it must not grow without limit.
+      this.#window = Math.min(this.#window + 1, Math.max(this.#window, 2 * this.#inFlight + 2));
+    }
   }
 
   /** Falls back to older operations while the group lacks the version, or if they need no memory and the group has none. */
