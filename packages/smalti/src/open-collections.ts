@@ -29,6 +29,7 @@ export function openCollections(
   machine: KvMachine,
   platform: CollectionsPlatform,
 ): Collections {
+  machine.keepRecentChanges();
   const { tracer } = platform;
   const spans = tracer == null ? null : adaptTracer(tracer, group.status().id);
   const calls = new TypedCalls(group, gatewayOf({ group, machine }), platform.clock);

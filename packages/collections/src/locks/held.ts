@@ -14,6 +14,15 @@ const RETRY_SHARE = 0.1;
 /** The longest wait for the release of a lock that is already lost. */
 const MAX_RELEASE_MS = 10_000;
 
+interface HeldDeps {
+  readonly shutdown: Shutdown;
+  /** The `stop` signal of the shutdown as it was when the lock was requested. */
+  readonly closing: AbortSignal;
+  readonly caller: AbortSignal | undefined;
+  /** Called when renewals end. */
+  readonly ended: () => void;
+}
+
 /** A lock that this process holds. It is renewed until it is released or lost. */
 export class Held implements AsyncDisposable {
   /**
@@ -43,14 +52,8 @@ export class Held implements AsyncDisposable {
   #error: SmaltiError | null = null;
   #released: Promise<void> | null = null;
 
-  /** `Lock` creates it. @param ended is called when renewals end. */
-  constructor(
-    claim: Claim,
-    permit: Permit,
-    shutdown: Shutdown,
-    caller: AbortSignal | undefined,
-    ended: () => void,
-  ) {
+  /** `Lock` creates it. */
+  constructor(claim: Claim, permit: Permit, { shutdown, closing: closeSignal, caller, ended }: HeldDeps) {
     const { client, terms } = claim;
     this.#claim = claim;
     this.#shutdown = shutdown;
@@ -63,14 +66,18 @@ export class Held implements AsyncDisposable {
       new SmaltiError('LOCK_LOST', `${terms.where}: close() was called, so end the work under this lock`, {
         details: { reason: 'closing' },
       });
+    // If `close` began during the wait, the work gets the time to add its listener before the signal aborts.
+    const lateStop = closeSignal.aborted ? client.clock.setTimer(0, () => this.#stop.abort(closing())) : null;
+    const stop = (): void => {
+      if (lateStop === null) this.#stop.abort(closing());
+    };
     const cleanups = [
       ended,
       shutdown.begin(),
       onAbort([caller], (reason) => this.#stop.abort(reason)),
-      onAbort([shutdown.stop], () => this.#stop.abort(closing())),
-      onAbort([shutdown.timedOut], () =>
-        this.#lose('close() timed out before it was released, so it stays locked until its TTL ends'),
-      ),
+      onAbort([closeSignal], stop),
+      () => lateStop?.cancel(),
+      onAbort([shutdown.timedOut], () => this.#lose('close() timed out, so it is not renewed any more')),
       onAbort([client.ended], () => this.#lose('this process has left the group')),
     ];
     onAbort([this.#over.signal], () => {

@@ -41,14 +41,16 @@ export class ProcessLocks {
       if (held !== undefined) return held;
       throw new SmaltiError('TIMEOUT', message(0), { outcome: 'not-applied', retryable: true });
     }
+    const closing = this.shutdown.stop;
     return await this.#request(terms, options, async (claim, call) => {
       this.#warnOfSelfWait(terms);
       const permit = await this.#waiters.acquire(claim, new Deadline(this.client.clock, call, message));
-      return this.#hold(claim, permit, caller);
+      return this.#hold(claim, permit, closing, caller);
     });
   }
 
   tryAcquire(terms: Terms, options: CallOptions, caller: AbortSignal | undefined): Promise<Held | undefined> {
+    const closing = this.shutdown.stop;
     return this.#request(terms, options, async (claim, { signal, timeoutMs }) => {
       let permit: Permit | null = null;
       try {
@@ -58,7 +60,7 @@ export class ProcessLocks {
       } finally {
         if (permit === null) void this.shutdown.track(claim.release());
       }
-      return permit === null ? undefined : this.#hold(claim, permit, caller);
+      return permit === null ? undefined : this.#hold(claim, permit, closing, caller);
     });
   }
 
@@ -83,7 +85,7 @@ export class ProcessLocks {
     }
   }
 
-  #hold(claim: Claim, permit: Permit, caller: AbortSignal | undefined): Held {
+  #hold(claim: Claim, permit: Permit, closing: AbortSignal, caller: AbortSignal | undefined): Held {
     if (this.shutdown.drained.aborted) {
       void this.shutdown.track(claim.release());
       this.shutdown.drained.throwIfAborted();
@@ -92,11 +94,12 @@ export class ProcessLocks {
     const holding = this.#holdings.get(name) ?? { count: 0, warning: null };
     this.#holdings.set(name, holding);
     holding.count++;
-    return new Held(claim, permit, this.shutdown, caller, () => {
+    const ended = (): void => {
       holding.warning?.cancel();
       holding.warning = null;
       if (--holding.count === 0) this.#holdings.delete(name);
-    });
+    };
+    return new Held(claim, permit, { shutdown: this.shutdown, closing, caller, ended });
   }
 
   /** A nested call cannot be told from an independent caller in the same process, so it gets a warning and no error. */

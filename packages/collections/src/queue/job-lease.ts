@@ -106,6 +106,12 @@ export class JobLease {
     this.#watchExpiry();
   }
 
+  /** Logs that the job's outcome has not reached the group, unless its loss is already logged. */
+  reportUnsettled(error: unknown): void {
+    const why = error instanceof Error ? error.message : String(error);
+    this.#warn(this.#notMine(`its outcome could not be recorded, so it may run again: ${why}`));
+  }
+
   /** Records that a transaction has acknowledged the job. */
   endedElsewhere(): void {
     this.#end = Promise.resolve();

@@ -162,7 +162,7 @@ export class Worker<V> {
       try {
         return await end();
       } catch (error) {
-        if (isFinal(error) || lease.isLost) return;
+        if (isFinal(error) || lease.isLost) return lease.reportUnsettled(error);
         await firstOf(lease.at.client.clock, RETRY_MS);
       }
     }

@@ -13,6 +13,7 @@ import {
 import { badOption, checkFunction, toNumber } from './options.ts';
 import { textIn } from './results.ts';
 import type { StoredKey } from './stored-key.ts';
+import { toText } from './texts.ts';
 import type { Values } from './values.ts';
 
 /** The options of `compareExchange` and `update`. */
@@ -125,9 +126,23 @@ export class SingleValue<V> {
     }
     const ttl = this.#at.ttlOf(read);
     const create = ttl === undefined ? [] : [this.#address.write('0', 'nx', ttl)];
-    const done = await this.#at.transact([], [...create, this.#address.add(String(delta))], callOf(read));
+    const steps = [...create, this.#address.add(String(delta))];
+    const done = await this.#at.transact([], steps, callOf(read)).catch((error) => {
+      throw error instanceof SmaltiError && error.message.endsWith('float') ? this.#notANumber(error) : error;
+    });
     const last = done?.results.at(-1);
     return { at: done?.at ?? 0, value: Number(last === undefined ? null : textIn(last)) };
+  }
+
+  #notANumber(cause: SmaltiError): SmaltiError {
+    const { condition } = this.#address;
+    const value =
+      'member' in condition ? `the value at ${JSON.stringify(toText(condition.member))}` : 'the value';
+    return new SmaltiError(
+      'REJECTED',
+      `${this.#at.where}: ${value} is not a number, so it cannot be incremented`,
+      { ...cause, cause },
+    );
   }
 
   /** Returns the step that writes `next`, and the value as readers will get it. */

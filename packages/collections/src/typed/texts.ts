@@ -39,6 +39,7 @@ function isBytes(value: unknown): value is Uint8Array {
 /** Describes a value for an error message. */
 export function kindOf(value: unknown): string {
   if (value == null) return String(value);
+  if (value === '') return 'an empty string';
   if (Array.isArray(value)) return 'an array';
   if (typeof value === 'object') return 'an object';
   return typeof value === 'function' || typeof value === 'symbol'

@@ -142,12 +142,13 @@ function startOf(stored: StoredKey, from: number | string): Start {
   return { index: Number(index), ordinal: ordinal === 'end' ? Number.POSITIVE_INFINITY : Number(ordinal) };
 }
 
-/** Waits until this process has applied the entry, and returns the place after `start`; null if later changes are not all kept. */
+/** Waits until this process has applied the entry, and returns the place after `start`; null if the watcher gets the whole content. */
 async function placeOf(
   { client, key }: StoredKey,
   { index, ordinal }: Start,
   ends: readonly (AbortSignal | undefined)[],
 ): Promise<number | null> {
+  if (index === 0) return null;
   await withSignal(ends, (signal) => client.reaches(index, { signal })).catch(() => {});
   return ordinal === undefined
     ? client.changes.placeToResume(key, index)

@@ -93,6 +93,17 @@ describe('close, with locks', () => {
     expect(await sim.complete(c.collections.lock('x').tryAcquire())).toBeDefined();
   });
 
+  it('asks work to stop whose lock is granted during the drain', async () => {
+    const { sim, a, b } = three();
+    void a.collections.lock('slow').run(() => pause(a, 3_000));
+    void b.collections.lock('x').run(() => pause(b, 200));
+    await sim.runFor(50);
+    const waiting = a.collections.lock('x').run(untilAborted);
+    void a.collections.close();
+    await sim.complete(waiting);
+    expect(sim.now).toBeLessThan(300);
+  });
+
   it('is not kept open by a loop that takes a lock again', async () => {
     const { sim, a } = three();
     void a.collections.lock('slow').run(() => pause(a, 500));
@@ -194,6 +205,16 @@ describe('close, with jobs', () => {
       expect(again !== undefined).toBe(name !== 'ignores every signal');
     },
   );
+
+  it('logs a job whose acknowledgement cannot reach the group', async () => {
+    const { sim, a } = three();
+    await sim.complete(queueOf(a).put('x'));
+    void queueOf(a).work(() => {
+      a.fails = 'GROUP_CLOSED';
+    });
+    await sim.runFor(50);
+    expect(warningsOf(a)).toMatch(/^queue mails: job \S+ .* could not be recorded, so it may run again/);
+  });
 
   it('charges an ordinary failure during the drain', async () => {
     const { sim, a } = three();

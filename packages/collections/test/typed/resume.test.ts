@@ -52,25 +52,20 @@ describe('a watch that resumes', () => {
     expect(await take(map.watch({ from: `${at}:65998` }), 1)).toMatchObject([{ key: 'k65999' }]);
   });
 
-  it('is exact on a node whose change feed starts only now', () => {
-    const placeAfter = (items: [string, string][], install = false) => {
-      const machine = new KvMachine();
-      machine.apply(
-        { op: 'hset', key: 'm', when: 'always', expiry: 'never', items },
-        { time: 1, at: { index: 7 } },
-      );
-      if (install) machine.installSnapshot(machine.createSnapshot());
-      return [machine.changes.placeToResume('m', 7), machine.changes.placeAfter(9)];
-    };
-    expect(placeAfter([['a', '1']])).toEqual([0, 0]);
-    expect(
-      placeAfter([
-        ['a', '1'],
-        ['b', '1'],
-      ]),
-    ).toEqual([null, 0]);
-    // The snapshot may be of any later entry.
-    expect(placeAfter([['a', '1']], true)).toEqual([null, null]);
+  it('works on a node that has had no watcher yet, as far back as its short feed reaches', () => {
+    const machine = new KvMachine();
+    machine.keepRecentChanges();
+    for (let index = 1; index <= 5_000; index++)
+      machine.apply({ op: 'incrby', key: 'n', delta: 1 }, { time: 1, at: { index } });
+    const next = (index: number) =>
+      machine.changes.next('n', machine.changes.placeToResume('n', index) ?? -1);
+    expect([next(1_000), next(500)]).toMatchObject([{ index: 1_001 }, 'lost']);
+  });
+
+  it('gets the whole content if a snapshot was installed before the feed started', () => {
+    const machine = new KvMachine();
+    machine.installSnapshot(machine.createSnapshot());
+    expect(machine.changes.placeAfter(9)).toBe(null);
   });
 });
 
@@ -128,7 +123,7 @@ describe('a value that cannot be decoded', () => {
     const { collections, map } = await damaged();
     const errors: SmaltiError[] = [];
     const onError = (error: SmaltiError) => void errors.push(error);
-    expect(await take(map.watch({ from: 0, onError }), 1)).toMatchObject([{ key: 'fine' }]);
+    expect(await take(map.watch({ from: 0, onError }), 1)).toMatchObject([{ state: new Map([['fine', 1]]) }]);
     const changes = map.watch({ onError });
     await collections.transaction((tx) => {
       tx.on(map).clear();
@@ -139,7 +134,7 @@ describe('a value that cannot be decoded', () => {
     });
     expect(await take(changes, 1)).toMatchObject([{ type: 'lagged', state: new Map([['fine', 2]]) }]);
     expect(errors.map(({ details }) => details)).toEqual([
-      { key: 'dark', position: '1:0' },
+      { key: 'dark', position: '2:end' },
       { key: 'dark', position: '3:end' },
     ]);
   });

@@ -103,7 +103,11 @@ describe('increment', () => {
   it('refuses what is not a number, and changes nothing', async () => {
     const { collections } = bench();
     await collections.map('m').set('k', 'text');
-    await expect(collections.map('m').increment('k')).rejects.toMatchObject({ code: 'REJECTED' });
+    await expect(collections.map('m').increment('k')).rejects.toMatchObject({
+      code: 'REJECTED',
+      outcome: 'not-applied',
+      message: expect.stringContaining('"k" is not a number'),
+    });
     await expect(collections.cell('c').increment(Number.NaN)).rejects.toThrow('cell c: the increment is NaN');
     await expect(collections.cell('c').increment({ ttlMs: 5 } as never)).rejects.toThrow(
       'the increment is an object',

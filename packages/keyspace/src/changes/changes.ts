@@ -27,6 +27,8 @@ export interface ChangeLimits {
 }
 
 export const CHANGE_LIMITS: ChangeLimits = { records: 65_536, bytes: 16 * 1024 * 1024 };
+/** The limits while no watcher has asked for changes yet. They are small, because the feed keeps values that the state has dropped. */
+export const RECENT_CHANGE_LIMITS: ChangeLimits = { records: 4_096, bytes: 1024 * 1024 };
 /** Of a change besides what it has of the state. */
 const RECORD_BYTES = 128;
 
@@ -51,7 +53,8 @@ interface Trail {
  * who has fallen too far behind is told so. Followers are woken once a turn of the event loop, however much was changed in it.
  */
 export class Changes {
-  readonly #limits: ChangeLimits;
+  /** They may be raised at any time. */
+  limits: ChangeLimits;
   readonly #holds: (key: string, type: Type) => boolean;
   readonly #trails = new Map<string, Trail>();
   /** The keys and positions of all changes that are kept, in order. */
@@ -76,18 +79,12 @@ export class Changes {
   /**
    * @param now returns the index of the entry that is being applied, or was applied last.
    * @param holds returns whether a collection of that type is at the key.
-   * @param missed the number of changes in the last entry before this was created.
    */
-  constructor(
-    now: () => number,
-    holds: (key: string, type: Type) => boolean,
-    limits = CHANGE_LIMITS,
-    missed = Number.POSITIVE_INFINITY,
-  ) {
+  constructor(now: () => number, holds: (key: string, type: Type) => boolean, limits = CHANGE_LIMITS) {
     this.#now = now;
-    this.#lost = { index: now(), ordinal: missed - 1 };
+    this.#lost = { index: now(), ordinal: Number.POSITIVE_INFINITY };
     this.#holds = holds;
-    this.#limits = limits;
+    this.limits = limits;
   }
 
   /** Of the last change. */
@@ -175,7 +172,7 @@ export class Changes {
     this.#last = position;
     this.#order.add(position);
     this.#bytes += bytesOf(change);
-    while (this.#order.size > this.#limits.records || this.#bytes > this.#limits.bytes) this.#drop();
+    while (this.#order.size > this.limits.records || this.#bytes > this.limits.bytes) this.#drop();
     if (this.#followers.has(key)) this.#touch(key);
   }
 

@@ -26,8 +26,6 @@ export function entriesOf({ entries, size }: Collection): FewEntries | Tree {
 export class OpenCollection implements Draft {
   /** Where entries are told that are changed, null for those that are gone; null if nobody asked, or after a refill. */
   changed: (readonly [string, KvItem | null])[] | null = null;
-  /** The number of members that were set or deleted. A refill counts as one. */
-  changeCount = 0;
   readonly type: Type;
   /** True if the key held no live collection when this was opened. */
   readonly isNew: boolean;
@@ -121,7 +119,6 @@ export class OpenCollection implements Draft {
     this.#entries.set(member, item);
     this.#remember(member, item);
     this.changed?.push([member, item]);
-    this.changeCount++;
     return isNew;
   }
 
@@ -139,7 +136,6 @@ export class OpenCollection implements Draft {
   refill(all: Iterable<Entry>): void {
     this.#written = true;
     this.changed = null;
-    this.changeCount = 1;
     this.#fill(all);
   }
 
@@ -212,7 +208,6 @@ export class OpenCollection implements Draft {
     this.#forget(member);
     this.#entries.delete(member);
     this.changed?.push([member, null]);
-    this.changeCount++;
   }
 
   #remember(member: string, item: KvItem): void {

@@ -5,7 +5,7 @@ import {
   type Snapshot,
   type SnapshotStateMachine,
 } from '@smalti/core';
-import type { Changes } from '../changes/changes.ts';
+import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../changes/changes.ts';
 import { type KeyFilter, listKeys } from '../keys/list-keys.ts';
 import { KvStream, smallResult } from '../reads/stream.ts';
 import { KeyWatch } from '../watch/key-watch.ts';
@@ -99,12 +99,17 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** What happens at keys, from the first look at this on. It is of this node alone, and no part of the state. */
   get changes(): Changes {
-    return this.#state.follow(() => this.#turn.index);
+    return this.#state.follow(() => this.#turn.index, CHANGE_LIMITS);
+  }
+
+  /** Starts a short change feed before any watcher exists, so that the first watcher can resume from a position of another process. */
+  keepRecentChanges(): void {
+    this.#state.follow(() => this.#turn.index, RECENT_CHANGE_LIMITS);
   }
 
   /** The same, where locks and queues of work are. */
   get systemChanges(): Changes {
-    return this.#system.follow(() => this.#turn.index);
+    return this.#system.follow(() => this.#turn.index, CHANGE_LIMITS);
   }
 
   /**
@@ -119,7 +124,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
       const needed = `needs version ${needsVersion(command)} of the state machine`;
       throw new RejectCommand('version', `${command.op} ${needed}`);
     }
-    this.#beginEntry(context.at);
+    this.#turn.begin(context.at?.index ?? this.#turn.index + 1);
     const budget = command.limits === undefined ? null : new Budget(this.#database, command.limits);
     if (command.op !== 'transaction') return this.#run(command, time, budget);
     this.#moveTo(time, REMOVED_BY_COMMAND);
@@ -132,15 +137,6 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const answer = carryOut(steps, this.#state, this.#turn, run, whole);
     for (const each of undoable) each.end(answer.results.at(-1)?.kind !== 'error');
     return answer;
-  }
-
-  #beginEntry(at: KvContext['at']): void {
-    const index = at?.index ?? this.#turn.index + 1;
-    if (index !== this.#turn.index) {
-      this.#state.beginEntry();
-      this.#system.beginEntry();
-    }
-    this.#turn.begin(index);
   }
 
   #run(step: KvStep, time: number, budget: Budget | null): KvResult {
@@ -182,7 +178,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   tick({ time, at }: KvContext): void {
-    this.#beginEntry(at);
+    this.#turn.begin(at?.index ?? this.#turn.index + 1);
     this.#moveTo(time, REMOVED_BY_TICK);
   }
 

@@ -1,4 +1,4 @@
-import { CHANGE_LIMITS, type Change, Changes } from '../changes/changes.ts';
+import { type ChangeLimits, Changes } from '../changes/changes.ts';
 import type { Collection } from '../entries/collection.ts';
 import { isThere, type OpenCollection } from '../entries/open-collection.ts';
 import { Shelf } from '../entries/shelf.ts';
@@ -39,8 +39,8 @@ export class KvState {
   #collections = new Shelf();
   /** Told of what is done, once somebody on this node wants to know. */
   #changes: Changes | null = null;
-  /** Until then, only the changes of the last entry are counted. The count is infinite if that entry replaced the whole state. */
-  #missed = 0;
+  /** True once a snapshot was installed or the state was cleared. */
+  #wasReplaced = false;
   /** Of keys; when fields expire, the collections know. */
   #deadlines: DeadlineSet = deadlineSet();
   #time = 0;
@@ -50,32 +50,23 @@ export class KvState {
   #scans: ScanOrder | null = null;
   #scannedAt = 0;
 
-  /** What is done from the first call on. @param index of the entry that is applied, or was last. */
-  follow(index: () => number): Changes {
-    if (this.#changes !== null) return this.#changes;
-    this.#changes = new Changes(
-      index,
-      (key, type) => this.collection(key)?.type === type,
-      CHANGE_LIMITS,
-      this.#missed,
-    );
-    // After a snapshot was installed, the index of the last applied entry is unknown here.
-    if (this.#missed === Number.POSITIVE_INFINITY) this.#changes.replaced();
+  /**
+   * Returns the change feed, which starts at the first call and keeps at least `limits` from now on.
+   *
+   * @param index returns the index of the entry that is being applied, or was applied last.
+   */
+  follow(index: () => number, limits: ChangeLimits): Changes {
+    if (this.#changes === null) {
+      this.#changes = new Changes(index, (key, type) => this.collection(key)?.type === type, limits);
+      // An installed snapshot does not say which entry it is of, so the feed cannot know where it starts.
+      if (this.#wasReplaced) this.#changes.replaced();
+    }
+    if (limits.records > this.#changes.limits.records) this.#changes.limits = limits;
     return this.#changes;
   }
 
-  /** Called before each log entry is applied. */
-  beginEntry(): void {
-    this.#missed = 0;
-  }
-
-  #changed(key: string, member: string | null, item: KvItem | null, type: Change['type'] = null): void {
-    if (this.#changes === null) this.#missed++;
-    else this.#changes.add(key, member, item, type);
-  }
-
   #replaced(): void {
-    this.#missed = Number.POSITIVE_INFINITY;
+    this.#wasReplaced = true;
     this.#changes?.replaced();
   }
 
@@ -124,7 +115,7 @@ export class KvState {
       const first = this.#deadlines.minKey();
       if (first === undefined || first.at > this.#time) break;
       this.#remove(first.key);
-      this.#changed(first.key, null, null);
+      this.#changes?.add(first.key, null, null);
     }
     if (this.#collections.size > 0) this.#removeFields(left);
   }
@@ -167,13 +158,13 @@ export class KvState {
     const item = at === null ? value : at > this.#time ? { value, at } : null;
     if (item === null) this.#remove(key);
     else this.#put(key, item);
-    this.#changed(key, null, item, item === null ? null : 'string');
+    this.#changes?.add(key, null, item, item === null ? null : 'string');
   }
 
   /** Puts a collection there, of which another was there before, or none. */
   put(key: string, collection: Collection): void {
     this.#keep(key, collection);
-    this.#changed(key, null, null);
+    this.#changes?.add(key, null, null);
   }
 
   /** Puts a collection there that is at another key, too: what is written to one of them does not show in the other. */
@@ -187,8 +178,8 @@ export class KvState {
     // Expired data that is dropped here will not be removed by a tick, so watchers get a change of the whole key instead.
     const dropsExpired = open.isNew ? this.#isStored(key) : open.size === 0 && open.hasExpired;
     this.#keep(key, open.close(revision, at));
-    if (this.#changes === null) this.#missed += open.type === 'list' ? 1 : open.changeCount;
-    else if (open.changed === null || dropsExpired) this.#changes.add(key, null, null);
+    if (this.#changes === null) return;
+    if (open.changed === null || dropsExpired) this.#changes.add(key, null, null);
     // Entries of lists have no names that stay.
     else if (open.type === 'list') this.#changes.add(key, '', null, 'list');
     else for (const [member, item] of open.changed) this.#changes.add(key, member, item, open.type);
@@ -206,7 +197,7 @@ export class KvState {
     if (item !== undefined) this.set(key, textOf(item), at);
     if (found === undefined) return;
     this.#keep(key, { ...found, at, revision });
-    if (at !== null && at <= this.#time) this.#changed(key, null, null);
+    if (at !== null && at <= this.#time) this.#changes?.add(key, null, null);
   }
 
   #keep(key: string, collection: Collection | null): void {
@@ -231,7 +222,7 @@ export class KvState {
     const keys = this.#items.size + this.#collections.size;
     const found = this.#remove(key);
     // An expired key counts as absent, but watchers have not seen it go yet.
-    if (this.#items.size + this.#collections.size < keys) this.#changed(key, null, null);
+    if (this.#items.size + this.#collections.size < keys) this.#changes?.add(key, null, null);
     return found;
   }
 

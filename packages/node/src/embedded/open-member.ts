@@ -23,7 +23,8 @@ export async function openMember(options: MemberOptions, parts: NodeParts = {}):
   if (doubt !== null) logger.warn(doubt);
   // Each of these may also be null or false, which means absent.
   const [abort, telemetry] = [signal || undefined, { meter: meter || null, tracer: tracer || null }];
-  const events = { online: () => {} };
+  // The log that is replayed at the start fills the change feed, so a watch can resume after a restart.
+  const events = { online: () => {}, starting: ({ machine }: KvNode) => machine.keepRecentChanges() };
   const member = (await KvNode.start(
     { ...settings, keyComments: comments },
     keys,

@@ -47,6 +47,8 @@ const OPENING_MS = 10_000;
 
 /** What a node tells while it runs. */
 export interface NodeEvents {
+  /** Called once, before the log is read. */
+  starting?(node: KvNode): void;
   /** It became, or is no longer, online. */
   online(node: KvNode, online: boolean): void;
   /** So many bytes of its log are read, while it starts. */
@@ -140,6 +142,7 @@ export class KvNode implements KvService {
     parts: NodeParts = {},
   ): Promise<KvNode> {
     const node = new KvNode(settings, parts);
+    events.starting?.(node);
     try {
       await node.#start(settings, keys, logger, events, signal);
       return node;

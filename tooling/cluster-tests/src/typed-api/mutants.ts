@@ -71,8 +71,8 @@ export const MUTANTS: readonly TypedMutant[] = [
     workload: 'locks',
     what: 'close() releases locks while their work drains',
     file: HELD,
-    find: '() => this.#stop.abort(closing())),',
-    replace: '() => void this.release()),',
+    find: 'onAbort([closeSignal], stop),',
+    replace: 'onAbort([closeSignal], () => void this.release()),',
     symptom: /while its work was running/,
   },
   {
