@@ -35,7 +35,7 @@ const DESCRIPTOR: PluginDescriptor = Object.freeze({
 });
 
 /** The components of an open store. */
-export interface ChunkStoreParts {
+export interface ChunkStoreDeps {
   readonly env: Environment;
   readonly lock: DiskLock;
   readonly index: PartIndex;
@@ -49,7 +49,7 @@ export interface ChunkStoreParts {
 export class ChunkStore implements SnapshotStore {
   readonly descriptor = DESCRIPTOR;
   readonly durable = true;
-  readonly #parts: ChunkStoreParts;
+  readonly #deps: ChunkStoreDeps;
   readonly #journal: Journal;
   readonly #leases: Leases;
   readonly #collector: Collector;
@@ -60,9 +60,9 @@ export class ChunkStore implements SnapshotStore {
   #unsettled: Manifest | null = null;
   #closed = false;
 
-  constructor(parts: ChunkStoreParts) {
+  constructor(parts: ChunkStoreDeps) {
     const { env, index, files, manifests, unreadable } = parts;
-    this.#parts = parts;
+    this.#deps = parts;
     this.#unreadable = unreadable;
     this.#manifests = [...manifests].sort((a, b) => a.anchor.index - b.anchor.index);
     this.#journal = new Journal(env, index, files);
@@ -90,11 +90,11 @@ export class ChunkStore implements SnapshotStore {
   }
 
   has(name: PartName): boolean {
-    return this.#parts.index.has(name);
+    return this.#deps.index.has(name);
   }
 
   get(name: PartName, done: StoreCallback<Uint8Array | null>): void {
-    const { env, files } = this.#parts;
+    const { env, files } = this.#deps;
     const fault = this.#closed ? closed(env.disk.location) : this.#journal.fault;
     if (fault !== null) env.scheduler.endOfTurn(() => done(fault, null));
     else files.get(name, (bytes) => done(null, bytes));
@@ -123,18 +123,18 @@ export class ChunkStore implements SnapshotStore {
   }
 
   close(done: StoreCallback): void {
-    const { env } = this.#parts;
+    const { env } = this.#deps;
     if (this.#closed) {
       env.scheduler.endOfTurn(() => done(null));
       return;
     }
     this.#closed = true;
     this.#collector.stop();
-    this.#journal.close(() => run(this.#letGo(), () => env.scheduler.endOfTurn(() => done(null))));
+    this.#journal.close(() => run(this.#releaseResources(), () => env.scheduler.endOfTurn(() => done(null))));
   }
 
   *#commit(manifest: Manifest): Steps<void> {
-    const { disk, hasher } = this.#parts.env;
+    const { disk, hasher } = this.#deps.env;
     // A collection round in progress has not marked this checkpoint's parts.
     this.#collector.interrupt();
     yield* this.#settle();
@@ -151,7 +151,7 @@ export class ChunkStore implements SnapshotStore {
   *#settle(): Steps<void> {
     const manifest = this.#unsettled;
     if (manifest === null) return;
-    yield* syncDirectory(this.#parts.env.disk);
+    yield* syncDirectory(this.#deps.env.disk);
     this.#unsettled = null;
     const others = this.#manifests.filter(({ anchor }) => anchor.index !== manifest.anchor.index);
     this.#manifests = [...others, manifest].sort((a, b) => a.anchor.index - b.anchor.index);
@@ -159,7 +159,7 @@ export class ChunkStore implements SnapshotStore {
   }
 
   *#drop(anchor: Cursor): Steps<void> {
-    const { disk } = this.#parts.env;
+    const { disk } = this.#deps.env;
     yield* this.#settle();
     if (!this.#manifests.some((manifest) => sameCursor(manifest.anchor, anchor))) return;
     const kept = this.#manifests.filter((manifest) => !sameCursor(manifest.anchor, anchor));
@@ -177,7 +177,7 @@ export class ChunkStore implements SnapshotStore {
 
   /** Checks that every part reachable from the root is stored. Skips subtrees that an earlier commit has checked. */
   *#checkWhole({ anchor, root }: Manifest): Steps<void> {
-    const { env, index, files } = this.#parts;
+    const { env, index, files } = this.#deps;
     const { generation } = index;
     const stint = new Stint(env.clock, env.scheduler, { ms: TURN_MS, most: SLICE });
     // Keep rows rather than names: there can be hundreds of thousands. No row is reused meanwhile, because no put can run.
@@ -215,8 +215,8 @@ export class ChunkStore implements SnapshotStore {
     }
   }
 
-  *#letGo(): Steps<void> {
-    const { files, lock } = this.#parts;
+  *#releaseResources(): Steps<void> {
+    const { files, lock } = this.#deps;
     yield* files.closeAll();
     yield* release(lock);
   }

@@ -19,7 +19,7 @@ const FULL_MS = 10_000;
 const COPY_BYTES = 256 * 1024;
 
 /** The collector's dependencies. */
-export interface CollectorParts {
+export interface CollectorDeps {
   readonly env: Environment;
   readonly index: PartIndex;
   readonly files: PackFiles;
@@ -43,7 +43,7 @@ interface Content {
  * starts another later.
  */
 export class Collector {
-  readonly #parts: CollectorParts;
+  readonly #deps: CollectorDeps;
   #round = 0;
   /** Incremented whenever parts that the current round has not marked may have become live. */
   #changes = 0;
@@ -56,8 +56,8 @@ export class Collector {
   #stopped = false;
   #timer: { readonly due: number; cancel(): void } | null = null;
 
-  constructor(parts: CollectorParts) {
-    this.#parts = parts;
+  constructor(parts: CollectorDeps) {
+    this.#deps = parts;
     const { clock, options } = parts.env;
     this.#notBefore = clock.now() + options.graceMs;
   }
@@ -65,7 +65,7 @@ export class Collector {
   /** Schedules a round, because some parts may have become garbage. */
   wake(): void {
     this.#wanted = true;
-    this.#schedule(this.#parts.env.options.collectAfterMs);
+    this.#schedule(this.#deps.env.options.collectAfterMs);
   }
 
   /** Abandons the current round and schedules another, because more parts may have become live. */
@@ -81,13 +81,13 @@ export class Collector {
 
   /** Schedules a round in `afterMs`, unless an earlier one is already scheduled. */
   #schedule(afterMs: number): void {
-    const { clock } = this.#parts.env;
+    const { clock } = this.#deps.env;
     const due = Math.max(clock.now() + afterMs, this.#notBefore);
     if (this.#stopped || this.#running || (this.#timer !== null && this.#timer.due <= due)) return;
     this.#timer?.cancel();
     const timer = clock.setTimer(due - clock.now(), () => {
       this.#timer = null;
-      if (this.#stopped || this.#parts.journal.fault !== null) return;
+      if (this.#stopped || this.#deps.journal.fault !== null) return;
       this.#running = true;
       this.#wanted = false;
       run(this.#collect(), () => this.#ended());
@@ -97,7 +97,7 @@ export class Collector {
 
   #ended(): void {
     this.#running = false;
-    const { env, leases } = this.#parts;
+    const { env, leases } = this.#deps;
     const { collectAfterMs } = env.options;
     const { nextEnd } = leases;
     const lackedRoom = this.#lacksRoom;
@@ -111,7 +111,7 @@ export class Collector {
   }
 
   *#collect(): Steps<void> {
-    const { index, files } = this.#parts;
+    const { index, files } = this.#deps;
     this.#round += 1;
     index.clock += 1;
     const began = { changes: this.#changes, clock: index.clock };
@@ -134,13 +134,13 @@ export class Collector {
 
   /** Marks the live parts. Returns false if they could not all be determined. */
   *#mark(isStale: () => boolean): Steps<boolean> {
-    const { roots, leases } = this.#parts;
+    const { roots, leases } = this.#deps;
     const kept = roots();
     if (kept === null) return false;
     for (const root of kept) {
       if (!(yield* this.#markTree(root, isStale))) {
         // The children of a missing part are unknown, and may still be needed.
-        this.#parts.env.logger.warn('nothing is collected while a checkpoint lacks a part', { root });
+        this.#deps.env.logger.warn('nothing is collected while a checkpoint lacks a part', { root });
         return false;
       }
     }
@@ -150,7 +150,7 @@ export class Collector {
 
   /** Marks the tree below `root`. Returns false if a part is missing. */
   *#markTree(root: PartName, isStale: () => boolean): Steps<boolean> {
-    const { env, index, files } = this.#parts;
+    const { env, index, files } = this.#deps;
     const search = reach(root, env.hasher, (name) => index.isMarked(name, this.#round));
     const stint = this.#stint();
     let all = true;
@@ -178,14 +178,14 @@ export class Collector {
   }
 
   #isNeeded(row: Row, since: number): boolean {
-    const { index, leases } = this.#parts;
+    const { index, leases } = this.#deps;
     if (index.markOf(row) === this.#round) return true;
     const touched = index.touchedOf(row);
     return touched >= since || touched >= leases.since;
   }
 
   *#weigh(since: number): Steps<ReadonlyMap<Pack, Content>> {
-    const { index, files } = this.#parts;
+    const { index, files } = this.#deps;
     const contents = new Map<Pack, Content>();
     for (const pack of files.packs) contents.set(pack, { unneeded: [], needed: [], neededBytes: 0 });
     const stint = this.#stint();
@@ -207,7 +207,7 @@ export class Collector {
 
   /** Copies the live parts of a pack, then removes the pack. */
   *#empty(pack: Pack, content: Content, since: number, isStale: () => boolean): Steps<void> {
-    const { index, env } = this.#parts;
+    const { index, env } = this.#deps;
     const { needed } = content;
     const bytes = pack.end;
     for (let at = 0; at < needed.length; ) {
@@ -229,7 +229,7 @@ export class Collector {
 
   // biome-ignore lint/correctness/useYield: a job of the journal, and it need not wait
   *#forgetNow(pack: Pack, rows: readonly Row[], since: number): Steps<void> {
-    const { index } = this.#parts;
+    const { index } = this.#deps;
     // A row may have been reused meanwhile. The check then applies to its new part.
     for (const row of rows) {
       if (index.packOf(row) === pack && !this.#isNeeded(row, since)) index.forget(row);
@@ -245,7 +245,7 @@ export class Collector {
   }
 
   *#copy(pack: Pack, rows: readonly Row[]): Steps<void> {
-    const { index, files } = this.#parts;
+    const { index, files } = this.#deps;
     const here = rows.filter((row) => index.packOf(row) === pack).map((row) => index.nameOf(row));
     const parts = yield* files.read(here);
     const good: NamedPart[] = here.flatMap((name, i) => {
@@ -257,17 +257,17 @@ export class Collector {
 
   *#remove(pack: Pack): Steps<void> {
     // If parts were put into the pack, or put again, since it was examined, it stays until the next round.
-    if (pack.parts === 0) yield* this.#parts.files.remove(pack);
+    if (pack.parts === 0) yield* this.#deps.files.remove(pack);
   }
 
   #stint(): Stint {
-    const { clock, scheduler } = this.#parts.env;
+    const { clock, scheduler } = this.#deps.env;
     return new Stint(clock, scheduler, { ms: TURN_MS, most: SLICE });
   }
 
   /** Runs `work` as an exclusive journal job. Returns false if the work was skipped or failed. */
   #inJournal(work: () => Steps<void>, isStale: () => boolean): Steps<boolean> {
-    const { journal } = this.#parts;
+    const { journal } = this.#deps;
     let done = false;
     function* checked(): Steps<void> {
       if (isStale()) return;
@@ -285,7 +285,7 @@ export class Collector {
 
   /** Waits long enough to stay within `collectBytesPerSecond`. */
   #pace(bytes: number): Steps<void> {
-    const { clock, options } = this.#parts.env;
+    const { clock, options } = this.#deps.env;
     return call((done) => {
       clock.setTimer((bytes * 1000) / options.collectBytesPerSecond, () => done(null, undefined));
     });

@@ -57,7 +57,7 @@ export class Journal {
   /** Sets the listener for a fatal error. It is called once, after the callbacks of all pending operations. */
   onFault(listener: (error: SmaltiError) => void): void {
     this.#onFault = listener;
-    if (this.#fault !== null) this.#env.scheduler.endOfTurn(() => this.#tellFault());
+    if (this.#fault !== null) this.#env.scheduler.endOfTurn(() => this.#reportFault());
   }
 
   /** Stores parts. If any name is not the hash of its bytes, none of the parts is stored. */
@@ -99,7 +99,7 @@ export class Journal {
       return;
     }
     run(this.#work(jobs), (error) => {
-      const told = this.#meaningOf(error);
+      const told = this.#toStoreError(error);
       if (told?.code === 'STORAGE_FAILED') {
         this.#fault = told;
         jobs.push(...this.#queue.splice(0));
@@ -107,20 +107,20 @@ export class Journal {
       // The jobs may have finished synchronously. Defer the callbacks so that they never run inside the submitter's call.
       this.#env.scheduler.endOfTurn(() => {
         for (const job of jobs) job.done(told ?? ('parts' in job ? job.refusal : null));
-        this.#tellFault();
+        this.#reportFault();
         this.#next();
       });
     });
   }
 
   /** Maps a disk error to a store error. A full disk is not fatal: the job can be retried from any step. */
-  #meaningOf(error: DiskError | SmaltiError | null): SmaltiError | null {
+  #toStoreError(error: DiskError | SmaltiError | null): SmaltiError | null {
     const { location } = this.#env.disk;
     if (isFull(error)) return full(location, error);
     return error instanceof DiskError ? failed(location, error) : error;
   }
 
-  #tellFault(): void {
+  #reportFault(): void {
     const listener = this.#onFault;
     if (this.#fault === null || listener === null) return;
     this.#onFault = null;

@@ -155,7 +155,7 @@ export class MemorySnapshotStore implements SnapshotStore {
   onFault(listener: (error: SmaltiError) => void): void {
     if (this.#fault?.code === 'STORAGE_CLOSED') return;
     this.#onFault = listener;
-    if (this.#fault !== null) this.#answer(() => this.#tellFault());
+    if (this.#fault !== null) this.#answer(() => this.#reportFault());
   }
 
   close(done: StoreCallback): void {
@@ -181,14 +181,14 @@ export class MemorySnapshotStore implements SnapshotStore {
   fail(): void {
     const error = new SmaltiError('STORAGE_FAILED', 'a fault was planted');
     this.#fault = error;
-    const underWay = this.#queue.takeAll();
+    const pending = this.#queue.takeAll();
     this.#answer(() => {
-      for (const { done } of underWay) done(error);
-      this.#tellFault();
+      for (const { done } of pending) done(error);
+      this.#reportFault();
     });
   }
 
-  #tellFault(): void {
+  #reportFault(): void {
     const listener = this.#onFault;
     if (this.#fault === null || listener === null) return;
     this.#onFault = null;

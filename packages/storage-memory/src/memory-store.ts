@@ -141,10 +141,10 @@ export class MemoryStore implements LogStore {
       outcome: 'unknown',
     });
     this.#fault = error;
-    const underWay = this.#queue.takeAll();
+    const pending = this.#queue.takeAll();
     this.#answer(() => {
-      for (const { done } of underWay) done(error);
-      if (underWay.length === 0) this.#onFault?.(error);
+      for (const { done } of pending) done(error);
+      if (pending.length === 0) this.#onFault?.(error);
     });
   }
 

@@ -4,7 +4,7 @@ import { type Entry, invariant, readFrames, SmaltiError } from '@smalti/core';
 import { checkWal } from './wal-check.ts';
 
 /** The application id ("SMLT") and schema version in the database header. */
-const APPLICATION = 0x534d4c54;
+const APPLICATION_ID = 0x534d4c54;
 const VERSION = 1;
 
 /** `sum` is a checksum of the whole row, because SQLite detects damage to a page's structure but not to its contents. */
@@ -15,14 +15,14 @@ const TABLES = `
   ) WITHOUT ROWID;
   CREATE TABLE room (bytes BLOB NOT NULL);
 `;
-const SCHEMA = `BEGIN; ${TABLES} PRAGMA application_id = ${APPLICATION}; PRAGMA user_version = ${VERSION}; COMMIT;`;
+const SCHEMA = `BEGIN; ${TABLES} PRAGMA application_id = ${APPLICATION_ID}; PRAGMA user_version = ${VERSION}; COMMIT;`;
 const TEMPORARY_SCHEMA = TABLES.replaceAll('CREATE TABLE', 'CREATE TEMP TABLE');
 
 /** The approximate size at which the write-ahead log is checkpointed: 1 MiB. It is small so that a checkpoint needs little space. */
 const WAL_PAGES = 256;
 
 /** The largest blob that is written, which stays within SQLite's limit on the length of a value. */
-const MOST_BYTES = 500_000_000;
+const MAX_BLOB_BYTES = 500_000_000;
 
 /** A named metadata value. */
 export type Fact = string | Uint8Array;
@@ -123,7 +123,7 @@ export class LogTables {
   /** Inserts and deletes a blob of `bytes` bytes, which leaves free pages in the file for later writes. */
   makeRoom(bytes: number): void {
     const { takeRoom, giveRoom } = this.#statements;
-    this.transaction(() => takeRoom.run(Math.min(bytes, MOST_BYTES)));
+    this.transaction(() => takeRoom.run(Math.min(bytes, MAX_BLOB_BYTES)));
     this.transaction(() => giveRoom.run());
   }
 
@@ -146,7 +146,7 @@ export class LogTables {
       this.#ask('SELECT count(*) FROM sqlite_schema'),
     ];
     if (application === 0 && tables === 0) return true;
-    if (application !== APPLICATION) {
+    if (application !== APPLICATION_ID) {
       const text = `${file} is the database of another program: give the node a file of its own`;
       throw new SmaltiError('STORAGE_FOREIGN', text, { details: { file } });
     }

@@ -3,7 +3,7 @@ import { mkdir, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { storageErrorOf } from '@smalti/core/storage';
-import { isFull, meaningOf } from './sqlite-errors.ts';
+import { isFull, translateError } from './sqlite-errors.ts';
 
 /** A node's files are accessible only to their owner. */
 const PRIVATE_FILE = 0o600;
@@ -22,7 +22,7 @@ export async function makePrivateFile(file: string): Promise<void> {
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === 'EEXIST') return;
-    const meaning = meaningOf(error, file);
+    const meaning = translateError(error, file);
     if (isFull(meaning)) throw storageErrorOf(meaning, file);
     const text = `${file} cannot be made: ${message}. Check the path, and that this user may write there`;
     throw new SmaltiError('STORAGE_ACCESS', text, { cause: error, details: { file } });

@@ -2,7 +2,7 @@ import { statSync, writeFileSync } from 'node:fs';
 import { removeFile } from './private-file.ts';
 
 /** Enough for a few hundred votes, and for merging the write-ahead log into the database. */
-const BYTES = 2 * 1024 * 1024;
+const RESERVE_BYTES = 2 * 1024 * 1024;
 
 /**
  * Disk space reserved in a file next to the database, for writes that must succeed on a full disk: votes, without which no leader
@@ -17,9 +17,9 @@ export class Reserve {
 
   /** Reserves the space, unless it is already reserved. @throws Error `ENOSPC`. */
   take(): void {
-    if (this.#bytes() === BYTES) return;
+    if (this.#bytes() === RESERVE_BYTES) return;
     try {
-      writeFileSync(this.#file, new Uint8Array(BYTES), { mode: 0o600 });
+      writeFileSync(this.#file, new Uint8Array(RESERVE_BYTES), { mode: 0o600 });
     } catch (error) {
       this.give();
       throw error;

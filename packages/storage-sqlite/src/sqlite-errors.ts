@@ -25,7 +25,7 @@ export function isFull(error: unknown): boolean {
 }
 
 /** Translates an SQLite or Node.js error for `storeOver`, which treats unrecognized errors as fatal. */
-export function meaningOf(error: unknown, file: string): unknown {
+export function translateError(error: unknown, file: string): unknown {
   const { message, code } = error as NodeJS.ErrnoException;
   if (code === 'ENOSPC' || code === 'EDQUOT') return new DiskError('full', file, message, error);
   const facts = { cause: error, details: { file } };

@@ -25,7 +25,7 @@ import {
 import { LogTables } from './log-tables.ts';
 import { removeFile } from './private-file.ts';
 import { Reserve } from './reserve.ts';
-import { isFull, lacksWalIndex, meaningOf } from './sqlite-errors.ts';
+import { isFull, lacksWalIndex, translateError } from './sqlite-errors.ts';
 import { checkWal } from './wal-check.ts';
 
 /** A log's metadata, stored as JSON under its group id. */
@@ -68,8 +68,8 @@ export class SqliteMedium implements LogMedium {
       const kept = this.#verify(this.#opened);
       if (this.#isForeign(kept)) return kept;
       // After a failed sync, a process can read data that is not on the disk. The checkpoint writes it again.
-      this.#ifThereIsRoom(() => this.#tables.checkpoint());
-      this.#ifThereIsRoom(() => this.#reserve.take());
+      this.#unlessFull(() => this.#tables.checkpoint());
+      this.#unlessFull(() => this.#reserve.take());
       return kept;
     });
   }
@@ -81,7 +81,7 @@ export class SqliteMedium implements LogMedium {
       if (!isFull(error)) throw error;
       if (changes.every(({ kind }) => kind !== 'append')) this.#reserve.give();
       // A checkpoint may fit into the database's free pages, which makes the write-ahead log's space reusable.
-      this.#ifThereIsRoom(() => this.#tables.checkpoint());
+      this.#unlessFull(() => this.#tables.checkpoint());
       this.#do(() => this.#keep(changes));
     }
   }
@@ -91,9 +91,9 @@ export class SqliteMedium implements LogMedium {
   }
 
   async makeRoom(bytes: number): Promise<void> {
-    this.#ifThereIsRoom(() => this.#tables.checkpoint());
+    this.#unlessFull(() => this.#tables.checkpoint());
     this.#do(() => this.#tables.makeRoom(bytes));
-    this.#ifThereIsRoom(() => this.#reserve.take());
+    this.#unlessFull(() => this.#reserve.take());
   }
 
   async close(): Promise<void> {
@@ -199,7 +199,7 @@ export class SqliteMedium implements LogMedium {
   }
 
   /** Runs work that can be postponed, and ignores a full disk. */
-  #ifThereIsRoom(work: () => void): void {
+  #unlessFull(work: () => void): void {
     try {
       this.#do(work);
     } catch (error) {
@@ -211,7 +211,7 @@ export class SqliteMedium implements LogMedium {
     try {
       return work();
     } catch (error) {
-      throw meaningOf(error, this.location);
+      throw translateError(error, this.location);
     }
   }
 }

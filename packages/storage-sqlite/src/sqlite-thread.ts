@@ -2,13 +2,13 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { joinFrames, type PeerId, readFrames } from '@smalti/core';
 import { storageErrorOf } from '@smalti/core/storage';
 import { SqliteMedium } from './sqlite-medium.ts';
-import type { Answer, Question } from './thread-protocol.ts';
+import type { WorkerReply, WorkerRequest } from './thread-protocol.ts';
 
 /** The worker thread that owns the database. `ThreadedMedium` starts it with the file's path and the node's id. */
 const { file, node } = workerData as { readonly file: string; readonly node: PeerId };
 const medium = new SqliteMedium(file, node);
 
-async function answerTo(question: Question): Promise<unknown> {
+async function answerTo(question: WorkerRequest): Promise<unknown> {
   switch (question.kind) {
     case 'load':
       return await medium.load();
@@ -27,8 +27,8 @@ async function answerTo(question: Question): Promise<unknown> {
   }
 }
 
-async function answer(question: Question): Promise<void> {
-  let told: Answer;
+async function answer(question: WorkerRequest): Promise<void> {
+  let told: WorkerReply;
   try {
     told = { refusal: null, value: await answerTo(question) };
   } catch (error) {
@@ -39,4 +39,4 @@ async function answer(question: Question): Promise<void> {
   if (question.kind === 'close') parentPort?.close();
 }
 
-parentPort?.on('message', (question: Question) => void answer(question));
+parentPort?.on('message', (question: WorkerRequest) => void answer(question));

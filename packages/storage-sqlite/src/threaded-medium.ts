@@ -9,7 +9,7 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import type { KeptLogs, LogChange, LogMedium } from '@smalti/core/storage';
-import type { Answer, Question, SentChange } from './thread-protocol.ts';
+import type { SentChange, WorkerReply, WorkerRequest } from './thread-protocol.ts';
 
 /** The worker's entry point, which is next to this file in both the sources and the build. */
 const THREAD = new URL(
@@ -34,7 +34,7 @@ export class ThreadedMedium implements LogMedium {
     // Older Node.js versions warn that node:sqlite is experimental. Users cannot act on that warning, so hide it.
     const execArgv = ['--disable-warning=ExperimentalWarning'];
     this.#thread = new Worker(THREAD, { workerData: { file, node }, execArgv, name: 'smalti sqlite' });
-    this.#thread.on('message', (answer: Answer) => this.#hear(answer));
+    this.#thread.on('message', (answer: WorkerReply) => this.#onReply(answer));
     this.#thread.on('error', (error) => this.#end(error));
     this.#thread.on('exit', () => this.#end(new Error('the thread of the database has ended')));
     this.#thread.unref();
@@ -66,7 +66,7 @@ export class ThreadedMedium implements LogMedium {
     await this.#ask({ kind: 'close' });
   }
 
-  #ask<T>(question: Question, owned: readonly ArrayBuffer[] = []): Promise<T> {
+  #ask<T>(question: WorkerRequest, owned: readonly ArrayBuffer[] = []): Promise<T> {
     return new Promise((resolve, reject) => {
       if (this.#dead !== null) {
         reject(this.#dead);
@@ -79,7 +79,7 @@ export class ThreadedMedium implements LogMedium {
     });
   }
 
-  #hear({ refusal, value }: Answer): void {
+  #onReply({ refusal, value }: WorkerReply): void {
     const waiting = this.#waiting;
     this.#waiting = null;
     this.#thread.unref();

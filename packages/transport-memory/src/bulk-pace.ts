@@ -1,5 +1,5 @@
 /** The bulk bytes delivered in one turn. */
-const PER_TURN = 256 * 1024;
+const BULK_BYTES_PER_TURN = 256 * 1024;
 
 /** Spreads bulk delivery over several turns when the hub has no medium, so that control frames can overtake bulk as on a network. */
 export class BulkPace {
@@ -21,7 +21,8 @@ export class BulkPace {
   #turn(): void {
     let bytes = 0;
     let count = 0;
-    while (count < this.#waiting.length && bytes < PER_TURN) bytes += this.#waiting[count++]?.bytes ?? 0;
+    while (count < this.#waiting.length && bytes < BULK_BYTES_PER_TURN)
+      bytes += this.#waiting[count++]?.bytes ?? 0;
     const now = this.#waiting.slice(0, count);
     this.#waiting = this.#waiting.slice(count);
     this.#running = this.#waiting.length > 0;

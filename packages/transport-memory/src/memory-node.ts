@@ -12,8 +12,8 @@ import { Switchboard } from '@smalti/core';
 import type { MemoryHub } from './memory-hub.ts';
 
 /** The time allowed for a handshake in milliseconds, with a medium and without one. */
-const WAYS_MS = 1_000;
-const TURNS_MS = 50;
+const MEDIUM_HANDSHAKE_MS = 1_000;
+const DIRECT_HANDSHAKE_MS = 50;
 
 /** One node's {@link Transport} on a hub. */
 export class MemoryNode implements Transport {
@@ -41,7 +41,8 @@ export class MemoryNode implements Transport {
     this.address = address;
     this.maxMessageBytes = limits.maxMessageBytes;
     // Without a medium, a dial to an absent node fails at once instead of timing out.
-    this.reachedWithinMs = limits.redialMaxMs + (hub.mayLose ? limits.handshakeMs + WAYS_MS : TURNS_MS);
+    this.reachedWithinMs =
+      limits.redialMaxMs + (hub.mayLose ? limits.handshakeMs + MEDIUM_HANDSHAKE_MS : DIRECT_HANDSHAKE_MS);
     this.bounds = { control: limits.controlQueueBytes, bulk: limits.bulkQueueBytes };
     const connect: SwitchboardParts['connect'] = (to, events) => hub.connect(this, to, events);
     this.board = new Switchboard({ ...ports, limits, connect });

@@ -10,7 +10,7 @@ interface Stranger {
 }
 
 /** Called when an unauthenticated connection is rejected. */
-export type TurnedAway = (code: Refusal['code'], detail: string, address: string) => void;
+export type OnRejected = (code: Refusal['code'], detail: string, address: string) => void;
 
 /** Returns a socket's remote address, such as `127.0.0.1:50123`. */
 export function remoteOf(socket: Socket): string {
@@ -29,11 +29,11 @@ function nameOf(socket: Socket): string {
 export class Admission {
   readonly #clock: Clock;
   readonly #limits: WsLimits;
-  readonly #turnedAway: TurnedAway;
+  readonly #turnedAway: OnRejected;
   readonly #strangers = new Map<string, Stranger>();
   readonly #byHost = new Map<string, number>();
 
-  constructor(clock: Clock, limits: WsLimits, turnedAway: TurnedAway) {
+  constructor(clock: Clock, limits: WsLimits, turnedAway: OnRejected) {
     this.#clock = clock;
     this.#limits = limits;
     this.#turnedAway = turnedAway;

@@ -5,7 +5,7 @@ import type { Dialler } from './dialler.ts';
 import type { WsLimits } from './options.ts';
 
 /** The dependencies for dialling bulk connections. */
-export interface BulkDialParts {
+export interface BulkDialDeps {
   readonly dialler: Dialler;
   readonly clock: Clock;
   readonly random: Random;
@@ -18,15 +18,15 @@ export interface BulkDialParts {
  * control lane, so the link stays up and bulk messages wait.
  */
 export class BulkDial {
-  readonly #parts: BulkDialParts;
+  readonly #deps: BulkDialDeps;
   readonly #address: string;
   readonly #connected: (ws: WebSocket, socket: Socket) => void;
   #failures = 0;
   #timer: Timer | null = null;
   #stopAttempt: (() => void) | null = null;
 
-  constructor(parts: BulkDialParts, address: string, connected: (ws: WebSocket, socket: Socket) => void) {
-    this.#parts = parts;
+  constructor(deps: BulkDialDeps, address: string, connected: (ws: WebSocket, socket: Socket) => void) {
+    this.#deps = deps;
     this.#address = address;
     this.#connected = connected;
     this.#attempt();
@@ -38,7 +38,7 @@ export class BulkDial {
   }
 
   #attempt(): void {
-    const { dialler, clock, limits } = this.#parts;
+    const { dialler, clock, limits } = this.#deps;
     const stop = dialler.begin(this.#address, 'bulk', {
       connected: (ws, socket) => {
         this.#timer?.cancel();
@@ -54,7 +54,7 @@ export class BulkDial {
   }
 
   #failed(code: string, detail: string): void {
-    const { clock, random, logger, limits } = this.#parts;
+    const { clock, random, logger, limits } = this.#deps;
     const told = { code, detail, address: this.#address };
     // Warn only once, because retries continue for the lifetime of the link.
     if (this.#failures === 0) logger.warn('the bulk connection failed, control goes on without it', told);

@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net';
 import { DecodeError, type Hasher, toHex } from '@smalti/core';
 import type { WebSocket } from 'ws';
-import { type Admission, remoteOf, type TurnedAway } from './admission.ts';
-import { BulkDial, type BulkDialParts } from './bulk-dial.ts';
+import { type Admission, type OnRejected, remoteOf } from './admission.ts';
+import { BulkDial, type BulkDialDeps } from './bulk-dial.ts';
 import { MessageKind } from './messages.ts';
 import { decodeTicket, encodeTicket, ticketId, ticketProof } from './ticket.ts';
 import type { WsLink } from './ws-link.ts';
@@ -14,7 +14,7 @@ import { bindingOf } from './ws-settings.ts';
  */
 export class BulkLanes {
   readonly #hasher: Hasher;
-  readonly #parts: BulkDialParts;
+  readonly #deps: BulkDialDeps;
   readonly #secrets = new Map<WsLink, Map<number, Uint8Array>>();
   /** The links accepted by this node that may receive a bulk connection, by the id of a secret. */
   readonly #expected = new Map<string, { link: WsLink; secret: Uint8Array }>();
@@ -22,9 +22,9 @@ export class BulkLanes {
   readonly #wanted = new Set<WsLink>();
   readonly #begun = new Map<WsLink, BulkDial>();
 
-  constructor(hasher: Hasher, parts: BulkDialParts) {
+  constructor(hasher: Hasher, deps: BulkDialDeps) {
     this.#hasher = hasher;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   proven(link: WsLink, channel: number, secret: Uint8Array): void {
@@ -54,7 +54,7 @@ export class BulkLanes {
   open(link: WsLink): void {
     this.#wanted.add(link);
     if (!link.open || this.#begun.has(link) || this.#newest(link) === undefined) return;
-    const dial = new BulkDial(this.#parts, link.address, (ws, socket) => {
+    const dial = new BulkDial(this.#deps, link.address, (ws, socket) => {
       this.#begun.delete(link);
       const secret = this.#newest(link);
       if (!secret || !link.open) {
@@ -71,7 +71,7 @@ export class BulkLanes {
   }
 
   /** Handles an incoming bulk connection. Its first message must be a ticket. */
-  came(ws: WebSocket, socket: Socket, admission: Admission, turnedAway: TurnedAway): void {
+  came(ws: WebSocket, socket: Socket, admission: Admission, turnedAway: OnRejected): void {
     const binding = bindingOf(socket);
     ws.on('error', () => ws.terminate());
     ws.once('message', (data, isBinary) => {

@@ -13,7 +13,7 @@ export interface DialEvents {
 }
 
 /** The dependencies of a {@link Dialler}. */
-export interface DiallerParts {
+export interface DiallerDeps {
   readonly tls: WsTlsOptions | undefined;
   /** If true, a node without `tls` also connects to peers that use TLS. */
   readonly followTls: boolean;
@@ -37,7 +37,7 @@ export class Dialler {
   /** The addresses last reached over TLS. Used only if this node has no TLS configuration. */
   readonly #secured = new Set<string>();
 
-  constructor({ tls, followTls, maxMessageBytes, lookup }: DiallerParts) {
+  constructor({ tls, followTls, maxMessageBytes, lookup }: DiallerDeps) {
     this.#lookup = lookup;
     this.#tls = tls;
     this.#follows = followTls && tls === undefined;

@@ -2,7 +2,7 @@ import { ownBytes } from '@smalti/core';
 import { batchSize, encodeBatch, encodeSingle, type Frame, MessageKind, writeFrame } from './messages.ts';
 
 /** The initial size of the buffer for waiting frames. It doubles as it fills. */
-const FIRST_BYTES = 4 * 1024;
+const INITIAL_BUFFER_BYTES = 4 * 1024;
 
 /** A complete message, and the total size of the frames in it. */
 export interface Batch {
@@ -17,7 +17,7 @@ export interface Batch {
  * A frame with a topic replaces any waiting frame with the same topic, and is sent after the frames that have been copied.
  */
 export class FrameBatch {
-  readonly #most: number;
+  readonly #maxBytes: number;
   /** The frames in arrival order, with null in place of a replaced frame. */
   #frames: (Frame | null)[] = [];
   #count = 0;
@@ -31,8 +31,8 @@ export class FrameBatch {
   #copied = 0;
 
   /** @param most the maximum size in bytes of a message that holds more than one frame. */
-  constructor(most: number) {
-    this.#most = most;
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
   }
 
   get isEmpty(): boolean {
@@ -41,7 +41,7 @@ export class FrameBatch {
 
   /** Returns true if a frame of `bytes` bytes fits into this batch. */
   hasRoom(bytes: number): boolean {
-    return this.isEmpty || this.#written + batchSize(this.#count + 1, this.#bytes + bytes) <= this.#most;
+    return this.isEmpty || this.#written + batchSize(this.#count + 1, this.#bytes + bytes) <= this.#maxBytes;
   }
 
   /** Adds a frame. Returns the size of the frame that it replaces, or 0. */
@@ -114,8 +114,8 @@ export class FrameBatch {
     let memory = this.#memory;
     if (memory === null || memory.length < need) {
       // Allocate outside the buffer pool, which is the reason for copying.
-      const twice = Math.min(this.#most, 2 * (memory?.length ?? 0));
-      const grown = Buffer.allocUnsafeSlow(Math.max(need, FIRST_BYTES, twice));
+      const twice = Math.min(this.#maxBytes, 2 * (memory?.length ?? 0));
+      const grown = Buffer.allocUnsafeSlow(Math.max(need, INITIAL_BUFFER_BYTES, twice));
       if (memory === null) this.#written = grown.writeUInt8(MessageKind.batch, 0);
       else grown.set(memory.subarray(0, this.#written));
       memory = this.#memory = grown;

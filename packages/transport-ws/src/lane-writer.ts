@@ -5,9 +5,9 @@ import { type Batch, FrameBatch } from './frame-batch.ts';
 import { singleHead } from './messages.ts';
 
 /** Frames of at least this many bytes get their own message and are not copied, because batching them costs more than it saves. */
-const LARGE = 16 * 1024;
+const MIN_UNBATCHED_FRAME_BYTES = 16 * 1024;
 /** The maximum size of a batch in bytes, unless `maxMessageBytes` is lower. */
-const BATCH = 256 * 1024;
+const MAX_BATCH_BYTES = 256 * 1024;
 
 /** A message ready to send: either one buffer, or a header and an uncopied body. `bytes` counts towards the lane's limit. */
 type Ready = Batch | { readonly head: Uint8Array; readonly body: Uint8Array; readonly bytes: number };
@@ -26,7 +26,7 @@ export class LaneWriter {
   readonly #batch: FrameBatch;
   #queued = 0;
   /** The number of messages whose socket write has not completed. */
-  #leaving = 0;
+  #writesInFlight = 0;
   #full = false;
   #scheduled = false;
   #over = false;
@@ -46,7 +46,7 @@ export class LaneWriter {
     this.#scheduler = scheduler;
     this.#dialled = dialled;
     this.#bound = bound;
-    this.#batch = new FrameBatch(Math.min(BATCH, maxMessageBytes));
+    this.#batch = new FrameBatch(Math.min(MAX_BATCH_BYTES, maxMessageBytes));
     this.#drained = drained;
   }
 
@@ -71,7 +71,7 @@ export class LaneWriter {
     const bytes = head.length + body.length;
     this.#queued += bytes;
     if (this.#queued * 2 > this.#bound) this.#full = true;
-    if (bytes >= LARGE) {
+    if (bytes >= MIN_UNBATCHED_FRAME_BYTES) {
       this.#endBatch();
       this.#ready.push({ head: singleHead(head, body.length, this.#dialled), body, bytes });
     } else {
@@ -98,7 +98,7 @@ export class LaneWriter {
     const ready = this.#ready;
     if (ready.length === 0 || ws.readyState !== ws.OPEN) return;
     this.#ready = [];
-    this.#leaving += ready.length;
+    this.#writesInFlight += ready.length;
     socket.cork();
     for (const one of ready) {
       const left = (): void => this.#left(one.bytes);
@@ -126,14 +126,14 @@ export class LaneWriter {
     this.#scheduled = true;
     this.#scheduler.endOfTurn(() => {
       this.#scheduled = false;
-      if (this.#socket && this.#leaving === 0) this.flush();
+      if (this.#socket && this.#writesInFlight === 0) this.flush();
       else this.#batch.settle();
     });
   }
 
   /** Ends the current message. While writes are in flight, frames that may still be replaced are held back. */
   #endBatch(): void {
-    this.#add(this.#leaving === 0 ? this.#batch.take() : this.#batch.takeSettled());
+    this.#add(this.#writesInFlight === 0 ? this.#batch.take() : this.#batch.takeSettled());
   }
 
   #add(batch: Batch | null): void {
@@ -142,9 +142,9 @@ export class LaneWriter {
 
   #left(bytes: number): void {
     this.#queued -= bytes;
-    this.#leaving -= 1;
+    this.#writesInFlight -= 1;
     if (this.#over) return;
-    if (this.#leaving === 0 && (this.#ready.length > 0 || !this.#batch.isEmpty)) this.#schedule();
+    if (this.#writesInFlight === 0 && (this.#ready.length > 0 || !this.#batch.isEmpty)) this.#schedule();
     const low = this.#full && this.#queued * 2 <= this.#bound;
     if (!low && this.#queued > 0) return;
     this.#full = false;

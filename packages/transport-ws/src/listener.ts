@@ -9,10 +9,10 @@ import {
 import { SmaltiError } from '@smalti/core';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { type HostPort, showAddress } from './address.ts';
-import { type Admission, remoteOf, type TurnedAway } from './admission.ts';
+import { type Admission, type OnRejected, remoteOf } from './admission.ts';
 import { createServer } from './node-http.ts';
 import type { WsCertificate, WsTlsOptions } from './options.ts';
-import { commonSettings, PATHS, refuseOddPair } from './ws-settings.ts';
+import { checkKeyPair, commonSettings, PATHS } from './ws-settings.ts';
 
 /** The maximum size of an HTTP request's headers, in bytes. */
 const MAX_HTTP_HEAD = 8 * 1024;
@@ -22,18 +22,18 @@ const ADVICE =
   'This is a node of a Smalti cluster. It speaks WebSocket to its peers, and nothing to anyone else.\n';
 
 /** The dependencies of a {@link Listener}. */
-export interface ListenerParts {
+export interface ListenerDeps {
   readonly tls: WsTlsOptions | undefined;
   readonly maxMessageBytes: number;
   readonly admission: Admission;
-  readonly turnedAway: TurnedAway;
+  readonly turnedAway: OnRejected;
   /** Called for each incoming lane connection. */
   came(lane: 'control' | 'bulk', ws: WebSocket, socket: Socket): void;
 }
 
 /** A node's listening port: WebSockets over HTTP over TCP or TLS. Any other request is answered and closed. */
 export class Listener {
-  readonly #parts: ListenerParts;
+  readonly #deps: ListenerDeps;
   readonly #http: Server;
   readonly #net: NetServer;
   #tls: TlsServer | null = null;
@@ -41,12 +41,12 @@ export class Listener {
   readonly #sockets = new Set<Socket>();
   #closed: Promise<void> | null = null;
 
-  constructor(parts: ListenerParts) {
-    this.#parts = parts;
+  constructor(deps: ListenerDeps) {
+    this.#deps = deps;
     this.#upgrades = new WebSocketServer({
       noServer: true,
       clientTracking: false,
-      ...commonSettings(parts.maxMessageBytes),
+      ...commonSettings(deps.maxMessageBytes),
     });
     this.#http = createServer({ maxHeaderSize: MAX_HTTP_HEAD, keepAlive: false });
     this.#http.on('upgrade', (request, socket, head) => this.#upgrade(request, socket as Socket, head));
@@ -83,14 +83,14 @@ export class Listener {
 
   /** Uses a new certificate for incoming connections. @throws SmaltiError `BAD_OPTION` if it is unusable; the old one is kept. */
   renewCertificate(certificate: WsCertificate): void {
-    const { tls } = this.#parts;
+    const { tls } = this.#deps;
     if (tls === undefined || this.#tls === null) {
       throw new SmaltiError(
         'BAD_OPTION',
         'this transport was made without tls, and shows no certificate: make it with one',
       );
     }
-    refuseOddPair(certificate);
+    checkKeyPair(certificate);
     this.#tls.setSecureContext(contextOf({ ...tls, ...certificate }));
   }
 
@@ -107,7 +107,7 @@ export class Listener {
   }
 
   #makeServer(): NetServer {
-    const { tls } = this.#parts;
+    const { tls } = this.#deps;
     const serve = (socket: Socket): void => {
       // A TLS socket is a different object from the admitted TCP socket, so it needs its own error listener.
       if (tls) socket.on('error', () => socket.destroy());
@@ -135,7 +135,7 @@ export class Listener {
   #admit(socket: Socket): boolean {
     // An error without a listener would crash the process.
     socket.on('error', () => socket.destroy());
-    if (!this.#parts.admission.admit(socket)) return false;
+    if (!this.#deps.admission.admit(socket)) return false;
     this.#sockets.add(socket);
     socket.once('close', () => this.#sockets.delete(socket));
     return true;
@@ -152,13 +152,13 @@ export class Listener {
       return;
     }
     this.#upgrades.handleUpgrade(request, socket, head, (ws) => {
-      this.#parts.admission.watch(socket, head.length);
-      this.#parts.came(lane, ws, socket);
+      this.#deps.admission.watch(socket, head.length);
+      this.#deps.came(lane, ws, socket);
     });
   }
 
   #turnedAway(socket: Socket, what: string): void {
-    this.#parts.turnedAway('BAD_HANDSHAKE', `${what}: only Smalti nodes can use this port`, remoteOf(socket));
+    this.#deps.turnedAway('BAD_HANDSHAKE', `${what}: only Smalti nodes can use this port`, remoteOf(socket));
   }
 }
 

@@ -9,14 +9,14 @@ import type { WsCertificate } from './options.ts';
 export const PATHS = Object.freeze({ control: '/smalti/1/control', bulk: '/smalti/1/bulk' });
 
 /** The allowance for message overhead around a frame of the maximum size, in bytes. */
-const OVERHEAD = 64;
+const MESSAGE_OVERHEAD_BYTES = 64;
 const EXPORTER_LABEL = 'EXPORTER-smalti-bond';
 
 /** Returns the settings for both ends of every WebSocket. Compression is off: it can leak secrets, and costs more than it saves. */
 export function commonSettings(maxMessageBytes: number): ServerOptions & ClientOptions {
   return {
     perMessageDeflate: false,
-    maxPayload: Math.max(maxMessageBytes, LARGEST_HANDSHAKE_BYTES) + OVERHEAD,
+    maxPayload: Math.max(maxMessageBytes, LARGEST_HANDSHAKE_BYTES) + MESSAGE_OVERHEAD_BYTES,
     // This transport never fragments messages, but accepts a few fragments because proxies may create them.
     maxFragments: 64,
     skipUTF8Validation: true,
@@ -43,7 +43,7 @@ export function bindingOf(socket: Socket): Uint8Array {
 }
 
 /** @throws SmaltiError `BAD_OPTION` unless the key matches the certificate and the whole chain can be parsed. */
-export function refuseOddPair({ cert, key }: WsCertificate): void {
+export function checkKeyPair({ cert, key }: WsCertificate): void {
   try {
     const [chain, secret] = [Buffer.from(cert), Buffer.from(key)];
     createSecureContext({ cert: chain, key: secret });

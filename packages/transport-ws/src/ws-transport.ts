@@ -29,7 +29,7 @@ import { OwnPlace } from './own-place.ts';
 import { type LinkOwner, WsLink } from './ws-link.ts';
 
 /** The time of the operating system's last SYN retry before a dial times out, in milliseconds from the start of the dial. */
-const LAST_TRY_MS = 3_000;
+const LAST_SYN_RETRY_MS = 3_000;
 /** The expected maximum duration of a handshake in milliseconds: about five round trips. */
 const HANDSHAKE_MS = 1_000;
 const LOCAL_HANDSHAKE_MS = 250;
@@ -107,7 +107,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     const { handshakeMs, redialMaxMs } = this.limits;
     if (!this.#place.isKnowable) return 0;
     if (isLoopback(parseAddress(this.address)?.host ?? '')) return redialMaxMs + LOCAL_HANDSHAKE_MS;
-    return Math.max(0, handshakeMs - LAST_TRY_MS) + redialMaxMs + HANDSHAKE_MS;
+    return Math.max(0, handshakeMs - LAST_SYN_RETRY_MS) + redialMaxMs + HANDSHAKE_MS;
   }
 
   async listen({ listen, advertise, namedAt }: WsTransportOptions): Promise<void> {

@@ -2,8 +2,8 @@ import { deserialize } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import type { GroupLog, LogStore, SmaltiError, StoreCallback } from '@smalti/core';
 import {
-  ANSWER_BYTES,
   type ChildOptions,
+  MAX_REPLY_BYTES,
   type Mailbox,
   mailboxOf,
   type Reply,
@@ -13,7 +13,7 @@ import {
 } from './protocol.ts';
 
 /** The timeout for a reply from the child, in milliseconds. */
-const ANSWER_MS = 30_000;
+const REPLY_TIMEOUT_MS = 30_000;
 const GETTERS: ReadonlySet<string> = new Set([
   'groups',
   ...['group', 'hardState', 'base', 'last', 'terms', 'configurations', 'bytes'],
@@ -53,7 +53,7 @@ export class ChildStore {
   #facts: Partial<StoreFacts> = {};
 
   constructor(program: string, options: ChildOptions) {
-    const shared = new SharedArrayBuffer(8 + ANSWER_BYTES);
+    const shared = new SharedArrayBuffer(8 + MAX_REPLY_BYTES);
     this.#mailbox = mailboxOf(shared);
     this.#worker = new Worker(THREAD, { workerData: { shared, program, options } });
     const opened = deferred();
@@ -68,7 +68,7 @@ export class ChildStore {
       else if (reply.type === 'exited') {
         opened.reject(new Error(`the child has ended with ${reply.signal ?? reply.code} before it was open`));
         exited.resolve();
-      } else this.#heard(reply);
+      } else this.#onMessage(reply);
     });
     this.#worker.on('error', (error) => {
       opened.reject(error);
@@ -86,7 +86,7 @@ export class ChildStore {
     await this.exited;
   }
 
-  #heard(reply: Reply): void {
+  #onMessage(reply: Reply): void {
     if (this.#dead) return;
     if (reply.type === 'fault') this.#onFault(unpackError(reply.error) as SmaltiError);
     if (reply.type !== 'done') return;
@@ -104,8 +104,8 @@ export class ChildStore {
     const { state, bytes } = this.#mailbox;
     Atomics.store(state, 0, 0);
     this.#worker.postMessage({ ...request, id });
-    if (Atomics.wait(state, 0, 0, ANSWER_MS) === 'timed-out') {
-      throw new Error(`the child did not answer to ${request.name} within ${ANSWER_MS} ms`);
+    if (Atomics.wait(state, 0, 0, REPLY_TIMEOUT_MS) === 'timed-out') {
+      throw new Error(`the child did not answer to ${request.name} within ${REPLY_TIMEOUT_MS} ms`);
     }
     const reply = deserialize(bytes.slice(0, Atomics.load(state, 1))) as Reply;
     if (reply.type !== 'answer') throw new Error(`the child has ended, and was asked for ${request.name}`);

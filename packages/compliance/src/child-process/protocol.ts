@@ -70,7 +70,7 @@ export function unpackError({ name, message, code, facts }: PackedError): Error 
 }
 
 /** The maximum size of a reply that the parent waits for synchronously. */
-export const ANSWER_BYTES = 4 * 1024 * 1024;
+export const MAX_REPLY_BYTES = 4 * 1024 * 1024;
 
 /** The memory shared by the parent and its bridge thread: a ready flag, the reply's length, and the reply. */
 export interface Mailbox {

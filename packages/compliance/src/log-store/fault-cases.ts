@@ -6,7 +6,7 @@ import type { LogStoreCase } from './case-list.ts';
 import { commands, groupOf, hardState, NODE, OTHER_NODE } from './entries.ts';
 import { after, type Change, EMPTY, type GroupState } from './model.ts';
 
-const MOST_WRITES = 2000;
+const MAX_WRITES = 2000;
 const ENTRY_BYTES = 16_000;
 
 /** Cases for full media, failing media, and directories that are locked or belong to another node. */
@@ -161,7 +161,7 @@ export const faultCases: readonly LogStoreCase[] = [
  */
 async function writeUntilFull(bench: Bench, log: GroupLog, start: GroupState): Promise<GroupState> {
   let state = start;
-  for (let writes = 0; writes < MOST_WRITES; writes += 3) {
+  for (let writes = 0; writes < MAX_WRITES; writes += 3) {
     const first = log.last.index + 1;
     const changes = [0, 1, 2].map((i): Change => {
       return {
@@ -186,7 +186,7 @@ async function writeUntilFull(bench: Bench, log: GroupLog, start: GroupState): P
     if (refusals > 0) return state;
   }
   throw new Error(
-    `${MOST_WRITES} writes of ${ENTRY_BYTES} bytes found room after fill(): use a store with small files`,
+    `${MAX_WRITES} writes of ${ENTRY_BYTES} bytes found room after fill(): use a store with small files`,
   );
 }
 

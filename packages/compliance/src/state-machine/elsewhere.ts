@@ -1,5 +1,5 @@
 /** The clock offset of the imitated machine: 40 days. */
-const AHEAD_MS = 40 * 86_400_000;
+const CLOCK_OFFSET_MS = 40 * 86_400_000;
 
 /** Runs `work` as if on another machine, by shifting every global clock that can be read without a port. */
 export function elsewhere<T>(work: () => T): T {
@@ -8,17 +8,17 @@ export function elsewhere<T>(work: () => T): T {
   const now = performance?.now;
   class There extends here {
     constructor(...given: ConstructorParameters<DateConstructor> | []) {
-      if (given.length === 0) super(here.now() + AHEAD_MS);
+      if (given.length === 0) super(here.now() + CLOCK_OFFSET_MS);
       else super(...(given as ConstructorParameters<DateConstructor>));
     }
 
     static override now(): number {
-      return here.now() + AHEAD_MS;
+      return here.now() + CLOCK_OFFSET_MS;
     }
   }
   world.Date = There as unknown as DateConstructor;
   if (performance !== undefined && now !== undefined)
-    performance.now = () => now.call(performance) + AHEAD_MS;
+    performance.now = () => now.call(performance) + CLOCK_OFFSET_MS;
   try {
     return work();
   } finally {

@@ -11,10 +11,10 @@ export interface Step {
 const GROUP = toGroupId('5a'.repeat(32));
 const NETWORK = toNetworkId('compliance');
 /** The fraction of steps that are ticks, for machines that use time. */
-const TICKS = 0.1;
+const TICK_PROBABILITY = 0.1;
 
 /** The probability that the version is raised before a step, if a newer one exists. */
-const RAISES = 0.02;
+const VERSION_RAISE_PROBABILITY = 0.02;
 
 /**
  * Generates a random log from the factory's commands. Group time never decreases, and often stays the same. If the machine
@@ -37,10 +37,11 @@ export function historyOf<C, Q, R>(
   return Array.from({ length }, (_, i) => {
     if (random.chance(0.6)) time += random.below(300);
     if (random.chance(0.02)) term += 1;
-    if (version < newest && raises.chance(RAISES)) version += 1 + raises.below(newest - version);
+    if (version < newest && raises.chance(VERSION_RAISE_PROBABILITY))
+      version += 1 + raises.below(newest - version);
     const at = { index: (i + 1) as Index, term: term as Term };
     const context = { at, time, group: GROUP, network: NETWORK, version };
-    const tick = factory.abilities.includes('time') && random.chance(TICKS);
+    const tick = factory.abilities.includes('time') && random.chance(TICK_PROBABILITY);
     // Copy the bytes, because the codec may reuse its buffer.
     return { command: tick ? null : Uint8Array.from(commands.encode(factory.command(random))), context };
   });

@@ -4,7 +4,7 @@ import type { StateSyncAbility } from './factory.ts';
 import { Writer } from './writer.ts';
 
 /** The virtual time within which a node must catch up under any fault, even if some sessions fail. */
-const PATIENCE_MS = 180_000;
+const CATCH_UP_TIMEOUT_MS = 180_000;
 
 /** Describes the entries that a lagging node is missing. */
 export interface GapOptions extends ClusterOptions {
@@ -144,7 +144,7 @@ export class Scene {
   }
 
   /** Waits until all nodes have the same state, and checks that a new command still commits. */
-  async equal(limitMs = PATIENCE_MS): Promise<void> {
+  async equal(limitMs = CATCH_UP_TIMEOUT_MS): Promise<void> {
     await this.cluster.converge(limitMs);
     await this.writer.write(1, 10);
     await this.cluster.converge(limitMs);

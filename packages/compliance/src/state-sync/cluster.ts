@@ -37,7 +37,7 @@ const KEY = new TextEncoder().encode('the key of a group of the suite');
 export const HEARTBEAT_MS = 50;
 const TIMING = { heartbeatMs: HEARTBEAT_MS, electionMinMs: 250, electionMaxMs: 500 };
 /** The interval at which conditions are checked, in virtual milliseconds. */
-const LOOK_MS = 5;
+const POLL_INTERVAL_MS = 5;
 /** A small message limit, so that every strategy needs many messages to catch up. */
 const MESSAGE_BYTES = 16 * 1024;
 
@@ -251,7 +251,7 @@ export class SyncCluster {
       if (this.sim.now >= end) {
         throw new ComplianceError(`not within ${limitMs} virtual ms: ${what}\n${this.show()}`);
       }
-      await this.sim.runFor(LOOK_MS);
+      await this.sim.runFor(POLL_INTERVAL_MS);
     }
   }
 

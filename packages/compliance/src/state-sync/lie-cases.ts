@@ -3,14 +3,18 @@ import { check } from '../suite/expect.ts';
 import type { Scene, SyncBench } from './bench.ts';
 import type { SyncCase } from './case-list.ts';
 import type { Lie } from './factory.ts';
-import type { Instead, Passing } from './tampering.ts';
+import type { Replacement, TransitMessage } from './tampering.ts';
 
 /** Returns the messages that a faulty peer sends instead. `earlier` holds its previous messages to the lagging node, oldest first. */
-type ByteLie = (passing: Passing, earlier: readonly Passing[], random: SimRandom) => readonly Instead[];
+type ByteLie = (
+  passing: TransitMessage,
+  earlier: readonly TransitMessage[],
+  random: SimRandom,
+) => readonly Replacement[];
 
-const only = (bytes: Uint8Array): readonly Instead[] => [{ bytes }];
+const only = (bytes: Uint8Array): readonly Replacement[] => [{ bytes }];
 
-function changed(bytes: Uint8Array, change: (copy: Uint8Array) => void): readonly Instead[] {
+function changed(bytes: Uint8Array, change: (copy: Uint8Array) => void): readonly Replacement[] {
   const copy = bytes.slice();
   change(copy);
   return only(copy);
@@ -63,7 +67,7 @@ const LIES: Readonly<Record<string, readonly [title: string, lie: ByteLie]>> = {
 function lying(scene: Scene, liars: readonly string[], lie: ByteLie): void {
   const { cluster, joiner } = scene;
   const random = new SimRandom(`lies ${cluster.sim.seed}`);
-  const earlier = new Map<string, Passing[]>();
+  const earlier = new Map<string, TransitMessage[]>();
   cluster.tampering.add((passing) => {
     if (passing.to !== joiner || !liars.includes(passing.from)) return null;
     const before = earlier.get(passing.from) ?? [];

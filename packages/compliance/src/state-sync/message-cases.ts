@@ -4,14 +4,14 @@ import { damaged, readsOrThrows, refusesChance, roundTrips } from '../suite/code
 import { check, same } from '../suite/expect.ts';
 import type { SyncBench } from './bench.ts';
 import type { SyncCase } from './case-list.ts';
-import type { Passing } from './tampering.ts';
+import type { TransitMessage } from './tampering.ts';
 
 /** The number of messages sampled for each length. Runs of entries are long and similar. */
 const PER_LENGTH = 2;
-const MOST = 80;
+const MAX_SAMPLED_MESSAGES = 80;
 
 /** Returns a sample of the messages exchanged while a node catches up, with a few of each length. */
-async function messagesOf(bench: SyncBench): Promise<readonly Passing[]> {
+async function messagesOf(bench: SyncBench): Promise<readonly TransitMessage[]> {
   const scene = await bench.gap({ entries: 150 });
   await scene.boot();
   await scene.equal();
@@ -22,7 +22,7 @@ async function messagesOf(bench: SyncBench): Promise<readonly Passing[]> {
     return before < PER_LENGTH;
   });
   check(chosen.length > 0, 'nothing was said');
-  return chosen.slice(0, MOST);
+  return chosen.slice(0, MAX_SAMPLED_MESSAGES);
 }
 
 /** Cases for a strategy's identity and message encoding. */

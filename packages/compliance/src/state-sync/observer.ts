@@ -22,7 +22,7 @@ type Provider = SyncProvider<AnyStateMachine, Any>;
 type SessionContext = SyncSessionContext<AnyStateMachine, Any>;
 
 /** The observations of one session. */
-export class SessionSeen implements Observed {
+export class ObservedSession implements Observed {
   readonly node: string;
   readonly at: number;
   readonly role = 'session';
@@ -64,7 +64,7 @@ export interface Surroundings {
  * violations in `problems`.
  */
 export class Observer {
-  readonly sessions: SessionSeen[] = [];
+  readonly sessions: ObservedSession[] = [];
   readonly problems: string[] = [];
   readonly #surroundings: Surroundings;
   readonly #ended: { readonly seen: Observed; readonly isAlive: () => boolean }[] = [];
@@ -90,7 +90,7 @@ export class Observer {
         return this.#provider(strategy.createProvider(observe(context)), seen, observe, isAlive);
       },
       createSession: (context, position, leaderCommit, entries) => {
-        const seen = new SessionSeen(node, this.#surroundings.now());
+        const seen = new ObservedSession(node, this.#surroundings.now());
         this.sessions.push(seen);
         const observe = observedContext<SessionContext>(seen, this.#host(isAlive), (cx) =>
           this.#requests(cx, seen),
@@ -161,7 +161,7 @@ export class Observer {
 
   #session(
     inner: Session,
-    seen: SessionSeen,
+    seen: ObservedSession,
     observe: <T extends object>(context: T) => T,
     isAlive: () => boolean,
   ): Session {
@@ -191,7 +191,7 @@ export class Observer {
     this.#ended.push({ seen, isAlive });
   }
 
-  #answered(seen: SessionSeen, answer: SessionPoll, { verified, position }: SessionContext): void {
+  #answered(seen: ObservedSession, answer: SessionPoll, { verified, position }: SessionContext): void {
     if (answer === 'pending' || answer === 'again') return;
     if ('failed' in answer) {
       seen.outcomes.push('failed');
@@ -207,7 +207,7 @@ export class Observer {
   }
 
   /** Wraps the calls that a session makes to the runtime. */
-  #requests(cx: SessionContext, seen: SessionSeen): Readonly<Record<string, unknown>> {
+  #requests(cx: SessionContext, seen: ObservedSession): Readonly<Record<string, unknown>> {
     return {
       append: (entries: readonly Entry[], done: StoreCallback): void => {
         const last = entries.at(-1);

@@ -3,7 +3,7 @@ import type { Simulation } from '@smalti/simulator';
 import { decodeMessage, encodeMessage } from '@smalti/wire';
 
 /** A strategy's message in transit between two nodes. */
-export interface Passing {
+export interface TransitMessage {
   readonly from: string;
   readonly to: string;
   readonly version: number;
@@ -14,20 +14,20 @@ export interface Passing {
 }
 
 /** A replacement for a message, delivered with an extra delay of `lateMs`. */
-export interface Instead {
+export interface Replacement {
   readonly bytes: Uint8Array;
   readonly lateMs?: number;
 }
 
 /** Returns the replacements for a message, or null if the rule does not apply to it. */
-export type Rule = (passing: Passing) => readonly Instead[] | null;
+export type Rule = (passing: TransitMessage) => readonly Replacement[] | null;
 
 /** Sits between the nodes and their transports, and applies rules to the messages of strategies. All other messages pass unchanged. */
 export class Tampering {
   /** The first rule that applies to a message is used. */
   readonly rules = new Set<Rule>();
   /** Every message that strategies tried to send, in order. */
-  readonly said: Passing[] = [];
+  readonly said: TransitMessage[] = [];
   /** The bytes of strategy messages actually passed to a transport, keyed by direction, such as `n1 n2`. */
   readonly carried = new Map<string, number>();
   /** The number of messages that rules have changed, withheld or added. */

@@ -2,7 +2,7 @@ import type { SmaltiError } from '@smalti/core';
 import type { SyncCluster } from './cluster.ts';
 
 /** The number of commands in flight at a time. */
-const AT_ONCE = 200;
+const MAX_COMMANDS_IN_FLIGHT = 200;
 /** The default pause between two background commands, in virtual milliseconds. */
 const PAUSE_MS = 20;
 
@@ -24,9 +24,9 @@ export class Writer {
 
   /** Writes `count` commands of `bytes` bytes through the leader, and waits until they are applied. */
   async write(count: number, bytes: number): Promise<void> {
-    for (let left = count; left > 0; left -= AT_ONCE) {
+    for (let left = count; left > 0; left -= MAX_COMMANDS_IN_FLIGHT) {
       const leader = await this.#cluster.untilLeader();
-      const calls = Array.from({ length: Math.min(left, AT_ONCE) }, async () => {
+      const calls = Array.from({ length: Math.min(left, MAX_COMMANDS_IN_FLIGHT) }, async () => {
         const number = this.#number();
         await leader.group.execute({ number, bytes }, { timeoutMs: 60_000 });
         this.#acknowledged.add(number);

@@ -19,7 +19,7 @@ import { retryFileCall } from './until-granted.ts';
 
 /** The name prefix of lock files. They belong to the disk implementation and stay empty. */
 const PREFIX = '.smalti-';
-const NAMELESS = 'a process that does not say who it is';
+const UNKNOWN_HOLDER = 'a process that does not say who it is';
 
 /** Returns true if the file exists only to be locked. */
 export function isLockFile(name: string): boolean {
@@ -54,7 +54,7 @@ export interface LockHolder {
 export async function findHolder(folder: string, name: string): Promise<LockHolder | null> {
   const found = await stat(folder, { bigint: true });
   const note = await noteOf(folder, name);
-  if (await isSocketHeld(found, name)) return { name: note || NAMELESS, isSeen: true };
+  if (await isSocketHeld(found, name)) return { name: note || UNKNOWN_HOLDER, isSeen: true };
   const [, host] = /^process \d+ on (.+)$/.exec(note) ?? [];
   return host === undefined || host === hostname() ? null : { name: note, isSeen: false };
 }
@@ -108,7 +108,7 @@ function heldLock(note: string, socket: SocketLock, releaseFile: () => void): Di
 }
 
 async function locked(folder: string, name: string): Promise<DiskError> {
-  return new DiskError('locked', name, `${(await noteOf(folder, name)) || NAMELESS} holds it`);
+  return new DiskError('locked', name, `${(await noteOf(folder, name)) || UNKNOWN_HOLDER} holds it`);
 }
 
 /** Reads the holder file. Returns an empty string if there is none, as after a clean release. */

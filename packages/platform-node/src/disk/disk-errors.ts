@@ -1,7 +1,14 @@
 import { DiskError, type DiskErrorCode } from '@smalti/core';
 
 /** Error codes for a temporary lack of resources, such as file descriptors. The call had no effect, and the disk is not at fault. */
-const LACKING: ReadonlySet<string> = new Set(['EMFILE', 'ENFILE', 'ENOMEM', 'ENOBUFS', 'EAGAIN', 'EINTR']);
+const RESOURCE_ERROR_CODES: ReadonlySet<string> = new Set([
+  'EMFILE',
+  'ENFILE',
+  'ENOMEM',
+  'ENOBUFS',
+  'EAGAIN',
+  'EINTR',
+]);
 
 /** What Windows returns while a virus scanner, an indexer or a backup program has the file open. */
 const BUSY: ReadonlySet<string> = new Set(['EPERM', 'EBUSY', 'EACCES']);
@@ -31,8 +38,8 @@ const CODES: Readonly<Record<string, DiskErrorCode>> = {
 };
 
 /** Returns true if the call had no effect and may succeed when retried. */
-export function isLacking(error: Error): boolean {
-  return LACKING.has((error as NodeJS.ErrnoException).code ?? '');
+export function isResourceError(error: Error): boolean {
+  return RESOURCE_ERROR_CODES.has((error as NodeJS.ErrnoException).code ?? '');
 }
 
 /** True if the call may have failed only because another program has the file open. */
@@ -43,11 +50,11 @@ export function mayBeBusy(error: Error): boolean {
 /** Translates a system error. Any error that is not known to be harmless becomes `io`. */
 export function toDiskError(error: Error, path: string): DiskError {
   const { code = '' } = error as NodeJS.ErrnoException;
-  const meaning = isLacking(error) ? 'full' : (CODES[code] ?? 'io');
+  const meaning = isResourceError(error) ? 'full' : (CODES[code] ?? 'io');
   return new DiskError(meaning, path, error.message, error);
 }
 
 /** Translates the error of a failed fsync. Even a lack of resources becomes `io`, because written data may have been lost. */
 export function toSyncError(error: Error, path: string): DiskError {
-  return isLacking(error) ? new DiskError('io', path, error.message, error) : toDiskError(error, path);
+  return isResourceError(error) ? new DiskError('io', path, error.message, error) : toDiskError(error, path);
 }

@@ -25,7 +25,7 @@ export async function warnIfExposed(folder: string, except: string): Promise<voi
  */
 export async function findExposed(folder: string, except: string): Promise<string | null> {
   if (process.platform === 'win32') return null;
-  const passing = await whoPasses(folder);
+  const passing = await traverseBitsOf(folder);
   if (passing === 0) return null;
   for (const name of await readdir(folder)) {
     if (name === except) continue;
@@ -36,7 +36,7 @@ export async function findExposed(folder: string, except: string): Promise<strin
 }
 
 /** Returns the `PASS` bits of the users who can traverse the whole path to a directory. */
-async function whoPasses(folder: string): Promise<number> {
+async function traverseBitsOf(folder: string): Promise<number> {
   let passing = PASS;
   for (let at = folder; passing !== 0; at = dirname(at)) {
     passing &= (await stat(at)).mode;

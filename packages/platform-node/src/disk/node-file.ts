@@ -1,6 +1,6 @@
 import * as fs from 'node:fs';
 import { type DiskCallback, DiskError, type DiskFile } from '@smalti/core';
-import { isLacking, toDiskError, toSyncError } from './disk-errors.ts';
+import { isResourceError, toDiskError, toSyncError } from './disk-errors.ts';
 import { SyncedWriter } from './synced-writer.ts';
 import { untilGranted } from './until-granted.ts';
 
@@ -14,14 +14,14 @@ export class NodeFile implements DiskFile {
   readonly path: string;
   readonly #descriptor: number;
   readonly #mode: SyncMode;
-  #underWay = 0;
+  #inFlight = 0;
   #closing: (() => void) | null = null;
   #closed = false;
   #syncFailed: DiskError | null = null;
   /** Incremented at the start and at the end of every change that a later sync must cover. */
   #changes = 0;
   /** The value of `#changes` when the last successful sync was submitted. */
-  #lasting = -1;
+  #syncedChanges = -1;
   readonly #synced: SyncedWriter;
 
   constructor(path: string, descriptor: number, mode: SyncMode) {
@@ -72,13 +72,13 @@ export class NodeFile implements DiskFile {
         else this.#sync(finished);
       });
     // Use a single synced write, unless other unsynced changes also need to be covered.
-    const isClean = this.#changes === this.#lasting && this.#syncFailed === null;
+    const isClean = this.#changes === this.#syncedChanges && this.#syncFailed === null;
     const underWay =
       isClean &&
       this.#synced.write(offset, bytes, (error) => {
         if (error === null) finished(this.#syncFailed);
         // Retrying is safe: all the bytes are written again, and nothing else was waiting for a sync.
-        else if (isLacking(error)) inTwo();
+        else if (isResourceError(error)) inTwo();
         else finished(this.#failedSync(error));
       });
     if (!underWay) inTwo();
@@ -118,7 +118,7 @@ export class NodeFile implements DiskFile {
     this.#closed = true;
     const close = (): void =>
       this.#synced.close(() => fs.close(this.#descriptor, (error) => done(this.#mapped(error))));
-    if (this.#underWay === 0) close();
+    if (this.#inFlight === 0) close();
     else this.#closing = close;
   }
 
@@ -128,10 +128,10 @@ export class NodeFile implements DiskFile {
       setImmediate(() => done(this.#closedError(), undefined as T));
       return null;
     }
-    this.#underWay += 1;
+    this.#inFlight += 1;
     return (error, value) => {
-      this.#underWay -= 1;
-      if (this.#underWay === 0) this.#closing?.();
+      this.#inFlight -= 1;
+      if (this.#inFlight === 0) this.#closing?.();
       done(error, value);
     };
   }
@@ -169,7 +169,7 @@ export class NodeFile implements DiskFile {
     }
     const changes = this.#changes;
     fs.fdatasync(this.#descriptor, (error) => {
-      if (!error) this.#lasting = Math.max(this.#lasting, changes);
+      if (!error) this.#syncedChanges = Math.max(this.#syncedChanges, changes);
       done(error ? this.#failedSync(error) : this.#syncFailed);
     });
   }

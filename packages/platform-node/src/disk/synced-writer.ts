@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 
 /** The number of writes after which a second descriptor pays off. Most files are written and synced only once or twice. */
-const WORTH = 4;
+const MIN_WRITES_FOR_DSYNC = 4;
 
 /**
  * Makes durable writes through a second descriptor of the file, opened with `O_DSYNC`. That takes one system call and one round
@@ -24,7 +24,7 @@ export class SyncedWriter {
     const descriptor = this.#descriptor;
     if (descriptor === null) {
       this.#writes += 1;
-      if (this.#writes === WORTH && process.platform === 'linux') this.#open();
+      if (this.#writes === MIN_WRITES_FOR_DSYNC && process.platform === 'linux') this.#open();
       return false;
     }
     const write = (at: number): void => {

@@ -1,4 +1,4 @@
-import { isLacking, mayBeBusy } from './disk-errors.ts';
+import { isResourceError, mayBeBusy } from './disk-errors.ts';
 
 const RETRY_MS = 100;
 /** A lack of resources is reported after this many attempts, and again after every `WARN_EVERY_ATTEMPTS`. */
@@ -21,7 +21,7 @@ export function untilGranted<T>(call: SystemCall<T>, done: (error: Error | null,
   let busyMs = 0;
   const attempt = (): void => {
     call((error, value) => {
-      if (error && isLacking(error)) {
+      if (error && isResourceError(error)) {
         lackingAttempts += 1;
         if (lackingAttempts % WARN_EVERY_ATTEMPTS === WARN_AFTER_ATTEMPTS) warn(error);
         setTimeout(attempt, RETRY_MS);

@@ -19,7 +19,7 @@ interface Content {
 }
 
 /** The methods of a disk that reading requires. */
-type Below = Pick<Disk, 'location' | 'open' | 'list' | 'lock'>;
+type ReadableDisk = Pick<Disk, 'location' | 'open' | 'list' | 'lock'>;
 
 /**
  * A copy-on-write overlay for a directory. Stores can be opened on it, but all their changes stay in memory and the real files
@@ -27,13 +27,13 @@ type Below = Pick<Disk, 'location' | 'open' | 'list' | 'lock'>;
  */
 export class UntouchedDisk implements Disk {
   readonly location: string;
-  readonly #disk: Below;
+  readonly #disk: ReadableDisk;
   readonly #wasRead: (bytes: number) => void;
   /** The files that have been opened, created, renamed or removed. Null marks a removed file. */
   readonly #changed = new Map<string, Content | null>();
 
   /** @param wasRead called with the size of each read from a real file. */
-  constructor(disk: Below, wasRead: (bytes: number) => void) {
+  constructor(disk: ReadableDisk, wasRead: (bytes: number) => void) {
     this.location = disk.location;
     this.#disk = disk;
     this.#wasRead = wasRead;

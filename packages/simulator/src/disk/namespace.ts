@@ -8,7 +8,7 @@ export class Folder {
   durable = new Map<string, Folder | SectorFile>();
 }
 
-type Thing = Folder | SectorFile;
+type Inode = Folder | SectorFile;
 
 /** A create, rename or unlink that is not yet durable in all the directories it affects. */
 interface NameChange {
@@ -20,7 +20,7 @@ interface NameChange {
   readonly appears?: { readonly folder: Folder; readonly name: string };
   /** The entry that an unlink or rename removes. */
   readonly disappears?: { readonly folder: Folder; readonly name: string };
-  readonly thing: Thing;
+  readonly thing: Inode;
 }
 
 /** The directory tree of a disk. It is synchronous and injects no faults. A change is durable once its directories are synced. */
@@ -56,7 +56,7 @@ export class Namespace {
   }
 
   /** @throws DiskError `exists`, or the error from looking up the parent directory. */
-  create<T extends Thing>(path: string, thing: T): T {
+  create<T extends Inode>(path: string, thing: T): T {
     const { folder, name } = this.#place(path);
     if (folder.names.has(name)) throw new DiskError('exists', path, `${path} exists`);
     folder.names.set(name, thing);
@@ -120,8 +120,8 @@ export class Namespace {
   }
 
   clone(): Namespace {
-    const copies = new Map<Thing, Thing>();
-    const copyOf = <T extends Thing>(thing: T): T => {
+    const copies = new Map<Inode, Inode>();
+    const copyOf = <T extends Inode>(thing: T): T => {
       const known = copies.get(thing);
       if (known !== undefined) return known as T;
       const copy = thing instanceof Folder ? new Folder() : (thing as SectorFile).clone();
@@ -167,7 +167,7 @@ function settle({ appears, disappears, thing }: NameChange): void {
   appears?.folder.durable.set(appears.name, thing);
 }
 
-function* walk(folder: Folder, names: 'names' | 'durable', prefix = ''): Generator<[string, Thing]> {
+function* walk(folder: Folder, names: 'names' | 'durable', prefix = ''): Generator<[string, Inode]> {
   yield [prefix, folder];
   for (const [name, thing] of [...folder[names]].sort(([a], [b]) => (a < b ? -1 : 1))) {
     const path = prefix === '' ? name : `${prefix}/${name}`;

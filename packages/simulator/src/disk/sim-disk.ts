@@ -349,7 +349,7 @@ export class SimDisk implements Disk {
     const operation: DiskOperation = { sequence: ++this.#operations, kind, path, offset, length };
     const pending: Pending = { user, operation, effect: submission.changes ? submission.effect : null };
     this.#pending.add(pending);
-    this.#tell(operation, 'submitted');
+    this.#notifyListeners(operation, 'submitted');
     if (!this.#pending.has(pending)) return;
     const label = `${this.location} ${kind} ${path} ${offset} ${length}`;
     const apply = (): void => {
@@ -377,11 +377,11 @@ export class SimDisk implements Disk {
         error = caught;
       }
     }
-    this.#tell(operation, 'applied');
+    this.#notifyListeners(operation, 'applied');
     user.run(`${operation.kind} done`, () => done(error, value as T));
   }
 
-  #tell(operation: DiskOperation, stage: DiskStage): void {
+  #notifyListeners(operation: DiskOperation, stage: DiskStage): void {
     if (this.#listeners.size === 0) return;
     for (const listener of [...this.#listeners]) listener(operation, stage);
   }

@@ -3,7 +3,7 @@ import type { Progress } from './order-search.ts';
 import type { SequentialModel } from './sequential-model.ts';
 
 /** The number of operations shown before the one that cannot be linearized. */
-const SHOWN = 12;
+const MAX_SHOWN_OPERATIONS = 12;
 
 /** Describes the longest valid order found, and the operation that cannot follow it, as lines of text. */
 export function explain<State extends NonNullable<unknown>, Input, Output>(
@@ -12,7 +12,7 @@ export function explain<State extends NonNullable<unknown>, Input, Output>(
   { placed, state, stuck, pending }: Progress<State, Input, Output>,
 ): string[] {
   const show = (operation: Operation<Input, Output>): string => `  ${describeOperation(model, operation)}`;
-  const shown = placed.slice(-SHOWN);
+  const shown = placed.slice(-MAX_SHOWN_OPERATIONS);
   const hidden = placed.length - shown.length;
   const of = keys.length === 0 ? '' : ` for ${keys.length === 1 ? 'key' : 'keys'} ${keys.join(', ')}`;
   const earlier = hidden === 0 ? '' : `, after ${hidden} that are not shown`;

@@ -87,14 +87,14 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
     let choices: Choices | undefined;
     while (this.#events.first !== 0) {
       if (this.#steps >= this.#budget) return { found: 'out of steps', steps: this.#steps };
-      if (choices === undefined && this.#placeSurely()) continue;
+      if (choices === undefined && this.#placeReadOnly()) continue;
       choices ??= { list: this.#choose(), tried: 0 };
       if (this.#place(choices)) {
         choices = undefined;
         continue;
       }
       this.#noteProgress();
-      choices = this.#goBack();
+      choices = this.#backtrack();
       if (choices === undefined) {
         return {
           found: 'no order',
@@ -107,7 +107,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   }
 
   /** Places a read-only operation that fits the current state. Placing it later could never be better. */
-  #placeSurely(): boolean {
+  #placeReadOnly(): boolean {
     for (const number of this.#events.callable()) {
       const operation = this.#operation(number);
       if (this.#changesNothing(operation) && this.#step(this.#state, operation) !== null) {
@@ -197,7 +197,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   }
 
   /** Backtracks to the latest placement that had alternatives, and returns them. Returns `undefined` if there is none. */
-  #goBack(): Choices | undefined {
+  #backtrack(): Choices | undefined {
     while (this.#placements.length > 0) {
       const { among } = this.#pop();
       if (among !== undefined) return among;

@@ -100,7 +100,7 @@ export class SimNetwork implements Medium {
     const way = this.#direction(from, to);
     way.conditions = conditions;
     const { bytesPerMs } = this.conditionsOf(from, to);
-    for (const lane of way.lanes.values()) if (lane.delayed.length > 0) this.#hasten(lane, bytesPerMs);
+    for (const lane of way.lanes.values()) if (lane.delayed.length > 0) this.#reschedule(lane, bytesPerMs);
   }
 
   /** Returns the current conditions of a direction, ignoring cuts. */
@@ -157,7 +157,7 @@ export class SimNetwork implements Medium {
   }
 
   /** Reschedules the messages in flight at the new bandwidth, if that makes them arrive sooner. */
-  #hasten(lane: LaneState, bytesPerMs: number): void {
+  #reschedule(lane: LaneState, bytesPerMs: number): void {
     const { now } = this.#sim;
     let free = now;
     lane.delayed = lane.delayed

@@ -17,6 +17,6 @@ export function takeWriter(): ByteWriter {
 }
 
 /** Offers a writer for reuse once its bytes are no longer needed. Do not call it after an error: the write may still be in flight. */
-export function giveWriterBack(writer: ByteWriter): void {
+export function returnWriter(writer: ByteWriter): void {
   if (writer.length <= KEPT_BYTES) kept = writer;
 }

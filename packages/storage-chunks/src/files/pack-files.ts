@@ -14,7 +14,7 @@ import { isFull } from '../errors.ts';
 import { bytesInBatch, encodeBatch, roundUp } from '../format/batch.ts';
 import type { PartIndex } from '../part-index.ts';
 import type { Environment } from './environment.ts';
-import { giveWriterBack, takeWriter } from './kept-writer.ts';
+import { returnWriter, takeWriter } from './kept-writer.ts';
 import { type Pack, packPath } from './pack.ts';
 import { PartReads } from './part-reads.ts';
 
@@ -136,7 +136,7 @@ export class PackFiles {
     pack.allocated = Math.max(pack.allocated, pack.end + bytes.length);
     for (const { name, bytes: part, at } of placed) this.#index.set(name, pack, pack.end + at, part.length);
     pack.end += roundUp(bytes.length);
-    giveWriterBack(writer);
+    returnWriter(writer);
     meter.count('chunks.written_bytes', bytes.length);
   }
 

@@ -10,7 +10,7 @@ const MAX_GAP = 16 * 1024;
 const MAX_RUN = 512 * 1024;
 
 /** A pending request for a part. */
-interface Wanted {
+interface PartRequest {
   readonly name: PartName;
   readonly pack: Pack;
   readonly at: number;
@@ -32,7 +32,7 @@ interface Found {
 export class PartReads {
   readonly #env: Environment;
   readonly #index: PartIndex;
-  #wanted: Wanted[] = [];
+  #wanted: PartRequest[] = [];
   #missing: (() => void)[] = [];
   #due = false;
 
@@ -67,8 +67,8 @@ export class PartReads {
     for (const tell of missing) tell();
   }
 
-  #read(run: readonly Wanted[]): void {
-    const [{ pack, at }] = run as readonly [Wanted];
+  #read(run: readonly PartRequest[]): void {
+    const [{ pack, at }] = run as readonly [PartRequest];
     const length = endOf(run) - at;
     const used = run.reduce((sum, part) => sum + part.length, 0);
     pack.file.readAt(at, length, (error, bytes) => {
@@ -81,7 +81,7 @@ export class PartReads {
       if (pack.removed && pack.reading === 0) pack.file.close(() => {});
       // Return views of the buffer, or copies if views would keep a mostly unused buffer alive.
       const kept = (part: Uint8Array): Uint8Array => (2 * used < length ? part.slice() : part);
-      runSteps(this.#tell(run, error === null ? { bytes, at, kept } : null, error), (thrown) => {
+      runSteps(this.#deliver(run, error === null ? { bytes, at, kept } : null, error), (thrown) => {
         // An exception from a caller's callback is a bug, and must not be swallowed.
         if (thrown !== null) throw thrown;
       });
@@ -89,7 +89,7 @@ export class PartReads {
   }
 
   /** Verifies and delivers the parts of one read. There can be hundreds, so the work is spread over several turns. */
-  *#tell(run: readonly Wanted[], found: Found | null, error: Error | null): Steps<void> {
+  *#deliver(run: readonly PartRequest[], found: Found | null, error: Error | null): Steps<void> {
     const { clock, scheduler } = this.#env;
     const stint = new Stint(clock, scheduler, { ms: TURN_MS, most: MAX_RUN });
     for (const one of run) {
@@ -101,11 +101,11 @@ export class PartReads {
     }
   }
 
-  #isGood({ name, length }: Wanted, bytes: Uint8Array): boolean {
+  #isGood({ name, length }: PartRequest, bytes: Uint8Array): boolean {
     return bytes.length === length && isNameOf(name, bytes, this.#env.hasher);
   }
 
-  #damaged({ name, pack, at, done }: Wanted, error: Error | null): void {
+  #damaged({ name, pack, at, done }: PartRequest, error: Error | null): void {
     const { logger, meter, disk } = this.#env;
     // The part may have been copied during the read. In that case its new location stays valid.
     this.#index.lose(name, pack, at);
@@ -117,10 +117,10 @@ export class PartReads {
 }
 
 /** Groups requests into runs that can be read together, in disk order. */
-function runsOf(wanted: readonly Wanted[]): readonly (readonly Wanted[])[] {
+function runsOf(wanted: readonly PartRequest[]): readonly (readonly PartRequest[])[] {
   const inOrder = [...wanted].sort((a, b) => a.pack.number - b.pack.number || a.at - b.at);
-  const runs: Wanted[][] = [];
-  let run: Wanted[] = [];
+  const runs: PartRequest[][] = [];
+  let run: PartRequest[] = [];
   let end = 0;
   for (const one of inOrder) {
     const [first] = run;
@@ -140,6 +140,6 @@ function runsOf(wanted: readonly Wanted[]): readonly (readonly Wanted[])[] {
   return runs;
 }
 
-function endOf(run: readonly Wanted[]): number {
+function endOf(run: readonly PartRequest[]): number {
   return run.reduce((end, { at, length }) => Math.max(end, at + length), 0);
 }

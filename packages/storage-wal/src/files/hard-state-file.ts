@@ -20,7 +20,7 @@ export const HARD_STATE_FILE = 'hard-state';
 /** The maximum encoded size of a group's id, term, vote and flags. */
 const GROUP_BYTES = 192;
 /** The number of groups that a new file can hold. */
-export const NEW_ROOM = 2048;
+export const MAX_GROUPS_IN_NEW_FILE = 2048;
 const MAGIC = 0x616d_5332;
 const HEAD_BYTES = 12;
 
@@ -31,7 +31,7 @@ export interface Cut {
 }
 
 /** The log's durable position when the hard-state file was written. */
-export interface Reached {
+export interface DurablePosition {
   /** The sequence number of a batch that was already durable. */
   readonly sequence: number;
   /** The segment that was current. It is removed only after this field names a later one. */
@@ -39,7 +39,7 @@ export interface Reached {
 }
 
 /** The contents of the hard-state file. */
-export interface Promises extends Reached {
+export interface HardStateSlot extends DurablePosition {
   /** Counts the writes of this file. */
   readonly version: number;
   readonly groups: ReadonlyMap<GroupId, HardState>;
@@ -77,7 +77,7 @@ export class HardStateFile {
 
   /** Initializes a new file and syncs its contents. The caller must sync the directory. */
   static *create(file: DiskFile, env: Pick<Environment, 'hasher'>): Steps<HardStateFile> {
-    const slotBytes = NEW_ROOM * GROUP_BYTES;
+    const slotBytes = MAX_GROUPS_IN_NEW_FILE * GROUP_BYTES;
     yield* allocate(file, 2 * slotBytes);
     yield* sync(file);
     const made = new HardStateFile(file, env.hasher, slotBytes, 0);
@@ -88,9 +88,9 @@ export class HardStateFile {
   }
 
   /** @throws SmaltiError `STORAGE_CORRUPT` if both slots are damaged; DiskError if no slot is valid and one could not be read. */
-  static *open(file: DiskFile, env: Environment): Steps<{ file: HardStateFile; promises: Promises }> {
+  static *open(file: DiskFile, env: Environment): Steps<{ file: HardStateFile; promises: HardStateSlot }> {
     const slotBytes = Math.floor((yield* size(file)) / 2);
-    const slots: Promises[] = [];
+    const slots: HardStateSlot[] = [];
     let unreadable: DiskError | null = null;
     for (const at of [0, slotBytes]) {
       try {
@@ -127,7 +127,7 @@ export class HardStateFile {
   }
 
   /** Makes the hard states of all groups durable. Calls must not overlap. */
-  *write(reached: Reached, groups: ReadonlyMap<GroupId, HardState>, cut: Cut | null): Steps<void> {
+  *write(reached: DurablePosition, groups: ReadonlyMap<GroupId, HardState>, cut: Cut | null): Steps<void> {
     const version = this.#version + 1;
     const bytes = encodeSlot({ version, ...reached, groups, cut }, this.#hasher);
     invariant(bytes.length <= this.#slotBytes, `${groups.size} groups have room in the second file`);
@@ -148,7 +148,7 @@ function* readUsed(file: DiskFile, at: number, slotBytes: number): Steps<Uint8Ar
   return yield* read(file, at, Math.min(HEAD_BYTES + length, slotBytes));
 }
 
-function encodeSlot(promises: Promises, hasher: Hasher): Uint8Array {
+function encodeSlot(promises: HardStateSlot, hasher: Hasher): Uint8Array {
   const writer = new ByteWriter(512);
   writer.u64(promises.version).u64(promises.sequence).u64(promises.segment);
   writer.varint(promises.cut?.segment ?? 0).varint(promises.cut?.sectors ?? 0);
@@ -164,7 +164,7 @@ function encodeSlot(promises: Promises, hasher: Hasher): Uint8Array {
   return bytes;
 }
 
-function readSlot(bytes: Uint8Array, hasher: Hasher): Promises | null {
+function readSlot(bytes: Uint8Array, hasher: Hasher): HardStateSlot | null {
   if (bytes.length < HEAD_BYTES) return null;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const length = view.getUint32(4, true);

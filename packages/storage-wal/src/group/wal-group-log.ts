@@ -22,7 +22,7 @@ import { detached, type GroupState, newLogIndex } from './group-state.ts';
 import { PendingEntries } from './pending-entries.ts';
 
 /** The dependencies that a log receives from its store. */
-export interface LogParts {
+export interface LogDeps {
   readonly journal: Journal;
   readonly reader: FrameReader;
   readonly state: GroupState;
@@ -37,7 +37,7 @@ const NOTHING: readonly Uint8Array[] = [];
  */
 export class WalGroupLog implements GroupLog {
   readonly group: GroupId;
-  readonly #parts: LogParts;
+  readonly #deps: LogDeps;
   readonly #state: GroupState;
   readonly #pending: PendingEntries;
   readonly #log = newLogIndex();
@@ -45,14 +45,14 @@ export class WalGroupLog implements GroupLog {
   #bytes: number;
   #closed = false;
 
-  constructor(parts: LogParts) {
-    this.#parts = parts;
-    this.#state = parts.state;
-    this.group = parts.state.group;
-    this.#pending = new PendingEntries(parts.state);
-    this.#log.take(parts.state.log);
-    this.#hardState = parts.state.hardState;
-    this.#bytes = parts.state.bytes;
+  constructor(deps: LogDeps) {
+    this.#deps = deps;
+    this.#state = deps.state;
+    this.group = deps.state.group;
+    this.#pending = new PendingEntries(deps.state);
+    this.#log.take(deps.state.log);
+    this.#hardState = deps.state.hardState;
+    this.#bytes = deps.state.bytes;
   }
 
   get hardState(): HardState {
@@ -119,7 +119,7 @@ export class WalGroupLog implements GroupLog {
   }
 
   read(first: Index, last: Index, maxBytes: number, done: StoreCallback<readonly Entry[]>): void {
-    const { journal, reader } = this.#parts;
+    const { journal, reader } = this.#deps;
     const refusal = this.#refusal();
     if (refusal !== null) {
       journal.env.scheduler.endOfTurn(() => done(refusal, []));
@@ -172,7 +172,7 @@ export class WalGroupLog implements GroupLog {
 
   probe(bytes: number, done: StoreCallback): void {
     if (this.#refused(done)) return;
-    const { journal } = this.#parts;
+    const { journal } = this.#deps;
     run(journal.probe(bytes), (error) => {
       const told = error instanceof DiskError ? journal.fail(error) : error;
       journal.env.scheduler.endOfTurn(() => done(told));
@@ -181,15 +181,15 @@ export class WalGroupLog implements GroupLog {
 
   close(done: StoreCallback): void {
     if (this.#closed) {
-      this.#parts.journal.env.scheduler.endOfTurn(() => done(null));
+      this.#deps.journal.env.scheduler.endOfTurn(() => done(null));
       return;
     }
     this.#closed = true;
     const finish = (): void => {
-      this.#parts.onClose();
+      this.#deps.onClose();
       done(null);
     };
-    if (this.#parts.journal.refusal !== null) this.#parts.journal.env.scheduler.endOfTurn(finish);
+    if (this.#deps.journal.refusal !== null) this.#deps.journal.env.scheduler.endOfTurn(finish);
     else this.#submit(null, NOTHING, 0, finish, () => {});
   }
 
@@ -201,7 +201,7 @@ export class WalGroupLog implements GroupLog {
     apply: (segment: number, place: number) => void,
   ): void {
     const revert = (): void => this.#revert();
-    this.#parts.journal.submit({ group: this.group, record, frames, frameBytes, apply, revert, done });
+    this.#deps.journal.submit({ group: this.group, record, frames, frameBytes, apply, revert, done });
   }
 
   #revert(): void {
@@ -212,14 +212,14 @@ export class WalGroupLog implements GroupLog {
   }
 
   #refusal(): SmaltiError | null {
-    const { journal } = this.#parts;
+    const { journal } = this.#deps;
     return journal.refusal ?? (this.#closed ? closed(journal.env.disk.location) : null);
   }
 
   #refused(done: StoreCallback): boolean {
     const refusal = this.#refusal();
     if (refusal === null) return false;
-    this.#parts.journal.refuse(this.group, refusal, done);
+    this.#deps.journal.refuse(this.group, refusal, done);
     return true;
   }
 }

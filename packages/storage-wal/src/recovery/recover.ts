@@ -11,22 +11,22 @@ import {
 } from '@smalti/core/steps';
 import { corrupt } from '../errors.ts';
 import type { Environment } from '../files/environment.ts';
-import { type Cut, HARD_STATE_FILE, HardStateFile, type Promises } from '../files/hard-state-file.ts';
+import { type Cut, HARD_STATE_FILE, HardStateFile, type HardStateSlot } from '../files/hard-state-file.ts';
 import { createSegment, type Segment, SegmentFiles } from '../files/segment-files.ts';
 import { type ChainEnd, encodeBatch, NO_CHAIN, readBatch } from '../format/batch.ts';
 import { SECTOR_BYTES, SectorReader } from '../format/sector.ts';
 import { segmentName, segmentNumber } from '../format/segment-name.ts';
 import { GroupState } from '../group/group-state.ts';
 import { SegmentUse } from '../group/segment-use.ts';
-import type { JournalParts } from '../writing/journal.ts';
+import type { JournalDeps } from '../writing/journal.ts';
 import { headSectors, segmentHead } from '../writing/segment-head.ts';
 import { higher } from './promises.ts';
 import { damage, Replay } from './replay.ts';
-import { type Begun, openSegments, type SegmentChain } from './segment-chain.ts';
+import { openSegments, type SegmentChain, type StartedSegment } from './segment-chain.ts';
 import { judgeTail, type Tail } from './tail.ts';
 
 /** The state of a store after recovery. */
-export interface Recovered extends JournalParts {
+export interface Recovered extends JournalDeps {
   readonly use: SegmentUse;
   readonly groups: Map<GroupId, GroupState>;
 }
@@ -69,7 +69,7 @@ export function* recover(
   const { groups } = replay;
   checkComplete(env, groups, found);
   const doubtful = doubtfulGroups(logEnd.tail, [...groups.keys(), ...second.groups.keys()]);
-  const states = mergePromises(env, groups, second, use, doubtful);
+  const states = mergeHardStates(env, groups, second, use, doubtful);
   checkCommit(env, groups, second, logEnd);
   accept([...states.keys()]);
   for (const state of groups.values()) state.hardState = states.get(state.group) ?? state.hardState;
@@ -141,9 +141,9 @@ function* beginSegment(
 /** Reads every batch, in order. */
 function* walk(
   env: Environment,
-  chain: readonly Begun[],
+  chain: readonly StartedSegment[],
   replay: Replay,
-  second: Promises,
+  second: HardStateSlot,
   progress: (done: number, all: number) => void,
 ): Steps<LogEnd> {
   const { location } = env.disk;
@@ -252,7 +252,7 @@ function checkComplete(
 function checkCommit(
   env: Environment,
   groups: ReadonlyMap<GroupId, GroupState>,
-  second: Promises,
+  second: HardStateSlot,
   { segment, tail }: LogEnd,
 ): void {
   if (tail.kind === 'clean') return;
@@ -273,10 +273,10 @@ function doubtfulGroups(tail: Tail, all: readonly GroupId[]): Set<GroupId> {
 }
 
 /** Returns each group's hard state: the newer of the two copies, in doubt if either copy is. Adds missing groups to `groups`. */
-function mergePromises(
+function mergeHardStates(
   env: Environment,
   groups: Map<GroupId, GroupState>,
-  second: Promises,
+  second: HardStateSlot,
   use: SegmentUse,
   doubtful: ReadonlySet<GroupId>,
 ): Map<GroupId, HardState> {

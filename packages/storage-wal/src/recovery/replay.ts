@@ -16,7 +16,7 @@ import { GroupState } from '../group/group-state.ts';
 import type { SegmentUse } from '../group/segment-use.ts';
 
 /** The location of a batch, for error messages. */
-export interface Where {
+export interface BatchLocation {
   readonly location: string;
   readonly segment: number;
   /** The byte offset in the segment file. */
@@ -24,12 +24,12 @@ export interface Where {
 }
 
 /** Decodes the records of a batch. @throws SmaltiError `STORAGE_CORRUPT`. */
-export function recordsOf(batch: Batch, where: Where): WalRecord[] {
+export function recordsOf(batch: Batch, where: BatchLocation): WalRecord[] {
   return explained(where, () => readRecords(batch.table));
 }
 
 /** Returns the first record of a segment, after checking its owner and number. @throws SmaltiError `STORAGE_CORRUPT`. */
-export function segmentRecordOf(batch: Batch, identity: StoreIdentity, where: Where): SegmentRecord {
+export function segmentRecordOf(batch: Batch, identity: StoreIdentity, where: BatchLocation): SegmentRecord {
   const [record] = recordsOf(batch, where);
   if (
     record?.kind === 'segment' &&
@@ -52,7 +52,7 @@ export class Replay {
   }
 
   /** Initializes the groups from the header of the oldest remaining segment. */
-  begin(head: Batch, where: Where): void {
+  begin(head: Batch, where: BatchLocation): void {
     for (const record of recordsOf(head, where)) {
       if (record.kind === 'group') this.#stateOf(record.group, true).begin(record);
     }
@@ -64,7 +64,7 @@ export class Replay {
    *
    * @throws SmaltiError `STORAGE_CORRUPT`.
    */
-  continueWith(head: Batch, where: Where): void {
+  continueWith(head: Batch, where: BatchLocation): void {
     const missing = new Set(this.groups.keys());
     for (const record of recordsOf(head, where)) {
       if (record.kind !== 'group') continue;
@@ -80,7 +80,7 @@ export class Replay {
   }
 
   /** Applies the next batch. @throws SmaltiError `STORAGE_CORRUPT` if it does not follow from the earlier batches. */
-  apply(batch: Batch, where: Where): void {
+  apply(batch: Batch, where: BatchLocation): void {
     explained(where, () => {
       let at = 0;
       for (const record of readRecords(batch.table)) {
@@ -143,7 +143,7 @@ export class Replay {
 }
 
 /** Creates a `STORAGE_CORRUPT` error for a location. */
-export function damage({ location, segment, offset }: Where, what: string, cause?: unknown): Error {
+export function damage({ location, segment, offset }: BatchLocation, what: string, cause?: unknown): Error {
   return corrupt(location, segmentName(segment), offset, what, cause);
 }
 
@@ -153,7 +153,7 @@ function followed(entries: readonly Entry[], first: number): readonly Entry[] {
 }
 
 /** Runs `work`, and reports a batch with valid checksums but inconsistent contents as corruption. */
-function explained<T>(where: Where, work: () => T): T {
+function explained<T>(where: BatchLocation, work: () => T): T {
   try {
     return work();
   } catch (error) {

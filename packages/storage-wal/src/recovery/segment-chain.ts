@@ -10,7 +10,7 @@ import { segmentName } from '../format/segment-name.ts';
 import { segmentRecordOf } from './replay.ts';
 
 /** A segment whose header is intact. */
-export interface Begun {
+export interface StartedSegment {
   readonly segment: Segment;
   readonly head: Batch;
   readonly record: SegmentRecord;
@@ -19,7 +19,7 @@ export interface Begun {
 /** The segments of a directory. */
 export interface SegmentChain {
   /** The segments that make up the log, oldest first. Each names its predecessor. */
-  readonly chain: readonly Begun[];
+  readonly chain: readonly StartedSegment[];
   /** Unneeded segments that an interrupted removal left behind. */
   readonly leftOver: readonly Segment[];
   /** Segments after the end of the chain: preallocated, or with a header that a power loss interrupted. */
@@ -38,14 +38,14 @@ export function* openSegments(
   numbers: readonly number[],
   reached: number,
 ): Steps<SegmentChain> {
-  const all: { segment: Segment; begun: Begun | null }[] = [];
+  const all: { segment: Segment; begun: StartedSegment | null }[] = [];
   for (const number of [...numbers].sort((a, b) => a - b)) {
     const file = yield* open(env.disk, segmentName(number), 'existing');
     const segment = openedSegment(env, number, file, yield* size(file));
     all.push({ segment, begun: yield* readHead(env, segment) });
   }
   const byNumber = new Map(all.map(({ segment, begun }) => [segment.number, begun]));
-  const chain: Begun[] = [];
+  const chain: StartedSegment[] = [];
   let next = all.findLast(({ begun }) => begun !== null)?.begun ?? null;
   if (reached > (next?.segment.number ?? 0) && !numbers.includes(reached)) {
     throw corrupt(env.disk.location, segmentName(reached), 0, 'the file is missing');
@@ -70,7 +70,7 @@ export function* openSegments(
   };
 }
 
-function* readHead(env: Environment, segment: Segment): Steps<Begun | null> {
+function* readHead(env: Environment, segment: Segment): Steps<StartedSegment | null> {
   const first = new SectorReader(yield* read(segment.file, 0, SECTOR_BYTES), segment.salt, env.hasher);
   const sectors = readBatchHead(first, 0)?.sectors ?? 0;
   if (sectors === 0 || sectors * SECTOR_BYTES > segment.bytes) return null;

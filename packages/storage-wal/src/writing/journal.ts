@@ -20,7 +20,7 @@ import { hardStateOf, type Operation } from './operation.ts';
 import { headSectors, segmentHead } from './segment-head.ts';
 
 /** The recovered state that the journal starts from. */
-export interface JournalParts {
+export interface JournalDeps {
   readonly env: Environment;
   readonly segments: SegmentFiles;
   readonly promises: HardStateFile;
@@ -41,7 +41,7 @@ export class Journal {
   readonly env: Environment;
   readonly groups: ReadonlyMap<GroupId, GroupState>;
   readonly #segments: SegmentFiles;
-  readonly #promises: HardStateFile;
+  readonly #hardStateFile: HardStateFile;
   /** Called after each batch and when the journal is idle. Returns the store's own operations to write, or null. */
   housekeeping: (written: number) => Steps<readonly Operation[]> | null = () => null;
   #onFault: (error: SmaltiError) => void = () => {};
@@ -51,7 +51,7 @@ export class Journal {
   #scheduled = false;
   #closing = false;
   /** Batches and housekeeping alternate. */
-  #houseIsNext = true;
+  #housekeepingIsNext = true;
   /** The bytes written since housekeeping last ran, excluding its own writes. */
   #written = 0;
   /** True if a failed write may have left data at the end of the current segment. */
@@ -61,12 +61,12 @@ export class Journal {
   #fault: SmaltiError | null = null;
   #idle: (() => void)[] = [];
 
-  constructor(parts: JournalParts) {
-    this.env = parts.env;
-    this.groups = parts.groups;
-    this.#segments = parts.segments;
-    this.#promises = parts.promises;
-    this.#end = parts.end;
+  constructor(deps: JournalDeps) {
+    this.env = deps.env;
+    this.groups = deps.groups;
+    this.#segments = deps.segments;
+    this.#hardStateFile = deps.promises;
+    this.#end = deps.end;
   }
 
   /** The error with which submissions are refused, or null if they are accepted. */
@@ -114,7 +114,7 @@ export class Journal {
     this.#fault ??= error instanceof SmaltiError ? error : failed(this.env.disk.location, error);
     const fault = this.#fault;
     // If a batch is in flight, it completes first, and the queue is failed afterwards.
-    if (!this.#busy) this.#tellFault(batch);
+    if (!this.#busy) this.#failPending(batch);
     if (first) {
       this.env.logger.error('the log failed', { error: fault });
       this.#onFault(fault);
@@ -163,14 +163,14 @@ export class Journal {
 
   #next(): void {
     if (this.#busy || this.#fault !== null) return;
-    if (this.#houseIsNext) {
-      this.#houseIsNext = false;
-      this.#keepHouse();
+    if (this.#housekeepingIsNext) {
+      this.#housekeepingIsNext = false;
+      this.#startHousekeeping();
       if (this.#busy) return;
     }
     const batch = this.#gather();
     if (batch.length === 0) return;
-    this.#houseIsNext = true;
+    this.#housekeepingIsNext = true;
     this.#start(this.#commit(batch), batch);
   }
 
@@ -180,7 +180,7 @@ export class Journal {
       this.#busy = false;
       if (error === null) for (const operation of batch) operation.done(null);
       else this.#refuse(batch, error);
-      this.#tellFault([]);
+      this.#failPending([]);
       this.#next();
       this.#checkIdle();
     });
@@ -198,7 +198,7 @@ export class Journal {
     return this.#queue.splice(0, count);
   }
 
-  #keepHouse(): void {
+  #startHousekeeping(): void {
     if (this.#closing || this.#unnamed) return;
     const work = this.housekeeping(this.#written);
     this.#written = 0;
@@ -209,7 +209,7 @@ export class Journal {
   *#commitWork(work: Steps<readonly Operation[]>): Steps<void> {
     yield* this.#commit(yield* work);
     this.#written = 0;
-    this.#houseIsNext = true;
+    this.#housekeepingIsNext = true;
   }
 
   *#commit(batch: readonly Operation[]): Steps<void> {
@@ -247,7 +247,7 @@ export class Journal {
       yield* writeAndSync(current.file, current.sectors * SECTOR_BYTES, bytes);
       env.meter.observe('wal.sync_ms', env.clock.now() - started);
       env.meter.count('wal.bytes', bytes.length);
-      yield* this.#writePromises(operations, end);
+      yield* this.#recordHardStates(operations, end);
     } catch (error) {
       if (!isFull(error)) throw error;
       // Some or all of the batch may be on disk, so never overwrite it. The next batch goes into a new segment, whose header
@@ -263,38 +263,38 @@ export class Journal {
   }
 
   /** Updates the hard-state file if the operations change a term, vote or doubt flag, or add a group. */
-  *#writePromises(operations: readonly Operation[], end: ChainEnd): Steps<void> {
+  *#recordHardStates(operations: readonly Operation[], end: ChainEnd): Steps<void> {
     let changed = false;
     const touched = new Map<GroupId, HardState>();
     for (const operation of operations) {
       const { group } = operation;
       const before = touched.get(group) ?? this.groups.get(group)?.hardState;
       const after = hardStateOf(operation) ?? before ?? NO_HARD_STATE;
-      if (before === undefined || promisesDiffer(before, after)) changed = true;
+      if (before === undefined || duplicatedFieldsDiffer(before, after)) changed = true;
       touched.set(group, after);
     }
     if (!changed) return;
-    yield* this.#writeSecondFile(new Map([...this.#hardStates(), ...touched]), null, end);
+    yield* this.#writeHardStates(new Map([...this.#hardStates(), ...touched]), null, end);
   }
 
   /**
    * Writes the hard-state file. On a copy-on-write file system this can run out of space despite preallocation. The previous slot
    * then stays valid, and the next write reuses the slot that failed.
    */
-  *#writeSecondFile(
+  *#writeHardStates(
     states: ReadonlyMap<GroupId, HardState>,
     cut: Cut | null,
     end: ChainEnd = this.#end,
   ): Steps<void> {
     const reached = { sequence: end.sequence, segment: this.#segments.current.number };
-    yield* this.#promises.write(reached, states, cut);
+    yield* this.#hardStateFile.write(reached, states, cut);
     this.#unnamed = false;
   }
 
   *#makeRoom(sectors: number, reserved: number): Steps<void> {
     const { current } = this.#segments;
     try {
-      if (this.#unnamed) yield* this.#writeSecondFile(this.#hardStates(), null);
+      if (this.#unnamed) yield* this.#writeHardStates(this.#hardStates(), null);
       if (!this.#spoiled && (current.sectors + sectors + reserved) * SECTOR_BYTES <= current.bytes) return;
       yield* this.#roll(this.#bytesOfNext(sectors + reserved));
     } catch (error) {
@@ -307,7 +307,7 @@ export class Journal {
     const { env } = this;
     const { current } = this.#segments;
     if (this.#spoiled) {
-      yield* this.#writeSecondFile(this.#hardStates(), { segment: current.number, sectors: current.sectors });
+      yield* this.#writeHardStates(this.#hardStates(), { segment: current.number, sectors: current.sectors });
     }
     const next = yield* this.#segments.take(bytes);
     const continued = { previous: current.number, previousSectors: current.sectors };
@@ -325,7 +325,7 @@ export class Journal {
     this.#unnamed = true;
     this.#segments.begin(next);
     // Record the new segment, so that recovery can detect its loss.
-    yield* this.#writeSecondFile(this.#hardStates(), null);
+    yield* this.#writeHardStates(this.#hardStates(), null);
     env.meter.gauge('wal.segments', this.#segments.count);
   }
 
@@ -370,7 +370,7 @@ export class Journal {
   }
 
   /** Fails the batch and all queued operations after a fatal error. */
-  #tellFault(batch: readonly Operation[]): void {
+  #failPending(batch: readonly Operation[]): void {
     if (this.#fault === null) return;
     const refused = [...batch, ...this.#queue];
     this.#queue = [];
@@ -391,6 +391,6 @@ export class Journal {
 }
 
 /** Returns true if the fields that are stored twice differ: term, vote or doubt flag. */
-function promisesDiffer(a: HardState, b: HardState): boolean {
+function duplicatedFieldsDiffer(a: HardState, b: HardState): boolean {
   return a.term !== b.term || a.vote !== b.vote || a.doubt !== b.doubt;
 }

@@ -4,13 +4,13 @@ import { type GroupRecord, writeRecord } from '../format/records.ts';
 import type { GroupState } from '../group/group-state.ts';
 
 /** The number and size of a segment, as recorded in its header. */
-export interface Begins {
+export interface SegmentInfo {
   readonly number: number;
   readonly bytes: number;
 }
 
 /** The predecessor of a segment, and its number of valid sectors. */
-export interface Continued {
+export interface Predecessor {
   readonly previous: number;
   readonly previousSectors: number;
 }
@@ -18,8 +18,8 @@ export interface Continued {
 /** Encodes the table of a segment's first batch. It holds everything that recovery needs to start from this segment. */
 export function segmentHead(
   identity: StoreIdentity,
-  begins: Begins,
-  continued: Continued,
+  begins: SegmentInfo,
+  continued: Predecessor,
   groups: Iterable<GroupState>,
 ): Uint8Array {
   const writer = new ByteWriter(1024);
