@@ -8,7 +8,7 @@ const only = (...ids: readonly string[]) =>
   cases.filter(({ id }) => ids.includes(id.replace('log-store/', '')));
 
 describe('a store in a process of its own', () => {
-  it('is seen through: getters, calls, callbacks in order, and errors as they were', async () => {
+  it('forwards getters, calls, callbacks in order, and errors unchanged', async () => {
     const seen = only(
       'visible-at-once',
       'ordered-completions',
@@ -21,7 +21,7 @@ describe('a store in a process of its own', () => {
     expect(await failuresOf(seen)).toEqual([]);
   });
 
-  it('is really killed: one that keeps everything in memory is found out', async () => {
+  it('is really killed: a store that keeps everything in memory fails', async () => {
     const { cases: reports } = await reportOf(only('reopen-empty', 'crash-completed', 'crash-vote'));
     expect(reports.map(({ outcome }) => outcome)).toEqual(['failed', 'failed', 'failed']);
     const [, crashed] = reports;
@@ -35,7 +35,7 @@ describe('a store in a process of its own', () => {
     await harness.dispose();
   });
 
-  it('says why it could not be opened', async () => {
+  it('reports why it could not be opened', async () => {
     const broken = childProcessLogStore({ program: new URL('./no-such-process.ts', import.meta.url) });
     const harness = await broken.create(1);
     await expect(harness.open('n1' as never)).rejects.toThrow(/has ended with 1 before it was open/);

@@ -37,7 +37,7 @@ describe('the suite of log stores', () => {
     expect(await found(journal(bugs))).toContain(`log-store/${id}`);
   });
 
-  it('finds out a disk that lies about syncs', async () => {
+  it('detects a disk that ignores syncs', async () => {
     expect(await found(journal({}, { disk: { ignoreSync: true } }))).toContain('log-store/crash-completed');
   });
 
@@ -57,12 +57,12 @@ describe('the suite of log stores', () => {
     expect(titles.filter((title) => title.startsWith('skip')).join()).toContain('(not declared: crash)');
   });
 
-  it('finds out abilities that do not exist, and durability that nobody could test', async () => {
+  it('rejects unknown abilities, and durability that cannot be tested', async () => {
     expect(await found(journal({}, { abilities: ['reopn' as never] }))).toContain('log-store/abilities');
     expect(await found(journal({}, { abilities: ['reopen'] }))).toContain('log-store/durable');
   });
 
-  it('asks a harness for nothing that was not declared', async () => {
+  it('uses no undeclared ability of a harness', async () => {
     const asked: string[] = [];
     const shy: LogStoreFactory = {
       abilities: [],

@@ -17,7 +17,7 @@ function underNodeTest(planted: object): Promise<{ readonly code: number; readon
 }
 
 describe('under node:test', () => {
-  it('a suite passes, and what was not declared is skipped', async () => {
+  it('a suite passes, and skips cases of undeclared abilities', async () => {
     const { code, output } = await underNodeTest({});
     expect(code, output).toBe(0);
     expect(output).toMatch(/ok \d+ - does the same on every replica/);
@@ -25,7 +25,7 @@ describe('under node:test', () => {
     expect(output).toMatch(/^# fail 0$/m);
   });
 
-  it('a suite fails, and says which case and why', async () => {
+  it('a failing suite names the case and the reason', async () => {
     const { code, output } = await underNodeTest({ keepsBytes: true });
     expect(code).not.toBe(0);
     expect(output).toMatch(/not ok \d+ - keeps no hold of the commands/);
@@ -51,7 +51,7 @@ describe('a report', () => {
     run: () => Promise.reject(why),
   });
 
-  it('says of each case what became of it, and counts', async () => {
+  it('lists the outcome of each case, and the totals', async () => {
     const cases = stateMachineSuite(shelves({ keepsBytes: true }), { seeds: 1 });
     const seen: CaseReport[] = [];
     const { descriptor: plugin } = shelves().create();
@@ -80,7 +80,7 @@ describe('a report', () => {
     expect(JSON.parse(showReport(one))).toEqual(one);
   });
 
-  it('takes whatever a case throws', async () => {
+  it('records any value that a case throws', async () => {
     const report = await reportOf([bad('a word'), bad(new TypeError('wrong')), bad(undefined)]);
     expect(report.cases.map(({ error }) => error)).toEqual([
       { name: 'Error', message: 'a word' },

@@ -205,7 +205,7 @@ describe('the suite of snapshot stores', () => {
     );
   });
 
-  it('finds out a store that loses what it kept, refuses nothing when it is full, and goes on after a failure', async () => {
+  it('detects a store that loses data, accepts writes when full, or continues after a failure', async () => {
     const forgetful: Make = (ports) => memory(ports, undefined);
     expect(await failure(forgetful, 'reopen')).toMatch(/snapshot-store\/reopen/);
     class Roomy extends Broken {
@@ -222,7 +222,7 @@ describe('the suite of snapshot stores', () => {
     expect(await failure(memory, 'abilities', ['rots' as never])).toMatch(/unknown abilities: rots/);
   });
 
-  it('finds out a store that two can open', async () => {
+  it('detects a store that can be opened twice', async () => {
     const cases = snapshotStoreSuite(
       simulatedSnapshotStore({ open: async (ports) => memory(ports, undefined) }),
     );

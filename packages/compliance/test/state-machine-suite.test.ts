@@ -79,7 +79,7 @@ describe('the suite of state machines', () => {
     expect(String(failed?.error)).toMatch(new RegExp(`state-machine/${id}, seed \\d: `));
   });
 
-  it('finds out versions that were not declared, or have nothing that they follow', async () => {
+  it('rejects undeclared versions, and versions without an older release', async () => {
     const { older: _, ...alone } = datedShelves();
     const failures = await failuresOf(stateMachineSuite(alone, { seeds: 1 }));
     expect(failures.map(({ id }) => id)).toContain('state-machine/versions-alike');
@@ -88,7 +88,7 @@ describe('the suite of state machines', () => {
     expect(String(failed?.error)).toMatch(/it has versions: declare it/);
   });
 
-  it('finds out what was not declared, and what does not exist', async () => {
+  it('rejects undeclared features and unknown abilities', async () => {
     expect(await failure({}, 'declared', ['rejects', 'batches'])).toMatch(/it has snapshot: declare it/);
     expect(await failure({}, 'declared', ['rejects', 'batches', 'snapshot', 'time'])).toMatch(
       /declares time/,
@@ -97,7 +97,7 @@ describe('the suite of state machines', () => {
     expect(await failure({}, 'abilities', ['snapshots' as never])).toMatch(/unknown abilities: snapshots/);
   });
 
-  it('puts the clocks back', async () => {
+  it('restores the global clocks', async () => {
     const clock = Date;
     expect(await failure({}, 'deterministic')).toBeNull();
     expect(Date).toBe(clock);

@@ -33,7 +33,7 @@ const FINDERS = new Set(
 const cases = stateSyncSuite(plain()).filter(({ id }) => THOROUGH || FINDERS.has(id));
 registerCases({ describe, it }, 'a plain strategy', cases);
 
-describe('the suite of ways to catch up', () => {
+describe('the state sync suite', () => {
   /** Runs a case, and returns the reason for its failure, or null. */
   const failure = async (factory: StateSyncFactory<PlainMessage>, id: string): Promise<string | null> => {
     const cases = stateSyncSuite(factory).filter((each) => each.id === `state-sync/${id}`);
@@ -42,7 +42,7 @@ describe('the suite of ways to catch up', () => {
     return failed === undefined ? null : String(failed.error);
   };
 
-  it('has more than 40 cases, and each a name of its own', () => {
+  it('has more than 40 cases with unique ids', () => {
     const ids = stateSyncSuite(plain()).map(({ id }) => id);
     expect(ids.length).toBeGreaterThan(40);
     expect(new Set(ids).size).toBe(ids.length);
@@ -76,11 +76,11 @@ describe('the suite of ways to catch up', () => {
     expect(await failure(plain(bugs), id)).toMatch(why);
   });
 
-  it('lets a strategy ask two peers at once: what comes twice is held once', async () => {
+  it('lets a strategy ask two peers at once, and counts duplicate data once', async () => {
     expect(await failure(plain({ asksTwo: true }), 'bounded')).toBeNull();
   });
 
-  it('finds out abilities that do not exist, and reports that were not declared', async () => {
+  it('rejects unknown abilities and undeclared progress reports', async () => {
     const misspelt = ['tolerant', 'asks_again'] as never;
     expect(await failure(plain({}, misspelt), 'abilities')).toMatch(
       /unknown abilities: asks_again; there are/,

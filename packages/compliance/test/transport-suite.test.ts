@@ -31,7 +31,7 @@ describe('the suite of transports', () => {
     expect(await failure(bugs, id)).not.toBeNull();
   });
 
-  it('finds out abilities that do not exist', async () => {
+  it('rejects unknown abilities', async () => {
     expect(await failure({}, 'abilities', ['kil' as never])).toMatch(
       /unknown abilities: kil; there are kill/,
     );

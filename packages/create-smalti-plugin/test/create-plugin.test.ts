@@ -11,7 +11,7 @@ const own = join(import.meta.dirname, '..');
 const scratch = mkdtempSync(join(own, '.generated-'));
 afterAll(() => rmSync(scratch, { recursive: true }));
 
-it.each(kinds)('makes a %s that passes its suite', async (kind) => {
+it.each(kinds)('creates a %s that passes its suite', async (kind) => {
   const folder = createPlugin({ kind, place: `@me/my-${kind}`, cwd: scratch });
   const test = join(folder, 'test', 'compliance.test.ts');
   // Use fewer seeds than a plugin's author would.
@@ -44,7 +44,7 @@ describe('the command', () => {
     return { status, said: stdout + stderr };
   };
 
-  it('makes what the flags say, and tells how to go on', () => {
+  it('creates the plugin that the flags describe, and prints the next steps', () => {
     const { status, said } = say('counter', '--state-machine');
     expect(said).toContain('cd counter\n  npm install\n  npm test\n');
     expect(status).toBe(0);
@@ -65,7 +65,7 @@ describe('the command', () => {
     expect(status).toBe(1);
   });
 
-  it('understands what people answer', () => {
+  it('parses interactive answers leniently', () => {
     expect(['Storage', ' state sync', 'state_machine', 't'].map(kindOf)).toEqual([
       'storage',
       'state-sync',

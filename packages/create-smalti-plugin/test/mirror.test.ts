@@ -71,7 +71,7 @@ function real(first: (pull: Pull) => number, spoil: (frames: Uint8Array) => void
 const noFrames = new Uint8Array();
 
 describe('mirror', () => {
-  it('copies what its leader has not in memory any more from the other follower', async () => {
+  it('copies entries that the leader has evicted from memory from the other follower', async () => {
     const { cluster, laggard, source } = await lagging(() => [mirror()]);
     await cluster.until('a session', () => cluster.sync(laggard).session?.strategy === 'mirror');
     const totals = await totalsOf(cluster, laggard);
@@ -80,7 +80,7 @@ describe('mirror', () => {
     expect(totals.bySource).toEqual({ [source]: totals.entries });
   });
 
-  it('goes on with another peer when the one that serves it dies', async () => {
+  it('switches to another peer when its source dies', async () => {
     const { cluster, leader, laggard, source } = await lagging(() => [mirror()]);
     await cluster.until('entries', () => (cluster.sync(laggard).session?.progress?.bytesDone ?? 0) > 0);
     cluster.kill(source);
@@ -98,7 +98,7 @@ describe('mirror', () => {
     expect(await totalsOf(cluster, laggard)).toMatchObject({ failed: 0, bySource: expect.anything() });
   });
 
-  it('leaves it to the next strategy when nobody serves it, and says why', async () => {
+  it('falls back to the next strategy when no peer serves it, and reports why', async () => {
     const silent = broken('everywhere', () => {});
     const { cluster, laggard } = await lagging(() => [silent, logReplay()]);
     await cluster.until('the next one', () => cluster.sync(laggard).session?.strategy === 'log-replay');

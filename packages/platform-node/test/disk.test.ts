@@ -36,18 +36,18 @@ beforeEach(async () => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('openDisk', () => {
-  it('finds nothing in a volume that is fresh', async () => {
+  it('lists a fresh volume as empty', async () => {
     mkdirSync(join(folder, 'lost+found'));
     expect(await settled<readonly string[]>((done) => disk.list('', done))).toEqual([]);
   });
 
-  it('makes the folder and those above it', async () => {
+  it('creates the directory and its parents', async () => {
     const deep = await openDisk(join(folder, 'a', 'b'));
     expect(deep.location).toBe(join(folder, 'a', 'b'));
     expect(await settled((done) => deep.list('', done))).toEqual([]);
   });
 
-  it('reads a folder that it may not change, and changes none', async () => {
+  it('reads a directory in read-only mode without changing it', async () => {
     writeFileSync(join(folder, 'a'), 'text');
     chmodSync(join(folder, 'a'), 0o400);
     let bytes = 0;
@@ -70,7 +70,7 @@ describe('openDisk', () => {
     expect(await codeOf(openDisk(join(folder, 'none'), { readOnly: true }))).toBe('STORAGE_ACCESS');
   });
 
-  it('says which folder it is that cannot be opened (H35)', async () => {
+  it('names the directory that cannot be opened (H35)', async () => {
     writeFileSync(join(folder, 'file'), '');
     for (const [path, options] of [
       [join(folder, 'file', 'below'), {}],
@@ -90,7 +90,7 @@ describe.each(['pool', 'inline'] as const)('a file, synced %s', (sync) => {
     file = await settled((done) => disk.open('log', 'create', done));
   });
 
-  it('reads what was written, fewer bytes only at its end', async () => {
+  it('reads what was written, with short reads only at the end of the file', async () => {
     await settled((done) => file.writeAt(3, new Uint8Array([1, 2, 3]), done));
     await settled((done) => file.writeAndSync(6, new Uint8Array([4]), done));
     await settled((done) => file.sync(done));
@@ -98,7 +98,7 @@ describe.each(['pool', 'inline'] as const)('a file, synced %s', (sync) => {
     expect(await settled((done) => file.size(done))).toBe(7);
   });
 
-  it('allocates blocks that are zero, and keeps what is there', async () => {
+  it('allocates zeroed blocks, and keeps existing data', async () => {
     await settled((done) => file.writeAt(0, new Uint8Array([9]), done));
     await settled((done) => file.allocate(3 * 1024 * 1024 + 5, done));
     expect(await settled((done) => file.size(done))).toBe(3 * 1024 * 1024 + 5);
@@ -111,7 +111,7 @@ describe.each(['pool', 'inline'] as const)('a file, synced %s', (sync) => {
     expect(await settled((done) => file.size(done))).toBe(1);
   });
 
-  it('is closed after what was under way, and refuses what comes later', async () => {
+  it('closes after the calls in flight, and refuses later ones', async () => {
     const written = settled((done) => file.writeAndSync(0, new Uint8Array(100_000).fill(5), done));
     const closed = settled((done) => file.close(done));
     expect(await codeOf(settled((done) => file.writeAt(0, new Uint8Array(1), done)))).toBe('closed');
@@ -121,7 +121,7 @@ describe.each(['pool', 'inline'] as const)('a file, synced %s', (sync) => {
 });
 
 describe('a disk', () => {
-  it('says why something is not possible', async () => {
+  it('reports a specific error code for each failure', async () => {
     expect(await codeOf(settled((done) => disk.open('none', 'existing', done)))).toBe('missing');
     await settled((done) => disk.open('there', 'create', done));
     expect(await codeOf(settled((done) => disk.open('there', 'create', done)))).toBe('exists');

@@ -38,7 +38,7 @@ it('is held once, by a file that stays empty and alone', () => {
   expect([readdirSync(folder), statSync(file).size]).toEqual([['lock'], 0]);
 });
 
-it('is held though nobody refers to it any more', () => {
+it('stays held when it is not referenced', () => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   lockFile(file);
@@ -46,7 +46,7 @@ it('is held though nobody refers to it any more', () => {
   expect(lockFile(file)).toEqual({ state: 'taken' });
 });
 
-it('says that there are no locks where a file system refuses them as if somebody had them', () => {
+it('reports locks as unsupported if the file system claims that every file is locked', () => {
   withSqlite(
     class {
       exec(): void {
@@ -59,7 +59,7 @@ it('says that there are no locks where a file system refuses them as if somebody
   expect(readdirSync(folder)).toEqual(['lock']);
 });
 
-it('is that of the file that the next one finds, if somebody removes it meanwhile', () => {
+it('locks the new file if the old one is removed meanwhile', () => {
   let opened = 0;
   withSqlite(
     class extends DatabaseSync {

@@ -4,8 +4,8 @@ import { untilGranted } from '../src/disk/until-granted.ts';
 
 const failure = (code: string) => Object.assign(new Error(`${code}: something, open 'x'`), { code });
 
-describe('what an error of the system means', () => {
-  it('is a broken device only where nothing else can be', () => {
+describe('the translation of system errors', () => {
+  it('reports a device failure only if there is no other explanation', () => {
     const codes = [
       'EIO',
       'ENXIO',
@@ -32,20 +32,20 @@ describe('what an error of the system means', () => {
     ]);
   });
 
-  it('is final for a sync, after which nobody knows what was written', () => {
+  it('treats a failed sync as fatal, because the state on disk is unknown', () => {
     expect(toSyncError(failure('ENOMEM'), 'x').code).toBe('io');
     expect(toSyncError(failure('ENOSPC'), 'x').code).toBe('full');
   });
 });
 
-describe('a call that the system has no means for', () => {
+describe('a call that fails for lack of resources', () => {
   beforeEach(() => void vi.useFakeTimers());
   afterEach(() => {
     vi.useRealTimers();
     vi.restoreAllMocks();
   });
 
-  it('is made again until it has them, and the operator is told', () => {
+  it('is retried until it succeeds, with a warning', () => {
     const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
     let free = false;
     const told: unknown[] = [];

@@ -96,7 +96,7 @@ it('is not shared with a process of an earlier release, whichever comes first', 
   });
 });
 
-it('warns where there are no locks on the disk, and says nothing where there are', async () => {
+it('warns only if the file system has no locks', async () => {
   for (const [flags, warning] of [
     [
       AS_BEFORE,
@@ -114,7 +114,7 @@ it('warns where there are no locks on the disk, and says nothing where there are
   }
 });
 
-it('leaves no trace among the names of a folder', async () => {
+it('does not appear in directory listings', async () => {
   const held = await lock();
   const disk = await openDisk(folder);
   const names = () =>
@@ -126,7 +126,7 @@ it('leaves no trace among the names of a folder', async () => {
   expect(await names()).toEqual([]);
 });
 
-it('is seen by who looks, and does not ask for it', async () => {
+it('can be inspected without acquiring it', async () => {
   expect(await findHolder(folder, 'lock')).toBeNull();
   expect(readdirSync(folder)).toEqual([]);
   const held = await lock();

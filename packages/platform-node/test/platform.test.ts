@@ -19,7 +19,7 @@ describe('the clock', () => {
     expect(Math.abs(clock.wallNow() - Date.now())).toBeLessThan(1000);
   });
 
-  it('forgets a timer that is cancelled', async () => {
+  it('does not fire a cancelled timer', async () => {
     const { clock } = nodePlatform();
     let fired = false;
     const timer = clock.setTimer(1, () => {
@@ -95,7 +95,7 @@ describe('the hasher', () => {
   });
 });
 
-describe('chance', () => {
+describe('the random source', () => {
   it('gives numbers in range, and bytes', () => {
     const { random } = nodePlatform();
     for (let i = 0; i < 100; i++) {
@@ -133,7 +133,7 @@ describe('the logger', () => {
     ]);
   });
 
-  it('says warnings and errors on stderr if none was given', () => {
+  it('writes warnings and errors to stderr by default', () => {
     const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     const logger = nodePlatform().logger.with({ node: 'n1' });
     for (const level of ['debug', 'info', 'warn', 'error'] as const) logger[level]('no bond', { at: 1 });

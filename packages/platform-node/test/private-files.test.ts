@@ -33,7 +33,7 @@ const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(
 
 // Windows has no modes.
 describe.skipIf(process.platform === 'win32')('in a folder that others can read', () => {
-  it('all that is made is for its owner alone', async () => {
+  it('creates files and directories that only their owner can access', async () => {
     const disk = await openDisk(folder);
     await done((callback) => disk.open('file', 'create', callback));
     await done((callback) => disk.makeDirectory('folder', callback));
@@ -50,7 +50,7 @@ describe.skipIf(process.platform === 'win32')('in a folder that others can read'
     await done((callback) => lock.release(callback));
   });
 
-  it('a file that others can read stays as it is, and is told of', async () => {
+  it('warns of a file that others can read, and leaves it unchanged', async () => {
     writeFileSync(join(folder, 'wal'), 'secret', { mode: 0o644 });
     const disk = await openDisk(folder);
     const warned = new Promise((resolve) => {
@@ -62,7 +62,7 @@ describe.skipIf(process.platform === 'win32')('in a folder that others can read'
     await done((callback) => lock.release(callback));
   });
 
-  it('a file is looked for that others can read, and reach', async () => {
+  it('finds a file only if others can both read and reach it', async () => {
     writeFileSync(join(folder, 'lock'), 'process 1 on host', { mode: 0o644 });
     writeFileSync(join(folder, 'private'), 'secret', { mode: 0o600 });
     expect(await findExposed(folder, 'lock')).toBe(null);

@@ -33,13 +33,13 @@ describe.skipIf(process.platform !== 'linux')('a file that is written and synced
     fs.rmSync(folder, { recursive: true });
   });
 
-  it('is so in one call of the system', async () => {
+  it('uses one system call', async () => {
     for (let i = 8; i < 12; i++) expect(await batch(i)).toBeNull();
     expect(syncs()).toBe(0);
     expect(fs.readFileSync(join(folder, 'a'), 'latin1')).toMatch(/^batch 0 .*batch 8 batch 9 batch 10/);
   });
 
-  it('has everything else synced, too, that was changed before', async () => {
+  it('also syncs all earlier changes', async () => {
     for (const change of [
       (done: DiskCallback) => file.writeAt(2_000, new Uint8Array(10), done),
       (done: DiskCallback) => file.allocate(8_192, done),
@@ -54,7 +54,7 @@ describe.skipIf(process.platform !== 'linux')('a file that is written and synced
     }
   });
 
-  it('is so while something else is being written, in two calls', async () => {
+  it('uses two calls while another write is in flight', async () => {
     const other = codeOf((done) => file.writeAt(2_000, new Uint8Array(10), done));
     await Promise.all([other, batch(1)]);
     expect(syncs()).toBe(1);
@@ -75,7 +75,7 @@ describe.skipIf(process.platform !== 'linux')('a file that is written and synced
     expect(syncs()).toBe(code === 'EIO' ? 0 : 1);
   });
 
-  it('is opened no more once it is closed', async () => {
+  it('leaves no descriptor open after it is closed', async () => {
     const descriptors = () => fs.readdirSync('/proc/self/fd').length;
     const before = descriptors();
     await codeOf((done) => file.close(done));

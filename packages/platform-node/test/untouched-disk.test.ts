@@ -38,8 +38,8 @@ async function read(path: string): Promise<string> {
   return Buffer.from(bytes).toString('latin1');
 }
 
-describe('a folder in which nothing is changed', () => {
-  it('shows what was changed to whoever changed it', async () => {
+describe('a read-only directory', () => {
+  it('shows in-memory changes to its user', async () => {
     const file = await open('a');
     await ask((done) => file.writeAt(4, Buffer.from('FIRST'), done));
     await ask((done) => file.close(done));
@@ -59,7 +59,7 @@ describe('a folder in which nothing is changed', () => {
     expect(await ask<number>((done) => again.size(done))).toBe(0);
   });
 
-  it('refuses as a disk does', async () => {
+  it('fails with the same errors as a real disk', async () => {
     await expect(open('c')).rejects.toMatchObject({ code: 'missing' });
     await expect(open('a', 'create')).rejects.toMatchObject({ code: 'exists' });
     await expect(ask((done) => disk.unlink('c', done))).rejects.toMatchObject({ code: 'missing' });
@@ -67,7 +67,7 @@ describe('a folder in which nothing is changed', () => {
     await expect(open('a')).rejects.toMatchObject({ code: 'missing' });
   });
 
-  it('holds what a file holds, whatever is done to it', async () => {
+  it('matches a real file after any sequence of operations', async () => {
     const change = fc.record({
       what: fc.constantFrom('write', 'truncate', 'allocate'),
       at: fc.nat(30),

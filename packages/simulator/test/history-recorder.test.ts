@@ -10,7 +10,7 @@ const get: KvInput = { op: 'get', key: 'k' };
 const set: KvInput = { op: 'set', key: 'k', value: 'a' };
 
 describe('HistoryRecorder', () => {
-  it('records what was answered, leaves open what is unknown or pending, and forgets what failed', () => {
+  it('records results, leaves unknown and pending operations open, and drops failed ones', () => {
     const { clock, recorder } = setup();
     clock.time = 1;
     const answered = recorder.begin('a', get);
@@ -31,15 +31,18 @@ describe('HistoryRecorder', () => {
     ]);
   });
 
-  it.each([0, -5, 17.25, 1_790_000_000_000])('keeps the order of one moment, at %d', (start) => {
-    const { recorder } = setup(start);
-    recorder.begin('a', set).ok('OK');
-    recorder.begin('a', get).ok(null);
-    const history = recorder.history();
-    expect(history.map(({ call }) => call - start)).toEqual([0, expect.closeTo(0, 2)]);
-    // Without ordering within one clock tick, the read could have come before the write.
-    expect(checkLinearizability(kvModel, history).outcome).toBe('violation');
-  });
+  it.each([0, -5, 17.25, 1_790_000_000_000])(
+    'keeps the order of events within one clock tick, at %d',
+    (start) => {
+      const { recorder } = setup(start);
+      recorder.begin('a', set).ok('OK');
+      recorder.begin('a', get).ok(null);
+      const history = recorder.history();
+      expect(history.map(({ call }) => call - start)).toEqual([0, expect.closeTo(0, 2)]);
+      // Without ordering within one clock tick, the read could have come before the write.
+      expect(checkLinearizability(kvModel, history).outcome).toBe('violation');
+    },
+  );
 
   it('refuses to settle an operation twice', () => {
     const handle = setup().recorder.begin('a', get);

@@ -164,7 +164,7 @@ describe('checkLinearizability', () => {
     expect(found).toBeGreaterThan(50);
   });
 
-  it('finds a value that nobody wrote in a long history with dozens of open writes', () => {
+  it('finds a value that was never written, in a long history with dozens of open writes', () => {
     const history = observed(7, { operations: 1500, clients: 4, open: 0.025, kinds: ['get', 'set'] });
     expect(history.filter((operation) => operation.return === undefined).length).toBeGreaterThan(24);
     expect(outcomeOf(history)).toBe('linearizable');
@@ -174,7 +174,7 @@ describe('checkLinearizability', () => {
     expect(verdict).toMatchObject({ outcome: 'violation', stuck: { output: 'nobody wrote this' } });
   });
 
-  it('says how far an order goes, and what has no place in it', () => {
+  it('reports the longest valid order, and the operation that does not fit', () => {
     const verdict = checkLinearizability(kvModel, [
       did(1, 2, set('a')),
       did(3, 4.00049, set('b')),
@@ -205,7 +205,7 @@ describe('checkLinearizability', () => {
     expect(lines.filter((line) => line.startsWith('  '))).toHaveLength(13);
   });
 
-  it('does not know when the budget is used up, and says for which keys; a violation elsewhere is found', () => {
+  it('returns unknown with the keys when the budget runs out, but still finds a violation elsewhere', () => {
     const hard = Array.from({ length: 12 }, (_, i) => did(i, 100, set(`${i}`)));
     const history = [...hard, did(101, 102, get, 'none')];
     const options = { budget: 500 };
@@ -220,7 +220,7 @@ describe('checkLinearizability', () => {
     });
   });
 
-  it('checks keys apart, and those that one operation touches together', () => {
+  it('checks keys separately, unless one operation touches several', () => {
     const on = (name: string, call: number, value: string): KvOperation =>
       did(call, call + 1, { op: 'get', key: name }, value);
     const apart = [
@@ -265,7 +265,7 @@ describe('checkLinearizability', () => {
     });
   });
 
-  it('refuses operations that cannot be', () => {
+  it('rejects inconsistent operations', () => {
     expect(() => outcomeOf([did(2, 1, get)])).toThrow('called at 2 returned at 1');
     expect(() => outcomeOf([did(Number.NaN, 1, get)])).toThrow('called at NaN');
     expect(() => outcomeOf([did(1, Number.NaN, get)])).toThrow('returned at NaN');

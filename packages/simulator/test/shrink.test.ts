@@ -47,12 +47,12 @@ describe('shrink', () => {
     expect(asked.slice(1).every(({ length }) => length <= 8)).toBe(true);
   });
 
-  it('is not misled by a wrong moment of the failure', async () => {
+  it('is not misled by a wrong failure time', async () => {
     const failure = { at: 1, timeOf: (item: number) => item };
     expect((await shrink(upTo(10), { fails: async (items) => needs(8)(items), failure })).items).toEqual([8]);
   });
 
-  it('needs no items for what fails anyway', async () => {
+  it('returns no items if the empty list fails', async () => {
     expect(await shrink(upTo(9), { fails: async () => true })).toMatchObject({ items: [], minimal: true });
     expect(await shrink([], { fails: async () => true })).toMatchObject({
       items: [],
@@ -61,7 +61,7 @@ describe('shrink', () => {
     });
   });
 
-  it('makes items simpler, and removes those that are then needless', async () => {
+  it('simplifies items, and removes those that become unnecessary', async () => {
     // A pause of 5 fails only together with a cut, and a pause of 20 fails alone.
     const fails = async (
       items: readonly { readonly what: string; readonly lasts: number }[],
@@ -89,7 +89,7 @@ describe('shrink', () => {
     expect(items).toEqual([4]);
   });
 
-  it('stops when the runs are used up, with what fails and without a claim', async () => {
+  it('stops at maxRuns with a failing list that is not marked minimal', async () => {
     for (let maxRuns = 1; maxRuns < 40; maxRuns++) {
       const { fails, asked } = watched(needs(17, 30, 81));
       const { items, minimal, runs } = await shrink(upTo(100), { fails, maxRuns });
@@ -99,7 +99,7 @@ describe('shrink', () => {
     }
   });
 
-  it('refuses what does not fail, and no runs at all', async () => {
+  it('rejects a list that does not fail, and a maxRuns of 0', async () => {
     await expect(shrink([1], { fails: async () => false })).rejects.toThrow('does not fail');
     await expect(shrink([1], { fails: async () => true, maxRuns: 0 })).rejects.toThrow(
       'at least 1 run, not 0',

@@ -82,7 +82,7 @@ describe('SimDisk: what a crash leaves', () => {
     }
   });
 
-  it('cuts a file as a whole, or not at all', () => {
+  it('truncates a file atomically', () => {
     const { sim, disk, file } = setup();
     sim.call((done) => file.writeAndSync(0, filled(3, 5), done));
     sim.call((done) => file.truncate(SECTOR_BYTES, done));
@@ -93,7 +93,7 @@ describe('SimDisk: what a crash leaves', () => {
     expect(sectorsOf(disk)).toEqual([5]);
   });
 
-  it('reads zeros where a file was cut and has grown again', () => {
+  it('reads zeros where a file was truncated and has grown again', () => {
     const { sim, disk, file } = setup();
     sim.call((done) => file.writeAt(0, filled(2, 5), done));
     sim.call((done) => file.truncate(100, done));
@@ -131,7 +131,7 @@ describe('SimDisk: names', () => {
     expect(disk.paths()).toEqual(['f']);
   });
 
-  it('renames as a whole: the old content or the new one is there', () => {
+  it('renames atomically, leaving the old or the new contents', () => {
     for (const kept of [0, 1]) {
       const { sim, disk, file } = setup();
       sim.call((done) => file.writeAndSync(0, filled(1, 1), done));
@@ -145,7 +145,7 @@ describe('SimDisk: names', () => {
     }
   });
 
-  it('gives an unlinked file back when its folder was not synced', () => {
+  it('restores an unlinked file if its directory was not synced', () => {
     const { sim, disk, file } = setup();
     sim.call((done) => file.writeAndSync(0, filled(1, 1), done));
     sim.call((done) => disk.unlink('f', done));
@@ -154,7 +154,7 @@ describe('SimDisk: names', () => {
     expect(sectorsOf(disk)).toEqual([1]);
   });
 
-  it('keeps folders, lists them sorted, and says what is missing', () => {
+  it('keeps directories, lists them sorted, and reports missing ones', () => {
     const { sim, disk } = setup();
     sim.call((done) => disk.makeDirectory('d', done));
     for (const name of ['b', 'a']) sim.call((done) => disk.open(`d/${name}`, 'create', done));
@@ -169,7 +169,7 @@ describe('SimDisk: names', () => {
     expect(sim.call((done) => disk.list('', done))).toEqual(['d', 'f']);
   });
 
-  it('gives a lock once, and gives it back when its holder dies', () => {
+  it('grants a lock once, and releases it when its holder dies', () => {
     const { sim, disk } = setup();
     sim.call((done) => disk.lock('lock', done));
     expect(codeOf(() => sim.call((done) => disk.lock('lock', done)))).toBe('locked');
@@ -232,7 +232,7 @@ describe('SimDisk: faults', () => {
     expect(sectorsOf(disk)).toEqual([1]);
   });
 
-  it('lies about syncs when told to', () => {
+  it('ignores syncs with ignoreSync', () => {
     const { sim, disk, file } = setup({ ignoreSync: true });
     sim.call((done) => file.writeAndSync(0, filled(1, 1), done));
     disk.crash({ keep: 'nothing' });
@@ -246,7 +246,7 @@ describe('SimDisk: faults', () => {
     expect([...sim.call<Uint8Array>((done) => file.readAt(2, 3, done))]).toEqual([1, 0x81, 1]);
   });
 
-  it('removes a file for good', () => {
+  it('removes a file durably', () => {
     const { sim, disk, file } = setup();
     sim.call((done) => file.writeAndSync(0, filled(1, 1), done));
     disk.remove('f');
@@ -261,7 +261,7 @@ describe('SimDisk: faults', () => {
     expect(codeOf(() => sim.call((done) => file.size(done)))).toBe('closed');
   });
 
-  it('shows every boundary, and can crash there', () => {
+  it('reports each stage of an operation, and can crash there', () => {
     const boundaries: string[] = [];
     const sim = new Simulation();
     const node = sim.node('n');
@@ -289,7 +289,7 @@ function codeOf(work: () => unknown): string {
   return 'none';
 }
 
-describe('what else can be wrong with a disk', () => {
+describe('other disk faults', () => {
   it('is empty after it was formatted', () => {
     const sim = new Simulation({ seed: 1 });
     const node = sim.node('n1');
@@ -307,7 +307,7 @@ describe('what else can be wrong with a disk', () => {
     expect(() => node.disk.format()).toThrow('is in use');
   });
 
-  it('puts one write elsewhere, and says that all is well', () => {
+  it('misdirects one write, and reports success', () => {
     const sim = new Simulation({ seed: 1 });
     const { disk } = sim.node('n1');
     const file = sim.call<DiskFile>((done) => disk.open('a', 'create', done));
@@ -321,7 +321,7 @@ describe('what else can be wrong with a disk', () => {
     expect([...disk.contents('a')]).toEqual([3, 3, 3, 3, 2, 2, 2, 2, 4, 4, 4, 4]);
   });
 
-  it('tells how many failures are still to come', () => {
+  it('counts the remaining planned faults', () => {
     const sim = new Simulation({ seed: 1 });
     const { disk } = sim.node('n1');
     disk.fail({ kind: 'create' });

@@ -23,7 +23,7 @@ describe('SimNetwork', () => {
     expect(arrived).toEqual(sent);
   });
 
-  it('takes another order where none is kept', () => {
+  it('reorders messages if ordering is off', () => {
     const { sim, arrived, send } = setup({ ordered: false });
     const sent = Array.from({ length: 50 }, (_, i) => `${i}`);
     for (const what of sent) send('a', 'b', what);
@@ -32,7 +32,7 @@ describe('SimNetwork', () => {
     expect([...arrived].sort()).toEqual([...sent].sort());
   });
 
-  it('is slow by lane: a transfer does not delay another lane', () => {
+  it('limits bandwidth per lane, so a transfer does not delay another lane', () => {
     const { sim, arrived, send } = setup({ bytesPerMs: 10 });
     send('a', 'b', 'bulk', 1000, 'bulk');
     send('a', 'b', 'control', 10, 'control');
@@ -42,7 +42,7 @@ describe('SimNetwork', () => {
     expect(arrived).toEqual(['control', 'bulk']);
   });
 
-  it('carries what waits on a slow line faster once the line does, in its order', () => {
+  it('delivers queued messages sooner, and in order, when the bandwidth rises', () => {
     const { sim, network, arrived, send } = setup({ bytesPerMs: 100 });
     network.setDirection('a', 'b', { bytesPerMs: 1 });
     const sent = Array.from({ length: 5 }, (_, i) => `${i}`);
@@ -55,7 +55,7 @@ describe('SimNetwork', () => {
     expect(arrived).toEqual([...sent, 'after that']);
   });
 
-  it('loses what is under way when it is cut, and resets the connection after a while', () => {
+  it('loses messages in flight when it is cut, and resets the connection after a delay', () => {
     const { sim, network, arrived, resets, send } = setup();
     send('a', 'b', 'lost');
     network.cut('a', 'b');
@@ -70,7 +70,7 @@ describe('SimNetwork', () => {
     expect(arrived).toEqual(['again']);
   });
 
-  it('resets a connection in the middle of the next thing that is sent', () => {
+  it('resets a connection while the next message is in flight', () => {
     const { sim, network, arrived, resets, send } = setup({ delay: [10, 10] });
     network.resetInFrame('a', 'b', 0.5);
     send('b', 'a', 'the other way');
@@ -84,7 +84,7 @@ describe('SimNetwork', () => {
     expect(arrived).toEqual(['again']);
   });
 
-  it('leaves no hole: after a loss nothing arrives before the reset, healed or not', () => {
+  it('leaves no gap: after a loss nothing arrives before the reset, even if healed', () => {
     const { sim, network, arrived, resets, send } = setup();
     send('a', 'b', 'lost');
     network.cut('a', 'b');

@@ -29,7 +29,7 @@ function busyWorld(seed: number): { digest: string; events: number } {
 }
 
 describe('Simulation', () => {
-  it('runs the same world in the same way, and another seed in another', () => {
+  it('gives the same run for the same seed, and a different run for another', () => {
     expect(busyWorld(1)).toEqual(busyWorld(1));
     expect(busyWorld(1).digest).not.toBe(busyWorld(2).digest);
     expect(busyWorld(1).events).toBeGreaterThan(100);
@@ -54,7 +54,7 @@ describe('Simulation', () => {
     expect(sim.now).toBe(100);
   });
 
-  it('leaves turns to promises between events', async () => {
+  it('runs microtasks between events', async () => {
     const sim = new Simulation();
     const { clock } = sim.node('n');
     const sleep = (ms: number): Promise<void> => new Promise((resolve) => void clock.setTimer(ms, resolve));
@@ -111,7 +111,7 @@ describe('the ports of a node', () => {
     expect(seen).toEqual([1]);
   });
 
-  it('never fires a timer that was cancelled, nor within the call', () => {
+  it('never fires a timer synchronously or after it is cancelled', () => {
     const sim = new Simulation();
     const { clock } = sim.node('n');
     const seen: string[] = [];
@@ -131,7 +131,7 @@ describe('the ports of a node', () => {
     expect([node.clock.now(), node.clock.wallNow()]).toEqual([100, 1000 + 150 - 11_000]);
   });
 
-  it('holds everything while paused, and does it late and in order', () => {
+  it('holds events while paused, and runs them in order on resume', () => {
     const sim = new Simulation();
     const node = sim.node('n');
     const seen: string[] = [];
@@ -151,7 +151,7 @@ describe('the ports of a node', () => {
     expect(seen.at(-1)).toBe('timer 50');
   });
 
-  it('drops for ever what a dead process was to do', () => {
+  it('drops the pending work of a dead process', () => {
     const sim = new Simulation();
     const node = sim.node('n');
     const old = node.ports;
@@ -174,7 +174,7 @@ describe('the ports of a node', () => {
     expect([alive, node.disk.paths()]).toEqual([true, []]);
   });
 
-  it('keeps the cache of a process that is killed, and loses it with the power', () => {
+  it('keeps the page cache after a kill, and loses it after a power loss', () => {
     for (const [end, left] of [['kill', 600] as const, ['crash', 0] as const]) {
       const sim = new Simulation();
       const node = sim.node('n');
@@ -205,7 +205,7 @@ describe('SimRandom', () => {
       expect(Math.abs((counts.get(value) ?? 0) - 1000)).toBeLessThan(150);
   });
 
-  it('gives seeds that follow each other unlike sequences', () => {
+  it('gives unrelated sequences for consecutive seeds', () => {
     const first = Array.from({ length: 200 }, (_, seed) => new SimRandom(seed).uint32());
     expect(new Set(first).size).toBe(200);
     expect(new Set(Array.from({ length: 200 }, (_, i) => new SimRandom(1).fork(`${i}`).uint32())).size).toBe(

@@ -121,7 +121,7 @@ describe('a crash at any operation of the disk', () => {
     });
   }
 
-  it('and one while it is opened again leaves what a process that was killed had made known', () => {
+  it('keeps the checkpoints that a killed process had reported, even after a crash during reopening', () => {
     // A process may rely on any checkpoint that it has seen as committed, so that checkpoint must survive a later power loss.
     for (let operation = 1; ; operation++) {
       const world = new World();
@@ -143,7 +143,7 @@ describe('a crash at any operation of the disk', () => {
 });
 
 describe('a sync that fails', () => {
-  it('is final, and what it covered is written again by the next process', () => {
+  it('is fatal, and the next process rewrites the affected data', () => {
     let after = 0;
     for (; ; after++) {
       const world = new World();

@@ -13,7 +13,7 @@ function refusal(work: () => unknown): SmaltiError {
 }
 
 describe('a directory', () => {
-  it('of others is refused, naming both sides, and is left as it is', () => {
+  it('of another owner is refused, naming both owners, and is left unchanged', () => {
     const world = new World();
     world.call((done) => world.open().close(done));
     const before = world.node.disk.paths().map((path) => [path, world.node.disk.contents(path)]);
@@ -24,7 +24,7 @@ describe('a directory', () => {
     world.open();
   });
 
-  it('with other things in it is refused', () => {
+  it('with unrelated files in it is refused', () => {
     const world = new World();
     const { disk } = world.node.ports;
     world.call((done) => disk.open('photo.jpg', 'create', (error) => done(error as never, undefined)));
@@ -32,7 +32,7 @@ describe('a directory', () => {
     expect(world.node.disk.paths()).toEqual(['photo.jpg']);
   });
 
-  it('is opened by one at a time', () => {
+  it('can be opened by only one store at a time', () => {
     const world = new World();
     const store = world.open();
     expect(refusal(() => world.open()).code).toBe('STORAGE_LOCKED');
@@ -40,7 +40,7 @@ describe('a directory', () => {
     world.open();
   });
 
-  it('says whose it is to whoever looks', async () => {
+  it('reports its owner without being opened', async () => {
     const world = new World();
     const owner = async () => {
       const found = findChunksOwner(world.node.ports);
@@ -61,7 +61,7 @@ describe('a directory', () => {
     expect(refusal(() => world.open()).code).toBe('STORAGE_CORRUPT');
   });
 
-  it('that has checkpoints, and not the file that says whose, is refused as damaged', () => {
+  it('with checkpoints but no identity file is refused as corrupt', () => {
     const world = new World();
     const store = world.open();
     world.keep(store, checkpoint(1));
@@ -74,7 +74,7 @@ describe('a directory', () => {
     expect(world.node.disk.paths()).toEqual(before);
   });
 
-  it('is not opened with options that are none', () => {
+  it('is not opened with invalid options', () => {
     const wrong: ChunksOptions[] = [
       { packBytes: 1 },
       { batchBytes: 1e9 },
@@ -85,7 +85,7 @@ describe('a directory', () => {
     for (const options of wrong) expect(refusal(() => new World().open(options)).code).toBe('BAD_OPTION');
   });
 
-  it('with a manifest that may not be read is refused: that is no damage', () => {
+  it('is refused if access to a manifest is denied, which is not treated as damage', () => {
     const world = new World();
     const store = world.open();
     world.keep(store, checkpoint(1));
@@ -106,8 +106,8 @@ describe('a directory', () => {
   });
 });
 
-describe('rot', () => {
-  it('of any sector of a pack costs the parts in it, and no others', () => {
+describe('corruption', () => {
+  it('of any sector of a pack loses only the parts in it', () => {
     const kept = checkpoint(1, 100);
     const lost = new Set<string>();
     const pristine = new World();
@@ -134,7 +134,7 @@ describe('rot', () => {
     expect(lost.size).toBeGreaterThan(kept.parts.size / 3);
   });
 
-  it('of a manifest costs that checkpoint, and no others', () => {
+  it('of a manifest loses only that checkpoint', () => {
     const world = new World();
     const store = world.open();
     world.keep(store, checkpoint(1));
@@ -146,7 +146,7 @@ describe('rot', () => {
     expect(world.missing(next, checkpoint(2))).toEqual([]);
   });
 
-  it('that keeps a manifest from being read costs that checkpoint for as long as it lasts', () => {
+  it('that makes a manifest unreadable hides that checkpoint only while it lasts', () => {
     const world = new World();
     const first = world.open();
     const [older, younger] = [checkpoint(1, 300), checkpoint(2, 300)];
@@ -163,7 +163,7 @@ describe('rot', () => {
     expect(world.missing(third, younger)).toEqual([]);
   });
 
-  it('that keeps a manifest from being read keeps nothing once a younger checkpoint is dropped', () => {
+  it('that makes a manifest unreadable stops blocking collection once a newer checkpoint is dropped', () => {
     const world = new World();
     const first = world.open();
     const [lost, dropped, kept] = [checkpoint(1, 300), checkpoint(2, 300), checkpoint(3, 300)];
@@ -185,7 +185,7 @@ describe('rot', () => {
     expect(world.missing(second, lost).length).toBeGreaterThan(0);
   });
 
-  it('that is found while it is looked whether a checkpoint is whole has it refused', () => {
+  it('that is found while a commit checks for completeness fails the commit', () => {
     const world = new World();
     const { sim, node } = world;
     const { clock } = node.ports;
@@ -217,7 +217,7 @@ describe('rot', () => {
     expect(store.manifests()).toEqual([]);
   });
 
-  it('below a checkpoint keeps everything else of it from being collected', () => {
+  it('inside a checkpoint prevents collection of its other parts', () => {
     const world = new World();
     const store = world.open();
     const [kept, dropped] = [checkpoint(1, 300), checkpoint(2, 300)];
@@ -238,8 +238,8 @@ describe('rot', () => {
   });
 });
 
-describe('collecting', () => {
-  it('gives space back, however many checkpoints come and go', () => {
+describe('garbage collection', () => {
+  it('reclaims space, however many checkpoints are committed and dropped', () => {
     const world = new World();
     const store = world.open();
     let before: ReturnType<typeof checkpoint> | null = null;
@@ -266,7 +266,7 @@ describe('collecting', () => {
     expect(store.manifests().length).toBe(1);
   });
 
-  it('copies nothing that nobody needs', () => {
+  it('copies no dead parts', () => {
     const world = new World();
     const store = world.open();
     const old = checkpoint(1, 100);
@@ -279,7 +279,7 @@ describe('collecting', () => {
     expect(world.missing(store, next)).toEqual([]);
   });
 
-  it('keeps to its rate', () => {
+  it('stays within its rate limit', () => {
     const world = new World();
     const store = world.open({ ...SMALL, collectBytesPerSecond: 10_000 });
     const big = checkpoint(1, 2000);
@@ -296,7 +296,7 @@ describe('collecting', () => {
     expect(world.missing(store, keep)).toEqual([]);
   });
 
-  it.each(['before', 'after'])('that began %s a commit forgets nothing of what was committed', (when) => {
+  it.each(['before', 'after'])('that began %s a commit keeps all committed parts', (when) => {
     const world = new World();
     // Collect so slowly that marking is still running when the commit completes and its lease is released.
     const store = world.open({ ...SMALL, collectBytesPerSecond: 4096 });
@@ -330,7 +330,7 @@ describe('collecting', () => {
     expect(world.missing(store, next)).toEqual([]);
   });
 
-  it('leaves what was being fetched when the process ended, for a minute: a lease taken then keeps it', () => {
+  it('keeps an interrupted download for a minute, and longer if a lease is taken', () => {
     for (const taken of [true, false]) {
       const world = new World();
       const first = world.open();
@@ -349,7 +349,7 @@ describe('collecting', () => {
   });
 });
 
-it.each(['before', 'after'])('tells a fault of its collector that comes %s anybody listens', (when) => {
+it.each(['before', 'after'])('reports a collector fault that occurs %s a listener is set', (when) => {
   const world = new World();
   const store = world.open();
   world.keep(store, checkpoint(1, 300));
@@ -364,13 +364,13 @@ it.each(['before', 'after'])('tells a fault of its collector that comes %s anybo
   expect(told).toEqual(['STORAGE_FAILED']);
 });
 
-it('gives a promise, or calls back', async () => {
+it('opens with a promise or with a callback', async () => {
   const world = new World();
   const store = await world.sim.complete(openChunks({ ...world.node.ports, owner: OWNER }));
   expect(store.manifests()).toEqual([]);
 });
 
-it('takes room on the disk ahead, and not with each batch', () => {
+it('preallocates space, rather than allocating for each batch', () => {
   const world = new World();
   const store = world.open();
   world.keep(store, checkpoint(1));
@@ -379,7 +379,7 @@ it('takes room on the disk ahead, and not with each batch', () => {
   expect(world.missing(store, checkpoint(3))).toEqual([]);
 });
 
-it('answers puts that wait together once so many bytes of them are written', () => {
+it('completes queued puts one batch at a time', () => {
   const world = new World();
   const store = world.open();
   const parts = [...checkpoint(1, 100).parts];

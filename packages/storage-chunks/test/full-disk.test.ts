@@ -63,7 +63,7 @@ const KINDS: readonly DiskOperationKind[] = [
 ];
 
 describe('a full disk', () => {
-  it.each(KINDS)('may show at any %s: it waits, and loses nothing', (kind) => {
+  it.each(KINDS)('at any %s is retried, and loses nothing', (kind) => {
     let refused = 0;
     for (let after = 0; after < 12; after += often(3, 1)) {
       for (const how of ['kill', 'crash'] as const) {
@@ -91,7 +91,7 @@ describe('a full disk', () => {
     expect(refused).toBeGreaterThan(0);
   });
 
-  it('that shows last of all in a commit keeps its parts until it is known what came of it', () => {
+  it('at the last step of a commit keeps its parts until the outcome is known', () => {
     const patient = new Patient();
     const { world } = patient;
     const next = checkpoint(1, 200);

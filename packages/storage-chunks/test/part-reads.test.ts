@@ -56,7 +56,7 @@ function all(world: World, store: SnapshotStore, names: readonly PartName[]): (U
   });
 }
 
-describe('parts that are asked for in one turn', () => {
+describe('parts that are requested in one turn', () => {
   it('are read together, in whatever order, and twice if they are asked for twice', () => {
     const world = new World();
     const reads = { count: 0, bytes: 0 };
@@ -94,7 +94,7 @@ describe('parts that are asked for in one turn', () => {
     expect(reads.bytes).toBeLessThan(bytes / 100);
   });
 
-  it('are each as good as they are by themselves: rot of one costs that one alone', () => {
+  it('are verified separately, so a corrupt part does not affect the others', () => {
     const world = new World();
     const store = world.open();
     const { manifest, parts } = checkpoint(1, 100);
@@ -108,7 +108,7 @@ describe('parts that are asked for in one turn', () => {
     expect(names.filter((name) => !store.has(name))).toEqual([rotten]);
   });
 
-  it('are read to the end though their pack is removed meanwhile, whose file is closed then', () => {
+  it('are read completely if their pack is removed meanwhile, and its file is closed afterwards', () => {
     const world = new World();
     const held: (() => void)[] = [];
     let isSlow = false;
@@ -140,7 +140,7 @@ describe('parts that are asked for in one turn', () => {
     expect(closed).toBe(1);
   });
 
-  it('may be none, as of a pack whose parts were all lost before they were copied', () => {
+  it('may be an empty list, as for a pack whose parts were all lost before they were copied', () => {
     const { sim, node } = new World();
     const files = new PackFiles(node.ports as never, new PartIndex());
     const told: unknown[] = [];

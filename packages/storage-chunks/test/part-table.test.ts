@@ -56,7 +56,7 @@ describe('a table of parts', () => {
     );
   });
 
-  it('keeps what is known of parts in many slabs', () => {
+  it('keeps the columns of parts across many slabs', () => {
     const table = new PartTable(2);
     const count = 70_000;
     const rows = Array.from({ length: count }, (_, i) => table.add(named(i)));
@@ -86,7 +86,7 @@ describe('a table of parts', () => {
     made.mockRestore();
   });
 
-  it('takes nothing for a name that is none', () => {
+  it('finds nothing for an invalid name', () => {
     const table = new PartTable(1);
     const good = toPartName('ab'.repeat(32));
     table.add(good);

@@ -53,7 +53,7 @@ function slowWorld() {
   return { world, store, turns, during };
 }
 
-describe('the event loop is held for milliseconds, however slow the machine is', () => {
+describe('the event loop is blocked for only milliseconds, however slow the machine is', () => {
   const first = checkpoint(1, 2_000);
   const second = checkpoint(2, 2_000);
 
@@ -68,7 +68,7 @@ describe('the event loop is held for milliseconds, however slow the machine is',
     expect(during((done) => store.put(parts, done)).all).toBe(0);
   });
 
-  it('while it is looked whether a checkpoint is whole', () => {
+  it('while a checkpoint is checked for completeness', () => {
     const { store, during } = slowWorld();
     during((done) => store.put(first.parts, done));
     const { most, all } = during((done) => store.commit(first.manifest, done));
@@ -76,7 +76,7 @@ describe('the event loop is held for milliseconds, however slow the machine is',
     expect(most).toBeLessThanOrEqual(TURN_MS);
   });
 
-  it('while what nobody needs is looked for', () => {
+  it('while garbage is collected', () => {
     const { world, store, during, turns } = slowWorld();
     for (const { parts, manifest } of [first, second]) {
       during((done) => store.put(parts, done));

@@ -26,7 +26,7 @@ function setup(data?: MemoryData): { sim: Simulation; store: MemoryStore; log: G
 }
 
 describe('the memory store', () => {
-  it('loses in a crash what had not completed, and may keep the beginning of it', () => {
+  it('loses pending changes in a crash, but may keep a prefix of them', () => {
     for (const kept of [0, 1]) {
       const { sim, store, log } = setup();
       sim.call((done) => log.write({ entries: entries(1, 3) }, done));
@@ -39,7 +39,7 @@ describe('the memory store', () => {
     }
   });
 
-  it('is one incarnation for as long as its data lives', () => {
+  it('keeps its incarnation for as long as its data exists', () => {
     const { sim, store } = setup();
     sim.call((done) => store.close(done));
     expect(setup(store.data).store.identity).toEqual(store.identity);
@@ -54,7 +54,7 @@ describe('the memory store', () => {
     );
   });
 
-  it('fails for good when told to', () => {
+  it('fails permanently after fail()', () => {
     const { sim, store, log } = setup();
     const codes: (string | undefined)[] = [];
     log.write({ entries: entries(1, 1) }, (error) => codes.push(error?.code));
@@ -64,7 +64,7 @@ describe('the memory store', () => {
     expect(codes).toEqual(['STORAGE_FAILED', 'STORAGE_FAILED']);
   });
 
-  it('refuses as a whole what finds no room, with what was submitted after it', () => {
+  it('refuses a write that does not fit, and all later writes', () => {
     const { sim, store, log } = setup();
     store.capacity = 350;
     const codes: (string | undefined)[] = [];

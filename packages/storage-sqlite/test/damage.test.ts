@@ -104,7 +104,7 @@ it('refuses a write-ahead log that has lost something before its end, and names 
   await expect(readWith(flip(last, 20)), 'its header').rejects.toMatchObject(refused);
 });
 
-it('finds every wrong bit of a database, or has all that was there', async () => {
+it('either detects a flipped bit or returns all data intact', async () => {
   await writeAll();
   const file = join(folder, 'closed.db');
   const whole = readFileSync(file);

@@ -23,7 +23,7 @@ it('runs on the oldest Node.js and on the newest, on the same file, without a wa
   expect(run(process.execPath)).toEqual({ stdout: '6', stderr: '' });
 });
 
-it('says which Node.js it needs to one that has no node:sqlite', () => {
+it('names the required Node.js version if node:sqlite is missing', () => {
   const { stdout } = run(process.execPath, '--no-experimental-sqlite');
   expect(stdout).toContain('from version 22.13 on: this is v');
 });

@@ -37,7 +37,7 @@ registerCases(
 );
 
 describe('a planted bug', () => {
-  it('is found by the suite: a disk that only says that it synced', async () => {
+  it('is found by the suite: a disk that ignores syncs', async () => {
     const lying = simulatedLogStore({
       open: (ports, node) => openWal({ ...ports, node, options: { segmentBytes: 8192 } }),
       disk: { ignoreSync: true },
@@ -45,7 +45,7 @@ describe('a planted bug', () => {
     await expectFound(logStoreSuite(lying, { seeds: 3 }));
   });
 
-  it('is found by the suite: a log that tells before it synced', async () => {
+  it('is found by the suite: a log that acknowledges before it syncs', async () => {
     const hasty = simulatedLogStore({
       open: (ports, node) =>
         openWal({ ...ports, disk: withoutSync(ports.disk), node, options: { segmentBytes: 8192 } }),

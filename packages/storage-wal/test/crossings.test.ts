@@ -17,7 +17,7 @@ function settle(world: World, limit: number): void {
 }
 
 describe('a start', () => {
-  it('after a kill within the second file survives a loss of power: at each operation (H5)', () => {
+  it('after a kill during a hard-state write survives a power loss at each operation (H5)', () => {
     const world = new World();
     const store = world.open();
     const logs: GroupLog[] = [];
@@ -42,7 +42,7 @@ describe('a start', () => {
     }
   });
 
-  it('after a kill within a batch, and a loss of power, has no doubt about what was never synced (H42)', () => {
+  it('after a kill during a batch and a power loss is not in doubt about unsynced data (H42)', () => {
     const world = new World();
     const log = world.openLog(world.open());
     world.write(log, { entries: entries(1, 3), hardState: hard(1, VOTE) });
@@ -95,7 +95,7 @@ describe('a start', () => {
 });
 
 describe('a store', () => {
-  it('comes to rest when the heads of its segments are larger than what is in them', () => {
+  it('becomes idle when segment headers are larger than their entries', () => {
     const world = new World();
     const store = world.open();
     const log = world.openLog(store);
@@ -105,7 +105,7 @@ describe('a store', () => {
     expect(world.read(log).length).toBe(420);
   });
 
-  it('comes to rest when the states of its groups take most of each segment', () => {
+  it('becomes idle when group states take most of each segment', () => {
     const world = new World();
     const store = world.open();
     for (let i = 0; i < 20; i++)
@@ -119,7 +119,7 @@ describe('a store', () => {
     expect(world.read(log).length).toBe(100);
   });
 
-  it('holds no more groups than it has room for, if all are opened at once', () => {
+  it('enforces its group limit when all groups are opened at once', () => {
     const world = new World(1, { segmentBytes: 1024 * 1024 });
     const store = world.open();
     const errors: (SmaltiError | null)[] = [];
@@ -130,7 +130,7 @@ describe('a store', () => {
     expect(world.reopen().groups.length).toBe(2048);
   });
 
-  it('tells what was under way before what was submitted after it, when a read finds damage (H23)', () => {
+  it('completes writes in flight before later ones when a read finds damage (H23)', () => {
     const world = new World();
     const store = world.open();
     const log = world.openLog(store);
@@ -155,7 +155,7 @@ describe('a store', () => {
     expect(told).toEqual(['first done', 'second STORAGE_CORRUPT', 'third STORAGE_CORRUPT']);
   });
 
-  it('that is closed while it is asked for room says that it is closed, and has no fault', () => {
+  it('that is closed during a space probe reports that it is closed, and no fault', () => {
     const world = new World();
     const store: LogStore = world.open();
     const log = world.openLog(store);

@@ -105,7 +105,7 @@ function checkRefusal(error: SmaltiError, path: string): void {
 }
 
 describe('a damaged directory', () => {
-  it('is opened with nothing lost but the last batch, and that in doubt, or is refused: any byte flipped (H42)', () => {
+  it('either is refused or loses only its last batch and is in doubt, with any byte flipped (H42)', () => {
     const { world, before, all } = scripted();
     const last = lastBatch(world);
     const outcomes = { whole: 0, doubt: 0, refused: 0 };
@@ -146,7 +146,7 @@ describe('a damaged directory', () => {
     expect(outcomes.refused).toBeGreaterThan(500);
   }, 180_000);
 
-  it('is opened without its last batch if that was never written whole: cut at any byte (H42)', () => {
+  it('is opened without its last batch if that was torn at any byte (H42)', () => {
     const { world, before, all } = scripted();
     const last = lastBatch(world);
     const bytes = world.node.disk.contents(last.path);
@@ -192,7 +192,7 @@ describe('a damaged directory', () => {
     }
   });
 
-  it('keeps its doubt over restarts until the engine ends it (H42)', () => {
+  it('stays in doubt across restarts until the engine clears the flag (H42)', () => {
     const { world, before } = scripted();
     const last = lastBatch(world);
     world.node.kill();
@@ -210,7 +210,7 @@ describe('a damaged directory', () => {
     expect(log.hardState).toEqual(hard(3, null, 17));
   });
 
-  it('finishes a cut that the power interrupted, at every operation (H42)', () => {
+  it('finishes a cut that a power loss interrupted, at every operation (H42)', () => {
     const { world, before } = scripted();
     const last = lastBatch(world);
     world.node.kill();
@@ -232,7 +232,7 @@ describe('a damaged directory', () => {
     expect(stops).toBeGreaterThan(40);
   });
 
-  it('is refused if a file is missing, and says which', () => {
+  it('is refused if a file is missing, and the error names it', () => {
     const { world } = scripted();
     for (const path of world.node.disk.paths()) {
       const found = look(
@@ -245,7 +245,7 @@ describe('a damaged directory', () => {
     }
   });
 
-  it('is opened though one copy of the terms and votes is damaged, and the other names a segment that is gone', () => {
+  it('is opened if one hard-state slot is damaged and the other names a removed segment', () => {
     const world = new World();
     const log = world.openLog(world.open());
     world.write(log, { entries: [configuration(1), ...entries(2, 4)], hardState: hard(2, VOTE, 4) });
@@ -269,7 +269,7 @@ describe('a damaged directory', () => {
     }
   });
 
-  it('is opened though the disk does not give back one copy of the terms and votes, and not without both', () => {
+  it('is opened if one hard-state slot is unreadable, but not if both are', () => {
     for (const [after, times] of [
       [0, 1],
       [1, 1],
@@ -293,7 +293,7 @@ describe('a damaged directory', () => {
     }
   });
 
-  it('is refused if the log and the second file name different votes in one term (H5)', () => {
+  it('is refused if the log and the hard-state file hold different votes in one term (H5)', () => {
     const [{ disk }, { disk: other }] = [VOTE, OTHER_VOTE].map((vote) => {
       const world = new World();
       world.write(world.openLog(world.open()), { hardState: hard(3, vote) });
@@ -311,7 +311,7 @@ describe('a damaged directory', () => {
     expect('error' in opened && opened.error.message).toContain('name different votes in one term');
   });
 
-  it('tells damage that is only found when it is read, and stops (H23)', () => {
+  it('reports damage that a later read finds, and stops (H23)', () => {
     const { world } = scripted();
     const store = world.reopen('kill');
     const log = world.openLog(store);

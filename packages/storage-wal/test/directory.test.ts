@@ -14,7 +14,7 @@ describe('a directory', () => {
     expect(world.node.disk.paths().map((path) => [path, world.node.disk.contents(path)])).toEqual(before);
   });
 
-  it('whose groups are not wanted is refused by whoever opens it, and is not touched (H35)', () => {
+  it('can be refused by the accept callback, and is not touched (H35)', () => {
     const world = new World();
     const store = world.open();
     world.write(world.openLog(store), { entries: entries(1, 2), hardState: hard(1) });
@@ -40,7 +40,7 @@ describe('a directory', () => {
     expect(world.node.disk.paths()).toEqual(['photo.jpg']);
   });
 
-  it('says whose it is to whoever looks, also while it is in use, and how far it is read', async () => {
+  it('reports its owner even while in use, and reports progress while it is read', async () => {
     const world = new World();
     const owner = async () => {
       const found = findWalOwner(world.node.ports);
@@ -108,7 +108,7 @@ describe('a directory', () => {
 });
 
 describe('a full disk', () => {
-  it('refuses writes as a whole, lets others prune, and goes on when there is room (H23, H32)', () => {
+  it('refuses writes atomically, allows pruning, and resumes when space is available (H23, H32)', () => {
     const world = new World();
     const log = world.openLog(world.open());
     world.write(log, { entries: entries(1, 2), hardState: hard(1) });
@@ -139,7 +139,7 @@ describe('a full disk', () => {
     expect([again.base.index, again.last.index]).toEqual([last - 1, last + 3]);
   });
 
-  it('that writes nothing in place refuses what has its room already, and goes on when there is more (H23, H32)', () => {
+  it('with copy-on-write refuses writes to preallocated space, and resumes when space is available (H23, H32)', () => {
     const world = new World();
     const store = world.open();
     const log = world.openLog(store);
@@ -188,7 +188,7 @@ describe('a full disk', () => {
     },
   );
 
-  it('may show in the middle of a write: what is there is left behind (H23)', () => {
+  it('can interrupt a write, whose partial data is abandoned (H23)', () => {
     const world = new World();
     let log = world.openLog(world.open());
     world.write(log, { entries: entries(1, 2) });
@@ -222,7 +222,7 @@ describe('a full disk', () => {
     },
   );
 
-  it('begins no group, and does when there is room', () => {
+  it('refuses a new group until space is available', () => {
     const world = new World();
     const store = world.open();
     world.node.disk.fail({ kind: 'write', code: 'full' });
@@ -232,7 +232,7 @@ describe('a full disk', () => {
     expect(world.reopen().groups).toEqual([GROUP]);
   });
 
-  it('may show in the middle of a write, and the power go while the log goes on elsewhere: it opens (H23)', () => {
+  it('can interrupt a write, and the log still opens after a power loss during the switch to a new segment (H23)', () => {
     // Each seed keeps a different part of the write.
     for (let seed = 1; seed <= 4; seed++) {
       const world = new World(seed);
@@ -265,7 +265,7 @@ describe('a full disk', () => {
 });
 
 describe('a disk that fails', () => {
-  it.each(['write', 'sync'] as const)('stops the store for good: %s (H23)', (kind) => {
+  it.each(['write', 'sync'] as const)('stops the store permanently: %s (H23)', (kind) => {
     const world = new World();
     const store = world.open();
     const log = world.openLog(store);

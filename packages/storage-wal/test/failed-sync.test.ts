@@ -14,7 +14,7 @@ function afterFailedSync(): World {
   return world;
 }
 
-it('what a failed sync left in the page cache is on the disk before a new process builds on it (H23)', () => {
+it('data that a failed sync left in the page cache is made durable before a new process relies on it (H23)', () => {
   const world = afterFailedSync();
   const log = world.openLog(world.reopen('kill'));
   const read = show(world.read(log));

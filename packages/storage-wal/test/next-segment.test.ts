@@ -21,18 +21,18 @@ function opened() {
 }
 
 describe('the next segment', () => {
-  it('is made a MiB every tenth of a second', () => {
+  it('is allocated at 1 MiB every 100 ms', () => {
     const { until } = opened();
     expect([until(90), until(190), until(1_000)]).toEqual([1, 2, 8]);
   });
 
-  it('is made faster when the current one fills up', () => {
+  it('is allocated faster as the current one fills up', () => {
     const { world, log, until } = opened();
     world.write(log, { entries: entries(1, 4, 1, MIB) });
     expect(until(290)).toBe(8);
   });
 
-  it('is made without a pause for a write that needs it', () => {
+  it('is allocated without pauses if a write is waiting for it', () => {
     const { world, log, took } = opened();
     world.write(log, { entries: entries(1, 1, 1, 8 * MIB) });
     expect(took()).toBeLessThan(100);

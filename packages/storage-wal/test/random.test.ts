@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { RandomHistory } from './random-history.ts';
 
 describe('a random history', () => {
-  it('with full disks, kills, losses of power and interrupted starts never differs from the model (H5, H38, H45)', () => {
+  it('with full disks, kills, power losses and interrupted starts always matches the model (H5, H38, H45)', () => {
     const counts: Record<string, number> = {};
     for (let seed = 1; seed <= 25; seed++) {
       const history = new RandomHistory(seed, { groups: 1 + (seed % 3), rounds: 50 });
@@ -25,7 +25,7 @@ describe('a random history', () => {
       expect(counts[what], what).toBeGreaterThan(5);
   });
 
-  it('of many groups, whose hard states do not fit in one sector, never differs either (H5)', () => {
+  it('of many groups, whose hard states span several sectors, also matches the model (H5)', () => {
     for (let seed = 1; seed <= 6; seed++) new RandomHistory(`many ${seed}`, { groups: 14, rounds: 40 }).run();
   });
 });

@@ -10,7 +10,7 @@ function recordOf({ record }: { readonly record?: NodeRecord }): NodeRecord {
 }
 
 describe('the record of a node', () => {
-  it('is there after a start, and the log does not need it', () => {
+  it('survives a restart, and the log does not depend on it', () => {
     const world = new World();
     const store = world.open();
     world.write(world.openLog(store), { entries: entries(1, 3) });
@@ -49,7 +49,7 @@ describe('the record of a node', () => {
     expect(recordOf(world.open()).bytes).toEqual(new Uint8Array(0));
   });
 
-  it('counts as empty if the disk does not give it back', () => {
+  it('counts as empty if it is unreadable', () => {
     const world = new World();
     const store = world.open();
     world.write(world.openLog(store), { entries: entries(1, 3) });
@@ -86,7 +86,7 @@ describe('the record of a node', () => {
     expect(world.waitError<void>((done) => recordOf(store).replace(FIRST, done)).code).toBe('STORAGE_CLOSED');
   });
 
-  it('that a disk fails to keep is a final fault', () => {
+  it('causes a fatal error if the disk fails to write it', () => {
     const world = new World();
     const store = world.open();
     world.node.disk.fail({ kind: 'sync', path: 'node-record.new' });

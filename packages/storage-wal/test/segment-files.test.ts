@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { type Segment, SegmentFiles } from '../src/files/segment-files.ts';
 
-it('files are not closed as long as one of them is read', () => {
+it('files stay open while a read is in flight', () => {
   const segments = [1, 2].map((number): Segment => {
     const written = { bytes: 512, sectors: 1, readers: 0, dropped: false };
     return { number, file: {} as never, salt: 0, ...written };
@@ -13,7 +13,7 @@ it('files are not closed as long as one of them is read', () => {
   expect(files.busy).toBe(false);
 });
 
-it('removes old segments one after the other, and takes their space back at once if nobody reads them', () => {
+it('removes old segments one at a time, and frees their space at once if no read is in flight', () => {
   const calls: string[] = [];
   const waiting: (() => void)[] = [];
   const later = (call: string, done: (error: null) => void): void => {

@@ -14,7 +14,7 @@ import {
 } from './world.ts';
 
 describe('a log', () => {
-  it('gives what was written, before it is durable, after, and after a crash', () => {
+  it('returns written entries before they are durable, afterwards, and after a crash', () => {
     const world = new World();
     const store = world.open();
     let log = world.openLog(store);
@@ -32,7 +32,7 @@ describe('a log', () => {
     expect(log.hardState).toEqual(hard(1, VOTE, 2));
   });
 
-  it('goes on over many segments, with several groups, and after many restarts', () => {
+  it('works across many segments, groups and restarts', () => {
     const world = new World();
     let store = world.open();
     let [a, b] = [world.openLog(store), world.openLog(store, OTHER_GROUP)];
@@ -61,7 +61,7 @@ describe('a log', () => {
     expect(show(world.read(log, 13, 20))).toEqual([]);
   });
 
-  it('replaces a tail, and a write that was cut meanwhile leaves nothing (H38, H45)', () => {
+  it('replaces a suffix, and leaves nothing of a write that was truncated meanwhile (H38, H45)', () => {
     const world = new World();
     let log = world.openLog(world.open());
     world.write(log, { entries: entries(1, 4) });
@@ -103,7 +103,7 @@ describe('a log', () => {
     expect(log.bytes).toBe(10 * 436);
   });
 
-  it('keeps of a configuration no more than its own bytes, also if it came in a Buffer', () => {
+  it('retains only the bytes of a configuration entry, even if it came in a larger Buffer', () => {
     const world = new World();
     const log = world.openLog(world.open());
     const entry = configuration(1);
@@ -134,7 +134,7 @@ describe('a log', () => {
     expect(log.hardState).toEqual(hard(3, null, 95));
   });
 
-  it('writes again what a quiet group needs, so that old segments can go (H39)', () => {
+  it('rewrites the entries of a quiet group, so that old segments can be removed (H39)', () => {
     const world = new World();
     let store = world.open();
     let quiet = world.openLog(store, OTHER_GROUP);
@@ -165,7 +165,7 @@ describe('a log', () => {
     expect(show(world.read(log)).length).toBe(39);
   });
 
-  it('writes one batch after the other, also when more is submitted as one is told', () => {
+  it('writes one batch at a time, even if a callback submits more', () => {
     const world = new World();
     const store = world.open();
     const quiet = world.openLog(store, OTHER_GROUP);
@@ -195,7 +195,7 @@ describe('a log', () => {
     expect(show(world.read(world.openLog(world.reopen(), OTHER_GROUP))).length).toBe(8);
   });
 
-  it('takes the room of a segment in pieces, so that nothing waits for all of it', () => {
+  it('allocates a segment in pieces, so that no write waits for all of it', () => {
     const mib = 1024 * 1024;
     const world = new World(1, { segmentBytes: 2.5 * mib });
     const taken: number[] = [];
@@ -220,7 +220,7 @@ describe('a log', () => {
     expect(syncs).toBe(1);
   });
 
-  it('tells after close that it is closed, and completes what was submitted before', () => {
+  it('completes earlier writes on close, and refuses later ones', () => {
     const world = new World();
     const store = world.open();
     const log = world.openLog(store);

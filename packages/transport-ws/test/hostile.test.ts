@@ -26,8 +26,8 @@ async function target(limits: object = {}): Promise<Node> {
   return node;
 }
 
-describe('what is not a member', () => {
-  test('is told over HTTP what this port is', async () => {
+describe('a client that is not a member', () => {
+  test('gets an HTTP response that explains the port', async () => {
     const node = await target();
     const answer = await fetch(`http://${node.address}/`);
     expect(answer.status).toBe(426);
@@ -38,7 +38,7 @@ describe('what is not a member', () => {
     expect(node.peers).toEqual(['friend']);
   });
 
-  test('is closed when it is garbage, or no way that exists', async () => {
+  test('is disconnected if it sends garbage or requests an unknown path', async () => {
     const node = await target();
     const garbage = new RawStranger(node);
     garbage.socket.write(Buffer.alloc(3000, 0xee));
@@ -72,7 +72,7 @@ describe('what is not a member', () => {
     expect(node.peers).toEqual(['friend']);
   });
 
-  test('gets a typed refusal for a handshake that is none, and may try again a few times', async () => {
+  test('gets a typed refusal for an invalid handshake, and may retry a few times', async () => {
     const node = await target();
     const stranger = await new Stranger(node).open();
     for (let channel = 1; channel <= 8; channel++) {
@@ -122,7 +122,7 @@ describe('what is not a member', () => {
     expect(node.peers).toEqual(['friend']);
   });
 
-  test('is closed when it claims a frame beyond the bound, or brings too much before its proof', async () => {
+  test('is disconnected if it announces an oversized frame, or sends too much before authenticating', async () => {
     const node = await target({ maxMessageBytes: 1024 * 1024 });
     const upgrade =
       'GET /smalti/1/control HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n' +
@@ -150,7 +150,7 @@ describe('what is not a member', () => {
     expect(node.peers).toEqual(['friend']);
   });
 
-  test('is closed when it says nothing for too long, at any step', async () => {
+  test('is disconnected if it is silent for too long, at any step', async () => {
     const node = await target({ handshakeMs: 150, closeMs: 50 });
     const silent = [
       new RawStranger(node),
@@ -170,7 +170,7 @@ describe('what is not a member', () => {
     expect(node.peers).toEqual(['friend']);
   });
 
-  test('has only so many connections', async () => {
+  test('is limited in its number of connections', async () => {
     const node = await target({ maxStrangersPerAddress: 4 });
     const strangers = Array.from({ length: 6 }, () => new RawStranger(node));
     await until('two were closed', () => strangers.filter(({ closed }) => closed).length === 2);

@@ -84,7 +84,7 @@ describe('a lane whose connection is slow', () => {
     expect(bench.lane.queued).toBe(0);
   });
 
-  test('sends of frames with a topic the newest, after what waits', () => {
+  test('sends only the newest frame of a topic, after the waiting frames', () => {
     const bench = new Bench();
     bench.push('first');
     bench.endTurn();
@@ -114,7 +114,7 @@ describe('a lane whose connection is slow', () => {
     expect(bench.lane.queued).toBe(0);
   });
 
-  test('makes no message that is longer than the other side takes', () => {
+  test('builds no message above the size limit of the peer', () => {
     const bench = new Bench(1_000);
     bench.push('first');
     bench.endTurn();
@@ -129,7 +129,7 @@ describe('a lane whose connection is slow', () => {
   });
 });
 
-describe('a lane whose connection takes all', () => {
+describe('a lane whose connection accepts everything', () => {
   test('sends the frames of a turn together, in their order', () => {
     const bench = new Bench();
     for (const text of ['a', 'b', 'c']) bench.push(text, text === 'b' ? 'b' : undefined);

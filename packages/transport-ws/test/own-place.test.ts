@@ -8,8 +8,8 @@ function place(): OwnPlace {
   return new OwnPlace(() => ['127.0.0.1', '10.0.0.1', '192.168.0.1']);
 }
 
-describe('where a node is found that listens at all addresses', () => {
-  it('is the one over which it reaches a member first, and not one of the loopback', () => {
+describe('the address of a node that listens on all addresses', () => {
+  it('is the first non-loopback address over which it reaches a member', () => {
     const own = place();
     own.listen(ALL);
     expect(own.address).toBe('');
@@ -21,7 +21,7 @@ describe('where a node is found that listens at all addresses', () => {
     expect(own.address).toBe('10.0.0.1:9001');
   });
 
-  it('is guessed by connections with strangers, and the list of the members stays as it is', () => {
+  it('is guessed from unauthenticated connections, without changing the member list', () => {
     const own = place();
     own.listen(ALL);
     own.connected('192.168.0.1', false);
@@ -33,7 +33,7 @@ describe('where a node is found that listens at all addresses', () => {
     expect(own.hasMovedFrom('10.0.0.9:9001')).toBe(true);
   });
 
-  it('has moved from where it does not listen, and not from a name or another address of its machine', () => {
+  it('replaces an address on which it does not listen, but not a host name or another local address', () => {
     const own = place();
     own.listen(ALL);
     own.connected('10.0.0.1', true);
@@ -51,8 +51,8 @@ describe('where a node is found that listens at all addresses', () => {
   });
 });
 
-describe('where a node is found that listens at one address', () => {
-  it('is that one, also of the loopback, which replaces no other', () => {
+describe('the address of a node that listens on one address', () => {
+  it('is that address, even a loopback address, which replaces no other', () => {
     const own = place();
     own.listen({ host: '127.0.0.1', port: 9001 });
     own.connected('10.0.0.1', true);
@@ -63,8 +63,8 @@ describe('where a node is found that listens at one address', () => {
   });
 });
 
-describe('where a node is found that was told', () => {
-  it('is there, and nowhere else', () => {
+describe('the address of a node that has one configured', () => {
+  it('is always the advertised address', () => {
     const own = place();
     own.tell({ host: 'n1.example', port: 443 });
     own.name({ host: 'n1', port: 9001 });
@@ -75,7 +75,7 @@ describe('where a node is found that was told', () => {
     expect(own.hasMovedFrom('n1.example:443')).toBe(false);
   });
 
-  it('is where an older list names it, unless the group knows better', () => {
+  it('is the one in an older member list, unless the group has a better one', () => {
     const moved = place();
     moved.name({ host: '10.0.0.8', port: 9001 });
     moved.listen(ALL);

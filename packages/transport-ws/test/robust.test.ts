@@ -68,7 +68,7 @@ describe('a lane', () => {
     expect(b.ended).toEqual([]);
   });
 
-  test('that refused a large message says when there is room, though it was never half full', async () => {
+  test('that refused a large message becomes writable again, although it was never half full', async () => {
     const limits = { bulkQueueBytes: 1024 * 1024 };
     const [a, b] = [await Node.start('a', { limits }), await Node.start('b', { limits })];
     await bond(a, b);
@@ -157,7 +157,7 @@ describe('a stranger', () => {
     await bond(await Node.start('b', { tls }), a);
   });
 
-  test('cannot hold up that a node stops', async () => {
+  test('cannot delay the shutdown of a node', async () => {
     const a = await Node.start('a', { limits: { closeMs: 300 } });
     const deaf = await new Stranger(a).open();
     deaf.ws.pause();
@@ -193,7 +193,7 @@ describe('a stranger', () => {
 });
 
 describe('a link over TLS', () => {
-  test('knows its binding when the connection is gone: what it brought may still be read', async () => {
+  test('keeps its channel binding after the connection closes, because its data may still be read', async () => {
     const server = createTlsServer(FIRST);
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     onTestFinished(() => void server.close());

@@ -34,7 +34,7 @@ async function cuttable(target: () => number): Promise<{ address: string; cut():
 }
 
 describe('a WebSocket transport', () => {
-  test('says whose port it is when it is in use, and what is wrong with an address', async () => {
+  test('explains a port in use and an invalid address', async () => {
     const a = await Node.start('a');
     await expect(Node.start('b', { listen: a.address })).rejects.toMatchObject({
       code: 'ADDRESS_IN_USE',
@@ -56,7 +56,7 @@ describe('a WebSocket transport', () => {
     expect(a.address).toBe('127.0.0.1:9001');
   });
 
-  test('is alone while it is cut off', async () => {
+  test('has no bonds while it is cut off', async () => {
     const [a, b] = [await Node.start('a'), await Node.start('b')];
     a.group.dial(b.address);
     await until('a bond', () => a.peers.length === 1 && b.peers.length === 1);
@@ -69,7 +69,7 @@ describe('a WebSocket transport', () => {
     await until('they meet again', () => a.peers.length === 1 && b.peers.length === 1);
   });
 
-  test('tells what is wrong with an address that cannot be dialled', async () => {
+  test('reports what is wrong with an address that cannot be dialled', async () => {
     const a = await Node.start('a', { listen: null });
     expect(a.address).toBe('');
     const free = await Node.start('free');
@@ -101,7 +101,7 @@ describe('a WebSocket transport', () => {
     expect(a.peers).toEqual(['b']);
   });
 
-  test('shows another certificate once it has one, and goes on with the bonds that there are', async () => {
+  test('uses a renewed certificate, and keeps its existing bonds', async () => {
     const tls = { ...FIRST, ca: FIRST.cert + SECOND.cert };
     const [a, b] = [await Node.start('a', { tls }), await Node.start('b', { tls })];
     await bond(a, b);
@@ -131,7 +131,7 @@ describe('a WebSocket transport', () => {
     expect(() => plain.transport.renewCertificate(SECOND)).toThrow(/without tls/);
   });
 
-  test('needs no certificate that is trusted where the key of the group is enough', async () => {
+  test('needs no trusted certificate if the group key is enough', async () => {
     const a = await Node.start('a', { tls: FIRST });
     const b = await Node.start('b', { tls: { ...SECOND, verify: false } });
     await bond(b, a);
@@ -166,7 +166,7 @@ describe('a WebSocket transport', () => {
     await until('a last bond', () => follower.peers.length === 1 && a.peers.length === 1);
   });
 
-  test('finds out that a link is dead without a word, and comes back', async () => {
+  test('detects a silently dead link, and reconnects', async () => {
     const limits = { pingMs: 100, deadMs: 300 };
     const b = await Node.start('b', { limits });
     const proxy = await cuttable(() => b.port);
@@ -179,7 +179,7 @@ describe('a WebSocket transport', () => {
     await until('another bond', () => a.peers.length === 1 && b.peers.length === 1);
   });
 
-  test('keeps a link alive on which nothing is said', async () => {
+  test('keeps an idle link alive', async () => {
     const limits = { pingMs: 40, deadMs: 120 };
     const [a, b] = [await Node.start('a', { limits }), await Node.start('b', { limits })];
     await bond(a, b);
@@ -189,7 +189,7 @@ describe('a WebSocket transport', () => {
     expect([a.ended, b.ended]).toEqual([[], []]);
   });
 
-  test('takes a restarted process as soon as the old one is known to be gone', async () => {
+  test('accepts a restarted process as soon as the old one is known to be gone', async () => {
     const limits = { probeMs: 200 };
     const a = await Node.start('a', { limits });
     const proxy = await cuttable(() => a.port);
@@ -237,7 +237,7 @@ describe('a WebSocket transport', () => {
     },
   );
 
-  test('loses a link with a member that sends more than the bound, and says why', async () => {
+  test('closes the link to a member that exceeds the size limit, and reports why', async () => {
     const a = await Node.start('a');
     const b = await Node.start('b', { limits: { maxMessageBytes: 64 * 1024 } });
     await bond(a, b);
@@ -272,7 +272,7 @@ describe('a WebSocket transport', () => {
     expect(a.messages[0]?.lane).toBe('bulk');
   });
 
-  test('brings out what was sent before it closes', async () => {
+  test('flushes sent messages before it closes', async () => {
     const [a, b] = [await Node.start('a'), await Node.start('b')];
     await bond(a, b);
     for (let i = 0; i < 100; i++) a.group.bonds[0]?.send('control', new Uint8Array(10_000));

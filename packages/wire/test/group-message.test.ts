@@ -206,7 +206,7 @@ describe('group messages', () => {
     `);
   });
 
-  it('of strategies are the same bytes where they are not copied', () => {
+  it('of sync strategies encode to the same bytes with and without copying', () => {
     for (const [cluster, length] of [
       [0, 1],
       [0xfedcba98, 127],
@@ -237,7 +237,7 @@ describe('group messages', () => {
     expect(decodeMessage(encode(0, body))).toEqual({ cluster: 0, body });
   });
 
-  it('that let pulses stand for heartbeats say so in a field that older peers pass over', () => {
+  it('that replace heartbeats with keepalives use a field that older peers ignore', () => {
     for (const type of ['heartbeat', 'heartbeat-reply'] as const) {
       const body = { ...EXAMPLES[type], rest: true };
       const bytes = encode(7, body);
@@ -246,7 +246,7 @@ describe('group messages', () => {
     }
   });
 
-  it('that name a checkpoint do so in fields that older peers pass over', () => {
+  it('that name a checkpoint use fields that older peers ignore', () => {
     const anchor = { at: { index: 290, term: 6 }, root: 'ab'.repeat(32) };
     const body = { ...EXAMPLES['catch-up'], anchor };
     const bytes = Uint8Array.from(encode(7, body));
@@ -267,19 +267,19 @@ describe('group messages', () => {
     expect(() => decodeMessage(tooLarge)).toThrow('safe integer');
   });
 
-  it('tell of memory with its limit, and of members with their names', () => {
+  it('report memory with its limit, and members with valid keys', () => {
     const none = { ...EXAMPLES.memory, limit: 0 };
     expect(() => decodeMessage(encode(1, none))).toThrow('without a limit');
     const nameless = { ...EXAMPLES.memory, full: ['n3'] };
     expect(() => decodeMessage(encode(1, nameless))).toThrow('without a name');
   });
 
-  it('carry what programs ask each other, as far as it is short', () => {
+  it('carry application requests up to the size limit', () => {
     const long = { ...EXAMPLES.question, bytes: new Uint8Array(65_537) };
     expect(() => decodeMessage(encode(1, long))).toThrow('of 65537 bytes, at most 65536 are allowed');
   });
 
-  it('name marks whole, or not at all', () => {
+  it('carry a mark completely or not at all', () => {
     const half = { ...EXAMPLES.greeting, known: { number: 11, nonce: '' } };
     expect(() => decodeMessage(encode(1, half))).toThrow('mark 11 and a nonce of 0 bytes');
     const none = { ...EXAMPLES.mark, number: 0 };
@@ -288,7 +288,7 @@ describe('group messages', () => {
     expect(() => decodeMessage(encode(1, nameless))).toThrow('without a name');
   });
 
-  it('that are cut or changed are refused or read as another message, and never crash', () => {
+  it('that are truncated or corrupted are rejected or decode as another message, and never crash', () => {
     for (const body of Object.values(EXAMPLES)) {
       const bytes = encode(5, body);
       for (let end = 0; end < bytes.length; end++) readOrRefuse(bytes.slice(0, end));
@@ -301,7 +301,7 @@ describe('group messages', () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (garbage) => readOrRefuse(garbage)));
   });
 
-  it('bound what they make a receiver keep', () => {
+  it('limit the memory that they make a receiver use', () => {
     const envelopes = Array.from({ length: MAX_FORWARDED + 1 }, () => new Uint8Array(0));
     const bytes = encode(1, { type: 'forward', term: 1, id: 1, envelopes });
     expect(() => decodeMessage(bytes)).toThrow(`at most ${MAX_FORWARDED}`);
