@@ -13,8 +13,12 @@ describe('planted bugs of the typed API', () => {
     for (const mutant of MUTANTS) expect(mutated(mutant).size, mutant.id).toBeGreaterThan(0);
   });
 
-  it.runIf(THOROUGH).each(MUTANTS)('are found: $id', { timeout: 300_000 }, async ({ id, symptom }) => {
-    const { stdout } = await promisify(execFile)(process.execPath, [SCRIPT, id]);
-    expect(stdout).toMatch(symptom);
-  });
+  it.runIf(THOROUGH).concurrent.each(MUTANTS)(
+    'are found: $id',
+    { timeout: 600_000 },
+    async ({ id, symptom }) => {
+      const { stdout } = await promisify(execFile)(process.execPath, [SCRIPT, id]);
+      expect(stdout).toMatch(symptom);
+    },
+  );
 });
