@@ -7,7 +7,7 @@ function bytesOf(hex: string | undefined): Uint8Array | undefined {
   return hex === undefined ? undefined : fromHex(hex);
 }
 
-/** What a member says to another. */
+/** The envelope of every message between members. */
 export type GroupMessage =
   | ({ readonly type: 'append' } & Append)
   | ({ readonly type: 'append-reply' } & AppendReply)
@@ -359,104 +359,107 @@ export function writeGroupMessage(body: GroupMessage, cluster: number, writer: W
   }
 }
 
-/** Since version 2: the first message on every bond, from both sides. Nothing else is listened to before it. */
+/** Since version 2: the hello message, which both sides send first on every bond. Other messages are ignored until it arrives. */
 export interface Greeting {
-  /** The newest mark of the receiver's data directory that the sender remembers; 0 and empty if it remembers none. */
+  /** The newest mark of the receiver's data directory that the sender remembers, or 0 and empty if it remembers none. */
   readonly known: { readonly number: number; readonly nonce: string } | null;
-  /** The sender's term; 0 while it is blank. */
+  /** The sender's term, or 0 while it belongs to no cluster. */
   readonly term: Term;
   /**
-   * The ids of those with whom the sender is to found a cluster, itself among them, in the order of their bytes; none if
-   * it belongs to a cluster, or was told of nobody.
+   * The ids of the nodes with which the sender will bootstrap a cluster, including itself, in byte order. Empty if the sender
+   * already belongs to a cluster, or has no configured peers.
    */
   readonly founders: readonly string[];
 }
 
 /**
- * Since version 2: the newest mark of a data directory, to be remembered. A directory is marked at each start and now and
- * then while it is written, by the next number and a random nonce: one that lacks a mark which a peer remembers went back
- * in time. Voters also pass on those of other voters.
+ * Since version 2: the newest mark of a data directory, for the receiver to remember. A directory gets a new mark (the next
+ * number and a random nonce) at each start, and periodically while it is written. A directory that lacks a mark which a peer
+ * remembers has been rolled back. Voters also forward the marks of other voters.
  */
 export interface Mark {
   /** From 1. */
   readonly number: number;
   /** 8 bytes. */
   readonly nonce: string;
-  /** Whose directory it is, as `id@incarnation`; empty if it is the sender's. */
+  /** The directory's owner as `id@incarnation`, or empty for the sender. */
   readonly of: MemberKey | null;
 }
 
 /**
- * Since version 2: the memory that the sender has for the group, in bytes. Every member keeps the whole state, and whoever
- * has the least decides how large it may be.
+ * Since version 2: the sender's memory use and limit for the group, in bytes. Every member holds the whole state, so the
+ * smallest limit bounds its size.
  */
 export interface Memory {
   readonly used: number;
   /** From 1. */
   readonly limit: number;
-  /** Voters, as `id@incarnation`, that have told the sender that they use all that they have: for who does not hear them. */
+  /**
+   * The voters, as `id@incarnation`, that have reported to the sender that their memory is full. Forwarded for nodes that do
+   * not receive those reports directly.
+   */
   readonly full: readonly MemberKey[];
 }
 
-/** Since version 2: the program of the sender asks that of the receiver something. The group carries it, and does not look into it. */
+/** Since version 2: an application-level request. The group carries it without interpreting it. */
 export interface Question {
-  /** Names it among those of the sender on this bond. */
+  /** Identifies the request among the sender's requests on this bond. */
   readonly id: number;
   readonly bytes: Uint8Array;
 }
 
-/** The answer of the program that was asked. */
+/** The reply to a Question. */
 export interface QuestionReply {
   readonly id: number;
   readonly bytes: Uint8Array;
 }
 
-/** Entries, or with none the question whether the one before them is there. Only a leader sends it (Raft §5.3). */
+/** AppendEntries, sent only by a leader (Raft §5.3). Without entries, it probes whether the receiver has the previous entry. */
 export interface Append {
   readonly term: Term;
   /** The entry before the first of `entries`. */
   readonly prev: { readonly index: Index; readonly term: Term };
-  /** What the leader has committed. The receiver applies no further than it has verified. */
+  /** The leader's commit index. The receiver applies only entries that it has verified to match. */
   readonly commit: Index;
-  /** Where the leader's log ended when this was sent. */
+  /** The leader's last index when this was sent. */
   readonly logEnd: Index;
-  /** Entry frames, one after the other, as they are on disk. */
+  /** Concatenated entry frames, in their on-disk format. */
   readonly entries: Uint8Array;
 }
 
-/** The answer to an append, sent when what it speaks of is on the sender's disk. */
+/** The reply to an Append. It is sent once the entries that it acknowledges are durable. */
 export interface AppendReply {
   readonly term: Term;
-  /** The sender's disk holds what the leader's log holds, up to here. */
+  /** The sender's durable log matches the leader's up to this index. */
   readonly match: Index;
   /**
-   * Whether the entry before the first was not there: then its index, and the last entry that may be common (a hint, never
-   * a proof).
+   * True if the previous entry did not match. The next fields then give its index, and the last entry that both logs may share
+   * (a hint, not a proof).
    */
   readonly refused: { readonly prev: Index; readonly hint: { readonly index: Index; readonly term: Term } } | null;
-  /** The ticket of the catch-up that the sender works on, 0 if none. */
+  /** The ticket of the catch-up that the sender is running, or 0. */
   readonly session: number;
 }
 
-/** "I still lead": keeps elections away, carries the commit index, and a round of confirmation for reads. */
+/** The leader's heartbeat. It prevents elections, and carries the commit index and a confirmation round for reads. */
 export interface Heartbeat {
   readonly term: Term;
-  /** Not beyond what the leader has verified to match on the receiver: may be applied. */
+  /** The commit index, capped at the receiver's verified match index. The receiver may apply entries up to it. */
   readonly commit: Index;
-  /** What the leader has committed, whether the receiver has it or not. */
+  /** The leader's uncapped commit index. */
   readonly leaderCommit: Index;
   readonly round: number;
   /** As in Append. */
   readonly logEnd: Index;
-  /** The newest round of which the sender had the receiver's answer when this round began; 0 if none. */
+  /** The newest round that the receiver had acknowledged when this round began, or 0. */
   readonly heard: number;
   /** The newest round of this term that a quorum has answered; 0 if none. */
   readonly confirmed: number;
-  /** "Shall pulses of the bond stand for further heartbeats, as long as nothing changes?" */
+  /** Proposes quiescence: the bond's keepalives replace heartbeats for as long as nothing changes. */
   readonly rest?: boolean | undefined;
   /**
-   * Group time when this left, in milliseconds. Like the clocks in answers it is added on the way out, and 0 from senders
-   * that do not tell it.
+   * The group time at sending, in milliseconds. Like the clocks in replies, it is added just before sending. It is 0 from
+   * senders that do not support it.
    */
   readonly time?: number | undefined;
 }
@@ -466,48 +469,51 @@ export interface HeartbeatReply {
   readonly round: number;
   /** As in AppendReply. */
   readonly match: Index;
-  /** What the sender has received and found to join the leader's log, on disk or not yet. */
+  /** The last index that the sender has received and matched with the leader's log, whether durable or not. */
   readonly received: Index;
   /** As in AppendReply. */
   readonly session: number;
-  /** "They shall": the sender has all that the leader has, and follows it. */
+  /** Accepts quiescence: the sender follows this leader and has its whole log. */
   readonly rest?: boolean | undefined;
-  /** The sender's wall clock when this left, in milliseconds since 1970; 0 from senders that do not tell it. */
+  /** The sender's wall clock at sending, in milliseconds since 1970. It is 0 from senders that do not support it. */
   readonly clock?: number | undefined;
 }
 
-/** As a pre-vote: "Would you vote for me in this term?", which changes nothing (Thesis §9.6). */
+/** RequestVote. As a pre-vote, it only asks whether the receiver would grant its vote, and changes no state (Thesis §9.6). */
 export interface Vote {
-  /** The term of the election; of a pre-vote the one after the sender's. */
+  /** The term of the election. In a pre-vote, it is the sender's term plus one. */
   readonly term: Term;
   /** The last entry of the sender's log. */
   readonly last: { readonly index: Index; readonly term: Term };
-  /** The leader itself wants this election: whoever hears it need not stand by it (Thesis §4.2.3). In no pre-vote. */
+  /** True for a leadership transfer, in which voters may disregard the current leader (Thesis §4.2.3). Never set in a pre-vote. */
   readonly transfer?: boolean | undefined;
 }
 
-/** The leader wants the receiver to lead: it has all of the leader's log, and is to campaign at once (Thesis §3.10). */
+/** Transfers leadership: the receiver has the leader's whole log, and should start an election at once (Thesis §3.10). */
 export interface TimeoutNow {
   readonly term: Term;
 }
 
-/** The receiver is no member, by the committed configuration at that index. */
+/** Notifies the receiver that it is not a member of the committed configuration at index `at`. */
 export interface Removed {
   readonly term: Term;
   readonly at: Index;
 }
 
-/** What somebody wants of the leader: a change of the members, or that leadership goes to another. May be repeated. */
+/** Asks the leader to change the membership or to transfer leadership. It may be resent. */
 export interface MemberRequest {
   readonly id: number;
   readonly changes: readonly MemberChange[];
   readonly force: boolean;
   readonly transfer: boolean;
-  /** `id@incarnation` of who is to lead; empty for the best there is. */
+  /** The transfer target as `id@incarnation`, or empty for the best candidate. */
   readonly to: string | null;
-  /** The sender asks to be added itself. Without it, as of a node of an older release, it is taken for an operator's request. */
+  /**
+   * True if the sender is asking to add itself. Without this flag, which older releases omit, the request counts as an
+   * operator's.
+   */
   readonly own?: boolean | undefined;
-  /** Then: the committed configuration by which the sender was told that it is no member; 0 if it was told nothing. */
+  /** With `own`: the index of the committed configuration that the sender was notified excludes it, or 0 if it was not notified. */
   readonly asOf?: Index | undefined;
 }
 
@@ -516,9 +522,9 @@ export interface MemberChange {
   readonly kind: number;
   readonly id: string;
   readonly incarnation: string;
-  /** Only to add. */
+  /** Used only when adding. */
   readonly address: string;
-  /** Only to add: 0 normal, 1 reluctant, 2 observer. */
+  /** Used only when adding: 0 normal, 1 reluctant, 2 observer. */
   readonly preference: number;
 }
 
@@ -528,38 +534,41 @@ function readMemberChange(raw: smalti.group.v1.MemberChange): MemberChange {
 
 export interface MemberReply {
   readonly id: number;
-  /** Why not; empty if it is done. */
+  /** The reason for refusing, or empty on success. */
   readonly refusal: string;
   readonly text: string;
-  /** The committed entry that brought it; to who asked to be added itself and is refused, the configuration by which it is no member. */
+  /**
+   * The index of the committed entry that made the change. For a node whose request to add itself is refused, the index of the
+   * configuration that excludes it.
+   */
   readonly index: Index;
-  /** Where members can be dialled, of which the leader is the first if it is known: for who is not one yet. */
+  /** The members' addresses, for a node that is not a member yet. The leader's comes first if it is known. */
   readonly addresses: readonly string[];
 }
 
-/** What a member says to its leader of checkpoints, and of its state machine. Repeated until the leader has no use for it any more. */
+/** A member's report to its leader about checkpoints and its state machine. It is repeated until the leader no longer needs it. */
 export interface CheckpointReport {
   /**
-   * The marker of the checkpoint that the sender has cut and has on its disk; 0 if none is asked for.
-   * The name of its root, 32 bytes; empty if there is none.
+   * The marker index of the checkpoint that the sender has taken and stored durably, or 0 if none is requested.
+   * The checkpoint's 32-byte root hash, or empty if there is none.
    */
   readonly cut: { readonly marker: Index; readonly root: PartName } | null;
-  /** The newest version of the parts' format that the sender writes; 0 if it keeps no checkpoints. */
+  /** The newest checkpoint format that the sender can write, or 0 if it keeps no checkpoints. */
   readonly format: number;
-  /** The newest version of the state machine that it knows. */
+  /** The newest state machine version that the sender supports. */
   readonly machine: number;
-  /** The sender would like a checkpoint of this index or a later one; 0 if it waits for none. */
+  /** Requests a checkpoint at this index or later. 0 means no request. */
   readonly wanted: Index;
-  /** The entry with the command at which the sender's state machine failed, and the checksum in it; all 0 if it did not. */
+  /** The entry at which the sender's state machine failed, and that entry's checksum. All 0 if it has not failed. */
   readonly failed: { readonly index: Index; readonly term: Term; readonly checksum: number } | null;
 }
 
 /** The answer to a vote or a pre-vote. */
 export interface VoteReply {
-  /** The term asked about if granted; else the sender's own. */
+  /** The requested term if the vote is granted, and otherwise the sender's own. */
   readonly term: Term;
   readonly granted: boolean;
-  /** The sender may have lost entries that it had acknowledged: its vote counts only together with everybody's. */
+  /** True if the sender may have lost acknowledged entries. Its vote then counts only in a unanimous election. */
   readonly doubtful: boolean;
   /** As in HeartbeatReply. */
   readonly clock?: number | undefined;
@@ -574,13 +583,13 @@ export interface ReadIndex {
 export interface ReadIndexReply {
   readonly term: Term;
   readonly id: number;
-  /** What must be applied before the answer is given. */
+  /** The index that must be applied before the read is served. */
   readonly index: Index;
   /** Group time of the newest committed entry. */
   readonly stamp: number;
 }
 
-/** Commands for the leader of that term; a leader of another term refuses them. */
+/** Commands forwarded to the leader of `term`. A leader of another term refuses them. */
 export interface Forward {
   readonly term: Term;
   readonly id: number;
@@ -593,52 +602,52 @@ export interface ForwardReply {
   readonly id: number;
   /** Index of the first envelope's entry in the sender's term; 0 if all were refused. */
   readonly first: Index;
-  /** They were refused for want of room: there may be some later. Senders of older releases do not tell it. */
+  /** True if they were refused for lack of capacity, so a retry may succeed. Older releases do not set it. */
   readonly full?: boolean | undefined;
 }
 
 /**
- * "You lack committed entries that I do not have at hand: fetch them from whoever has them." Sent instead of entries; what
- * may be sent from memory, or is not committed, follows as appends. Its table lets the receiver tell committed entries from
- * a deposed leader's.
+ * Sent instead of entries if the receiver lacks committed entries that the leader does not have in memory. The receiver must
+ * fetch them from its peers. Entries that are in memory or uncommitted follow as appends. The table of terms lets the receiver
+ * distinguish committed entries from those of a deposed leader.
  */
 export interface CatchUp {
   readonly term: Term;
-  /** Names this request within the leader's term. Not 0. */
+  /** A nonzero id of this request within the leader's term. */
   readonly ticket: number;
   /**
-   * The table begins right after it. An entry that the receiver is known to have; if that is not in the sender's log any
-   * more, the first that the sender can speak of: who lacks that one, too, has to install the anchor.
+   * The table starts after this entry, which the receiver is known to have. If the sender has pruned that entry, this is the
+   * earliest one that the sender knows, and a receiver that lacks it too must install the anchor checkpoint.
    */
   readonly since: { readonly index: Index; readonly term: Term };
-  /** Committed; what comes after it, the leader sends. At `since` only if that is the anchor, else beyond it. */
+  /**
+   * The committed entry to catch up to. The leader sends the later ones. It is after `since`, or equal if `since` is the
+   * anchor.
+   */
   readonly position: { readonly index: Index; readonly term: Term };
   readonly leaderCommit: Index;
   readonly logEnd: Index;
-  /**
-   * Where each term begins in the leader's log: each row begins at the index and is of the term at the same place of the
-   * other list.
-   */
+  /** The first index of each term in the leader's log, as two parallel lists. */
   readonly rows: readonly { readonly first: Index; readonly term: Term }[];
-  /** The last index that the rows speak of; 0 if they are all of the sender's log. */
+  /** The last index that the rows cover, or 0 if they cover the sender's whole log. */
   readonly through: Index | null;
   /** Frames of entries right after the position. */
   readonly entries: Uint8Array;
-  /** The newest checkpoint on the sender's disk whose root is agreed: its marker, and the 32 bytes of its root; empty if none. */
+  /** The sender's newest durable, agreed checkpoint: its marker and its 32-byte root hash. Empty if there is none. */
   readonly anchor: { readonly at: { readonly index: Index; readonly term: Term }; readonly root: PartName } | null;
 }
 
-/** A message of a strategy of catching up, which the group carries and does not look into. On the bulk lane. */
+/** A sync strategy's message, which the group carries on the bulk lane without interpreting it. */
 export interface SyncMessage {
   readonly strategy: string;
   readonly version: number;
   readonly bytes: Uint8Array;
 }
 
-/** The strategies that the sender has, and the versions of their messages that it speaks. */
+/** The sender's sync strategies, and the message versions that each supports. */
 export interface SyncOffers {
   readonly offers: readonly SyncOffer[];
-  /** The receiver is to answer with its own. */
+  /** True if the receiver should reply with its own offers. */
   readonly ask: boolean;
 }
 
@@ -652,9 +661,9 @@ function readSyncOffer(raw: smalti.group.v1.SyncOffer): SyncOffer {
   return { strategy: raw.strategy, min: raw.min, max: raw.max };
 }
 
-/** Entry 1, for a node that has none yet. */
+/** The genesis entry (index 1), for a node that does not have it yet. */
 export interface Birth {
   readonly entry: Uint8Array;
-  /** Since version 2: the newest configuration that the sender has names the receiver's id, though this entry may not. */
+  /** Since version 2: true if the sender's newest configuration includes the receiver's id, even if this entry does not. */
   readonly member?: boolean | undefined;
 }
