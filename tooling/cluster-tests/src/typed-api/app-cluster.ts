@@ -187,7 +187,8 @@ export class AppCluster extends KvCluster {
   readonly #apps = new Map<string, App>();
   readonly #crashed: string[] = [];
   #lastIndex = 0;
-  #maxLeadMs = Number.NEGATIVE_INFINITY;
+  /** How far the leader's group time was last ahead of the true time. */
+  #leadMs = 0;
 
   constructor(seed: number, workload: (cluster: AppCluster) => Workload) {
     const { maxDelayMs, maxHandlePending, upgrades } = settingsOf(seed);
@@ -326,13 +327,24 @@ export class AppCluster extends KvCluster {
     const { now } = this.sim;
     if (entry.command !== undefined && needsVersion(entry.command) >= 4)
       this.upgradedAt = Math.min(this.upgradedAt, now);
-    const leadMs = entry.time - now;
-    // The lead also varies with the time that an entry takes to commit, but never above that of the leader's clock.
-    if (leadMs > Math.max(this.#maxLeadMs, this.sim.wallStart) + JUMP_MS) {
+    this.#watchGroupTime();
+    this.workload.observe?.(entry);
+  }
+
+  /**
+   * Only a wrong wall clock excuses a jump of group time. A clock that is behind can cause one too: group time falls behind while a leader
+   * knows only that clock and its own, and catches up when the third node connects.
+   */
+  #watchGroupTime(): void {
+    if (this.sim.nodes.every(({ wall }) => wall.offset === 0)) return;
+    const time = this.leader?.group.time ?? null;
+    if (time === null) return;
+    const { now, wallStart } = this.sim;
+    const leadMs = time - wallStart - now;
+    if (leadMs > this.#leadMs + JUMP_MS) {
       this.jumpedAt = now;
       this.calmSince = Math.max(this.calmSince, now);
     }
-    this.#maxLeadMs = Math.max(this.#maxLeadMs, leadMs);
-    this.workload.observe?.(entry);
+    this.#leadMs = leadMs;
   }
 }

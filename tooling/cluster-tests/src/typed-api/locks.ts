@@ -263,6 +263,7 @@ export class LockWorkload implements Workload {
     const apps = this.#cluster.apps.filter(() => random.chance(0.5));
     this.#cluster.disturb();
     for (const { member } of apps) member.sim.wall.offset += random.between(-10_000, 10_000);
-    return `the wall clocks of [${apps.map(({ name }) => name).join()}] were set`;
+    const offsets = apps.map(({ name, member }) => `${name} by ${Math.round(member.sim.wall.offset)} ms`);
+    return `wall clocks are off: ${offsets.join(', ')}`;
   }
 }
