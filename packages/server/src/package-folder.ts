@@ -1,2 +1,2 @@
-/** Of this package: as far from here as from this file when it is compiled, or a part of the command's one file. */
+/** This package's root. It is one level above this file in the sources, in the compiled output and in the command's bundle. */
 export const PACKAGE_FOLDER = new URL('../', import.meta.url);

@@ -6,7 +6,7 @@ import { DEFAULT_RESP_LIMITS, type RespLimits } from './resp/limits.ts';
 const DEFAULT_COMMAND_BYTES = 4 * 1024 * 1024;
 const DEFAULT_HANDLE_PENDING = 1_024;
 const DEFAULT_HANDLE_BYTES = 16 * 1024 * 1024;
-/** The part of the heap that is for clients of the Redis protocol: half of what no state is given. */
+/** The share of the heap for Redis clients: half of the quarter that the state may not use. */
 const CLIENT_SHARE = 1 / 8;
 
 /** Creates the Redis and HTTP servers of a node. Each protocol's code is loaded when its port is opened. */
@@ -27,7 +27,7 @@ function respLimits({ limits, servers }: ServedSettings): Partial<RespLimits> {
   const { maxRespConnections, maxClientBytes = Math.floor(processHeap.limit * CLIENT_SHARE) } = servers;
   const { maxOutstanding, maxOutstandingBytes } = { ...DEFAULT_RESP_LIMITS, ...servers };
   return {
-    // A connection that has used its handle's credit is not read from: it waits, and is not refused.
+    // When a connection has used its handle's credit, the server pauses reading instead of refusing commands.
     maxOutstanding: Math.min(maxOutstanding, maxHandlePending),
     maxOutstandingBytes: Math.min(maxOutstandingBytes, Math.ceil(maxHandleBytes / 2)),
     maxBulkBytes: maxCommandBytes,

@@ -1,4 +1,4 @@
-/** What a node serves and what its command takes, as data: for references, completion and the like. */
+/** Descriptions of a node's routes, commands and settings as data, for reference pages and shell completion. */
 export { type CommandWords, commandWords } from '@smalti/cli';
 export { type MetricWords, metricWords } from '@smalti/node';
 export { type SettingNames, settingNames } from '@smalti/node/internal';

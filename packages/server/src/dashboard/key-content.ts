@@ -2,18 +2,18 @@ import type { KvMachine, KvPage, KvQuery } from '@smalti/keyspace';
 import type { EntryView, KeyContent, KeyType } from '@smalti/node/view';
 import { MAX_NAME_BYTES, summaryOf } from './key-pages.ts';
 
-/** Entries of a page. */
+/** The number of entries per page. */
 const ENTRIES = 50;
-/** What is shown of a string, and of a value in a collection, in bytes. */
+/** The number of bytes shown of a string, and of a value in a collection. */
 const STRING_BYTES = 64 * 1024;
 const VALUE_BYTES = 1_024;
 
 type Entries = Pick<KeyContent, 'entries' | 'next'>;
 
 /**
- * What a key holds; of a collection the entries from one on. Null if there is nothing.
+ * Returns a key's value, or one page of a collection's entries. Returns null if the key does not exist.
  *
- * @param from what the page before gave as `next`, of a collection of that type; null for the first.
+ * @param from `next` of the previous page of a collection of the same type, or null for the first page.
  */
 export function keyContent(
   machine: KvMachine,
@@ -37,7 +37,7 @@ function entriesOf(
   size: number,
   from: string | null,
 ): Entries {
-  // Places are numbers; the members of a hash or a set follow the last one that was shown.
+  // Lists and sorted sets are paged by position; hashes and sets by the last member shown.
   if (type === 'hash' || type === 'set') return namedEntries(machine, key, type, from);
   const place = /^\d{1,15}$/.test(from ?? '') ? Number(from) : 0;
   const entries = type === 'list' ? elements(machine, key, place) : scores(machine, key, place);

@@ -1,11 +1,11 @@
 import type { KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import type { KeyPage, KeySummary, KeyType } from '@smalti/node/view';
 
-/** Keys of a page. */
+/** The number of keys per page. */
 const KEYS = 50;
-/** Keys that are looked at for one page, at most: it holds the event loop meanwhile. */
+/** The maximum number of keys examined for one page, which blocks the event loop. */
 const LOOKED = 2_000;
-/** Of these at a time. */
+/** The number of keys per scan query. */
 const AT_ONCE = 100;
 
 /** A page ends early when its keys or member names, which are not truncated, have this many bytes. */
@@ -15,9 +15,9 @@ const TYPES: readonly string[] = ['string', 'hash', 'list', 'set', 'zset'] satis
 
 export interface KeyQuestion {
   readonly prefix: string;
-  /** What the page before ended with; null for the first. */
+  /** The last key of the previous page, or null for the first page. */
   readonly after: string | null;
-  /** Null for any. */
+  /** Null for any type. */
   readonly type: KeyType | null;
 }
 
@@ -25,7 +25,7 @@ export function isKeyType(text: string): text is KeyType {
   return TYPES.includes(text);
 }
 
-/** Keys in byte order, with what they are. A page may be short, or empty, and yet have a next one. */
+/** Returns a page of key summaries in byte order. A short or empty page can still have a next page. */
 export function keyPage(machine: KvMachine, now: number, { prefix, after, type }: KeyQuestion): KeyPage {
   const keys: KeySummary[] = [];
   let last = after;
@@ -54,7 +54,7 @@ export function keyPage(machine: KvMachine, now: number, { prefix, after, type }
   return page(last);
 }
 
-/** Null if there is nothing. */
+/** Returns the type, size and expiry of a key, or null if it does not exist. */
 export function summaryOf(machine: KvMachine, now: number, key: string): KeySummary | null {
   const type = textIn(machine.query({ op: 'type', key }));
   if (type === null || !isKeyType(type)) return null;

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { PACKAGE_FOLDER } from '../package-folder.ts';
 
-/** A file of the page, as it is served. */
+/** A static file of the dashboard. */
 export interface PageFile {
   readonly type: string;
   readonly bytes: Uint8Array<ArrayBuffer>;
@@ -15,14 +15,14 @@ const TYPES: ReadonlyMap<string, string> = new Map([
   ['js', 'text/javascript; charset=utf-8'],
   ['svg', 'image/svg+xml'],
 ]);
-/** What is compiled is here, and what is not, too, where the package was made of a clone; else that is with the sources. */
+/** Scripts are in `dist`. Other files are there too if the package was built from a clone, and otherwise in `src`. */
 const PLACES = ['dist/dashboard/browser/', 'src/dashboard/browser/'].map(
   (folder) => new URL(folder, PACKAGE_FOLDER),
 );
 
 const files = new Map<string, Promise<PageFile | null>>();
 
-/** Read once, when it is asked for the first time. Null if the page has no such file. */
+/** Returns a file of the dashboard, or null if there is none. Each file is read on its first request and then cached. */
 export async function pageFile(name: string): Promise<PageFile | null> {
   const [, kind = ''] = /^[a-z]+(?:-[a-z]+)*\.([a-z]+)$/.exec(name) ?? [];
   const type = TYPES.get(kind);
@@ -32,7 +32,7 @@ export async function pageFile(name: string): Promise<PageFile | null> {
   const found = read(name, type);
   files.set(name, found);
   const file = await found;
-  // Whoever asks for names that are none fills no memory.
+  // Misses are not cached, so that requests for arbitrary names cannot fill the memory.
   if (file === null) files.delete(name);
   return file;
 }

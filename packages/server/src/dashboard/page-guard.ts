@@ -5,7 +5,7 @@ import { HttpError } from '../http/http-error.ts';
 import type { HttpEnv } from '../http/raw-path.ts';
 import { mayMeanAnything } from '../http/refuse-pages.ts';
 
-/** Refuses what pages of others ask of the page's own paths. Programs do not say where they come from. */
+/** Rejects cross-site browser requests to the dashboard's routes. Other clients send no `sec-fetch-site` header and pass. */
 export const ownPageOnly: MiddlewareHandler<HttpEnv> = async ({ req }, next) => {
   const site = req.header('sec-fetch-site') ?? 'none';
   if (site !== 'same-origin' && site !== 'none') {
@@ -15,8 +15,8 @@ export const ownPageOnly: MiddlewareHandler<HttpEnv> = async ({ req }, next) => 
 };
 
 /**
- * Whoever may use the node may read all keys. Only a page that has got at a node without a password through a name that was made to
- * mean it could not name them so far, and shall not learn to.
+ * Protects the key listing against DNS rebinding. Any client of the node may read all keys, but a rebinding page that reaches a
+ * node without a password does not know their names, and must not be able to list them.
  */
 export function knownReaderOnly(access: Access, token: string | null): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {

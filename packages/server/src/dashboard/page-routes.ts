@@ -14,7 +14,7 @@ import { knownReaderOnly, ownPageOnly } from './page-guard.ts';
 
 const MISFORTUNES: readonly string[] = ['kill', 'pause', 'cut-off', 'heal'] satisfies Misfortune[];
 
-/** Nothing but what this server has itself, and in no other page's frame. */
+/** The content security policy: load only from this server, and forbid framing. */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -26,12 +26,12 @@ const POLICY = [
   "frame-ancestors 'none'",
 ].join('; ');
 
-/** The page for people, at `/`, and under `/page/` what it asks. */
+/** The routes of the dashboard: the page at `/`, and its files and API under `/page/`. */
 export function pageRoutes(service: KvService, access: Access, token: string | null): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
   app.get('/', (context) => {
-    // Programs were always told here which paths there are.
+    // Clients other than browsers get the list of routes.
     if (!(context.req.header('accept') ?? '').includes('text/html')) throw pageForBrowsers();
     return file(context, 'index.html');
   });
@@ -65,7 +65,7 @@ export function pageRoutes(service: KvService, access: Access, token: string | n
 
   app.get('/page/key', async (context) => {
     await mayAnswer(context, service);
-    // Not in the path: browsers take .. for a way up.
+    // The key is a query parameter, because browsers resolve `..` in a path.
     const key = bytesOf(context, 'key') ?? '';
     const content = keyContent(service.machine, timeOf(service), key, bytesOf(context, 'from'));
     if (content === null) throw new HttpError(404, 'KEY_NOT_FOUND', 'there is nothing at this key');
@@ -111,12 +111,12 @@ function json(context: Context<HttpEnv>, text: string): Response {
   return context.body(text);
 }
 
-/** What this node has is read without asking the others, if it may answer at all. */
+/** Checks that this node may serve weak reads. The dashboard then reads the local state. */
 async function mayAnswer(context: Context<HttpEnv>, service: KvService): Promise<void> {
   await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'weak');
 }
 
-/** A parameter of any bytes, as a latin1 string. */
+/** Returns a binary query parameter as a latin1 string. */
 function bytesOf(context: Context<HttpEnv>, name: string): string | null {
   const query = context.env.incoming.url?.split('?')[1] ?? '';
   const found = query.split('&').find((each) => each.startsWith(`${name}=`));
@@ -131,7 +131,7 @@ function rehearsalOf(context: Context<HttpEnv>, service: KvService, token: strin
   throw new HttpError(409, 'BAD_REQUEST', why, 'not-applied');
 }
 
-/** Without any node there is no page either, and nobody could heal them. */
+/** Refuses to stop the last running node, because no dashboard would be left to heal the others. */
 function refuseLast(rehearsal: KvRehearsal, node: string, misfortune: Misfortune): void {
   const nodes = rehearsal.view?.nodes ?? [];
   if (!nodes.some(({ id }) => id === node)) {
@@ -144,7 +144,7 @@ function refuseLast(rehearsal: KvRehearsal, node: string, misfortune: Misfortune
   throw new HttpError(409, 'BAD_REQUEST', why, 'not-applied');
 }
 
-/** The node that answers may be the one that is struck. */
+/** Responds before running the action, because the action may kill this node. */
 function answerFirst(context: Context<HttpEnv>, then: () => void): Response {
   context.env.outgoing.once('finish', then);
   return context.body(null, 202);

@@ -12,19 +12,19 @@ import { type HttpEnv, rawPath } from './raw-path.ts';
 import { readSkip } from './skip-request.ts';
 
 const PREFIX = '/admin/';
-/** More would not fit into one change. */
+/** The maximum number of nodes in one membership change. */
 const MAX_NODES = 256;
 
 /**
- * `/admin`: who the members are, for everybody that can ask for the status; changes of them and of who leads,
- * commands that are skipped, checkpoints, and the whole state as a backup, for whoever knows the token. Every node can be asked.
+ * The routes under `/admin`, which work on every node. Listing the members needs the same access as `/status`. Membership changes,
+ * leadership transfers, skips, checkpoints and backups need the admin token.
  */
 export function adminRoutes(service: KvService, token: string | null, logger: Logger): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
   app.get('/admin/members', async (context) => context.json(await membersView(groupOf(service))));
 
-  // Whoever may not change anything is not told either whether what was asked for makes sense.
+  // The token is checked first, so that an unauthorized client does not learn whether its request is valid.
   app.use(`${PREFIX}*`, async (context, next) => {
     checkToken(context, token);
     await next();
@@ -40,7 +40,7 @@ export function adminRoutes(service: KvService, token: string | null, logger: Lo
     const group = groupOf(service);
     const nodes = nodesOf(context);
     const { members } = group.status();
-    // That it is gone already is what was wanted; but it may be a slip of the pen.
+    // Removing a non-member succeeds, but is reported because the name may be a typo.
     const strangers = nodes.filter((node) => !members.some((member) => isCalled(member, node)));
     try {
       await change(
@@ -50,7 +50,7 @@ export function adminRoutes(service: KvService, token: string | null, logger: Lo
       );
     } catch (error) {
       const self = group.status();
-      // This node was among them, and has heard of it before the answer came.
+      // This node was among those removed, and learned of it before the change returned.
       const gone = (error as SmaltiError).code === 'REMOVED' && nodes.some((node) => isCalled(self, node));
       if (!gone) throw error;
     }
@@ -121,13 +121,13 @@ async function change(
   return done(context, group);
 }
 
-/** Who asks, for those who look later what was done. */
+/** Describes the client for the audit log. */
 function askerOf(context: Context<HttpEnv>): string {
   const { remoteAddress = 'somebody' } = context.env.incoming.socket;
   return `${remoteAddress.replace(/^::ffff:/, '')}, with the token of the operator`;
 }
 
-/** A leader that has handed over knows it before this node knows the next one. */
+/** Waits until this node knows the new leader, which can be after the transfer has returned. */
 async function led(
   group: KvGroup,
   to: string | null,
@@ -140,7 +140,7 @@ async function led(
   }
 }
 
-/** What was wanted is so. The view can be older than that: it is of the node that was asked. */
+/** Responds to a successful change with this node's view of the members, which may not include the change yet. */
 async function done(context: Context<HttpEnv>, group: KvGroup): Promise<Response> {
   return context.json(await membersView(group));
 }
@@ -152,7 +152,7 @@ async function membersView(of: KvGroup): Promise<Record<string, unknown>> {
   return { id, role, leader, term, group, cluster, committed: committed.index, members };
 }
 
-/** One or several, parted by commas: several are one change. */
+/** Parses the comma-separated node names, which form one change. */
 function nodesOf(context: Context<HttpEnv>): string[] {
   const nodes = (context.req.param('nodes') ?? '').split(',');
   if (nodes.length > MAX_NODES) {

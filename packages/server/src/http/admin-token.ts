@@ -25,7 +25,7 @@ export function checkToken(context: Context<HttpEnv>, token: string | null): voi
   );
 }
 
-/** Whether the request carries it. */
+/** Returns true if the request carries the admin token. */
 export function hasToken(context: Context<HttpEnv>, token: string | null): boolean {
   const given = tokenIn(context);
   return given !== null && isToken(given, token);
@@ -35,7 +35,7 @@ function tokenIn(context: Context<HttpEnv>): string | null {
   return /^Bearer +(\S+)$/i.exec(context.req.header('authorization') ?? '')?.[1] ?? null;
 }
 
-/** Whether that is the token of this node. Nothing is if it has none. */
+/** Returns true if `given` is the admin token, and always false if the node has none. */
 export function isToken(given: string, token: string | null): boolean {
   return token !== null && areSameSecret(digestOfSecret(given), digestOfSecret(token));
 }

@@ -4,7 +4,7 @@ import { checkToken } from './admin-token.ts';
 import { HttpError } from './http-error.ts';
 import { type HttpEnv, rawPath } from './raw-path.ts';
 
-/** `GET /audit`, for whoever knows the token: who has ordered what on this node, the newest last. */
+/** `GET /audit` returns the admin operations that this node has recorded, oldest first. It needs the admin token. */
 export function auditRoute(service: KvService, token: string | null): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 

@@ -12,10 +12,10 @@ const MAX_TAKE_MS = 3_600_000;
 const QUORUM_WAIT_MS = 5_000;
 /** How long a backup may make no progress, while its checkpoint is taken or while it is read. */
 const STALL_MS = 60_000;
-/** Backups that are read from one node at a time: each costs disk and memory. */
+/** The maximum number of concurrent backups from one node. Each costs disk I/O and memory. */
 const MAX_BACKUPS = 2;
 
-/** Backups that are being read, by the checkpoints that they are of. */
+/** The number of backups in progress, for each node's checkpoints. */
 const reading = new WeakMap<KvCheckpoints, number>();
 
 /**
@@ -72,7 +72,7 @@ export async function backup(
   return context.body(
     archive(checkpoints, manifest, (error) => {
       logger.error('a backup was broken off', { index: manifest.anchor.index, error });
-      // Without its end the answer is no backup, and the client is told so by a connection that breaks.
+      // The headers are already sent, so breaking the connection is the only way to signal that the backup is incomplete.
       context.env.outgoing.destroy();
     }),
   );
@@ -92,7 +92,7 @@ async function ageOf(manifest: Manifest, { store }: KvCheckpoints, service: KvSe
   return Math.max(0, Math.round(Math.max(timeOf(service), Date.now()) - decodeRoot(root).time));
 }
 
-/** `POST /admin/checkpoint`: has the group take one now. Gives the newest that this node has then. */
+/** `POST /admin/checkpoint` takes a checkpoint now, and returns this node's newest agreed one. */
 export async function takeCheckpoint(
   context: Context<HttpEnv>,
   service: KvService,
@@ -114,7 +114,7 @@ function none(service: KvService): HttpError {
   );
 }
 
-/** The archive, read as fast as it is taken. The parts are kept until it ends, however it ends. */
+/** Streams the archive with backpressure. A lease keeps its chunks on disk until the stream ends, fails or is cancelled. */
 function archive(
   checkpoints: KvCheckpoints,
   manifest: Manifest,

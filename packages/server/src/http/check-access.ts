@@ -4,14 +4,14 @@ import { isToken } from './admin-token.ts';
 import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
 
-/** What orchestrators and load balancers ask, who have no password. It tells nothing else. */
+/** The health checks of orchestrators and load balancers need no password, and expose no data. */
 const HEALTH: ReadonlySet<string> = new Set(['/healthz', '/readyz']);
-/** The one user there is; some clients leave the name out. */
+/** The only user is `default`. Some clients send an empty name. */
 const USERS: ReadonlySet<string> = new Set(['default', '']);
 
 /**
- * Refuses who may not use this node, whatever is asked for but its health. The operator's token lets in as a password does:
- * whoever has it can get all data in a backup.
+ * Authenticates every request except health checks. The admin token is accepted as a password, because its holder can read all
+ * data through a backup anyway.
  */
 export function checkAccess(access: Access, adminToken: string | null): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {
@@ -36,14 +36,14 @@ export function checkAccess(access: Access, adminToken: string | null): Middlewa
 }
 
 /**
- * Only one: Chromium does not understand a line with two, and then asks nobody for a password. A page that has sent a wrong token
- * says so itself, so that the browser is not to ask.
+ * Returns a single challenge, because Chromium shows no password prompt for a header with two. After a wrong bearer token the
+ * dashboard shows its own error, so the browser must not prompt.
  */
 function challengeTo(authorization: string): string {
   return /^Bearer /i.test(authorization) ? 'Bearer' : 'Basic realm="smalti", charset="UTF-8"';
 }
 
-/** What was sent as `Bearer PASSWORD`, or as `Basic` with a user's name; bytes as a latin1 string. */
+/** Returns the password of a `Bearer` or `Basic` authorization header, as a latin1 string. */
 function passwordIn(header: string): string | null {
   const [, scheme = '', text = ''] = /^(Bearer|Basic) +(.+)$/i.exec(header) ?? [];
   if (scheme === '') return null;

@@ -1,7 +1,7 @@
 import type { KvLease } from '@smalti/node/internal';
 import type { CheckpointStatus } from '@smalti/raft';
 
-/** What `/status` tells of checkpoints, and of what keeps their parts. Positions are indices. */
+/** Converts the checkpoint status and its leases for `/status`. Log positions become indices. */
 export function checkpointView(
   status: CheckpointStatus | null,
   leases: readonly KvLease[],

@@ -6,8 +6,8 @@ import type { HttpEnv } from './raw-path.ts';
 const handles = new WeakMap<Socket, { readonly group: KvGroup; readonly handle: KvHandle }>();
 
 /**
- * The handle of the connection that a request came over: requests of one client have credit, and a session, of their own,
- * and share them as long as their connection lasts.
+ * Returns the group handle of the request's connection. Each connection has its own credit and client session, which its requests
+ * share until it closes.
  */
 export function handleOf(context: Context<HttpEnv>, group: KvGroup): KvHandle {
   const { socket } = context.env.incoming;

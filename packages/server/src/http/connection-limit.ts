@@ -5,10 +5,10 @@ import { turnAway } from '../sockets/turn-away.ts';
 import { HttpError } from './http-error.ts';
 import { rawAnswer } from './raw-answer.ts';
 
-/** Lets in as many connections as there may be. To others it says that they are too many, whatever they ask. */
+/** Limits the number of HTTP connections. A connection over the limit gets a 503, whatever it requests. */
 export class ConnectionLimit {
   readonly #refused = new WeakSet<Socket>();
-  /** Connections that are open; all that ever came; and those of them that were refused. */
+  /** The numbers of open connections, of all connections so far, and of those that were refused. */
   open = 0;
   accepted = 0;
   refused = 0;
@@ -27,7 +27,7 @@ export class ConnectionLimit {
     });
   }
 
-  /** True for a connection whose requests are not to be looked at. */
+  /** Returns true if the connection was refused, so its requests must be ignored. */
   hasRefused(socket: Socket): boolean {
     return this.#refused.has(socket);
   }

@@ -7,27 +7,27 @@ export interface Digest {
   readonly sha256: string;
 }
 
-/** A digest that is waited for or worked out. */
+/** A digest that callers wait for, or that is being computed. */
 interface Sought {
   callers: number;
-  /** Once the index was reached, until it is known. */
+  /** The computation, from when the index is reached until the digest is known. */
   work: Promise<Digest> | null;
 }
 
-/** Digests that are remembered, and that are sought at a time, at most. */
+/** The maximum numbers of cached digests and of pending indices. */
 const REMEMBERED = 256;
 const MAX_SOUGHT = 256;
-/** Digests nobody asked an index for take at most one part in so many of the time. */
+/** Digests that are requested without an index use at most 1/`SHARE` of the time. */
 const SHARE = 10;
 
-/** Works out digests of the state, each index once, one after the other. */
+/** Computes digests of the state, one at a time and once per index. */
 export class Digests {
   readonly #service: KvService;
   readonly #known = new Map<number, Digest>();
   readonly #sought = new Map<number, Sought>();
   #latest: Promise<Digest | null> | null = null;
   #newest: Digest | null = null;
-  /** When the next one may begin that nobody asked an index for. */
+  /** The earliest time at which the next digest without a requested index may start. */
   #restUntil = 0;
   #work: Promise<unknown> = Promise.resolve();
 
@@ -36,8 +36,8 @@ export class Digests {
   }
 
   /**
-   * A digest of the state as it is now. While the state is so large that its digest takes long, it can be a little
-   * older: what `index` says is what it is of. Null if there is no group.
+   * Returns a digest of the current state, or null if there is no group. If digests take long, the result may be for a slightly
+   * older state, which its `index` identifies.
    */
   latest(): Promise<Digest | null> {
     this.#latest ??= this.#now().finally(() => {
@@ -47,8 +47,8 @@ export class Digests {
   }
 
   /**
-   * The digest at exactly that index, waiting until it is applied. Who waits for no longer than `timeoutMs` may ask
-   * again: what others wait for, or what was begun, goes on.
+   * Waits until `index` is applied, and returns the digest at exactly that index. A caller that times out can retry: a computation
+   * that has started, or that other callers wait for, continues.
    *
    * @throws SmaltiError `INDEX_PASSED`, `TIMEOUT`, `OVERLOADED`, `GROUP_CLOSED`.
    */
@@ -62,7 +62,7 @@ export class Digests {
     const sought = this.#seek(index);
     sought.callers += 1;
     try {
-      // Whoever of them comes first begins it for all. Once it is begun, the index may be passed.
+      // The first caller starts the computation for all. After that, the machine may move past the index.
       const begin = () => ({ work: this.#begin(index) });
       const work = sought.work ?? (await group.at(index, begin, { timeoutMs })).work;
       return await within(work, until, `the digest at ${index} was not worked out within ${timeoutMs} ms`);
@@ -83,7 +83,7 @@ export class Digests {
       try {
         return await group.at(index, () => this.#begin(index));
       } catch (error) {
-        // Something was applied in between: look again.
+        // Another entry was applied in between, so retry at the new index.
         if (!(error instanceof SmaltiError) || error.code !== 'INDEX_PASSED') throw error;
       }
     }
@@ -99,7 +99,7 @@ export class Digests {
     if (callers === 0 && work === null) this.#sought.delete(index);
   }
 
-  /** The machine has applied exactly that index. */
+  /** Captures the state and queues its digest. The machine must be at exactly `index`. */
   #begin(index: number): Promise<Digest> {
     const sought = this.#seek(index);
     if (sought.work !== null) return sought.work;
@@ -114,7 +114,7 @@ export class Digests {
     return sought.work;
   }
 
-  /** One at a time: together they would only hold the event loop longer. */
+  /** Runs computations one at a time, because concurrent ones would only block the event loop longer. */
   #enqueue<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#work.then(async () => {
       const began = performance.now();
@@ -140,7 +140,7 @@ export class Digests {
   }
 }
 
-/** @throws SmaltiError `TIMEOUT` if that moment of `performance.now` comes first. */
+/** @throws SmaltiError `TIMEOUT` if `performance.now()` reaches `until` first. */
 function within<T>(work: Promise<T>, until: number, text: string): Promise<T> {
   return new Promise((resolve, reject) => {
     const late = (): void => reject(new SmaltiError('TIMEOUT', text));

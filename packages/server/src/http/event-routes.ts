@@ -8,7 +8,7 @@ import { type HttpEnv, rawPath } from './raw-path.ts';
 
 const SSE = 'text/event-stream';
 
-/** `GET /events`: what happens in the group on this node from now on, one JSON object a line, or as an event stream. */
+/** `GET /events` streams this node's group events from now on, as JSON lines or as server-sent events. */
 export function eventRoutes(service: KvService): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
@@ -32,7 +32,7 @@ function told(context: Context<HttpEnv>, group: KvGroup, asStream: boolean): Res
   return stream(context, async (out) => {
     const gone = new AbortController();
     out.onAbort(() => gone.abort());
-    // So that whoever asked knows at once that it is heard.
+    // The first write shows the client at once that the stream is open.
     await out.write(asStream ? ': events\n\n' : '\n');
     for await (const event of group.events({ signal: gone.signal })) {
       const text = JSON.stringify(eventView(event));

@@ -1,7 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 import type { GroupEvent } from '@smalti/raft';
 
-/** An event as `/events` tells it: plain data. Positions are indices, as in `/status`. */
+/** Converts an event to plain data for `/events`. Log positions become indices, as in `/status`. */
 export function eventView(event: GroupEvent): Record<string, unknown> {
   const { time, type, ...rest } = event;
   return {

@@ -1,12 +1,12 @@
 import type { HttpErrorCode } from './http-error.ts';
 
-/** What a code of the HTTP interface means, and what to do about it. */
+/** The meaning of an HTTP error code, and what to do about it. */
 export interface HttpErrorWords {
   readonly meaning: string;
   readonly advice: string;
 }
 
-/** Codes that only HTTP has. Others are those of the group, in `ERROR_CATALOGUE` of `@smalti/core/errors`. */
+/** The error codes that only the HTTP API uses. The others are in `ERROR_CATALOGUE` of `@smalti/core/errors`. */
 export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorWords>> = {
   KEY_NOT_FOUND: { meaning: 'There is no value at this key.', advice: '' },
   WRONG_TYPE: {

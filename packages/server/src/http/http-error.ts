@@ -4,7 +4,7 @@ import type { Context } from 'hono';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { HTTP_ROUTES } from './route-catalogue.ts';
 
-/** Codes of the HTTP interface besides those of the group. Stable. `HTTP_ERROR_CATALOGUE` says what each means. */
+/** The stable error codes that the HTTP API adds to the group's. `HTTP_ERROR_CATALOGUE` describes them. */
 export type HttpErrorCode =
   | 'KEY_NOT_FOUND'
   | 'WRONG_TYPE'
@@ -24,15 +24,15 @@ export type HttpErrorCode =
   | 'OUT_OF_MEMORY'
   | 'INTERNAL';
 
-/** A request that is answered with an error. */
+/** An error that is sent to the client as an HTTP response. */
 export class HttpError extends Error {
   override readonly name = 'HttpError';
   readonly status: ContentfulStatusCode;
   readonly code: HttpErrorCode | ErrorCode;
   readonly outcome: Outcome;
-  /** Why a change of the members, or a skip, was refused, in a word for programs; else null. */
+  /** The machine-readable reason why a membership change or a skip was refused, or null. */
   readonly reason: string | null;
-  /** Milliseconds after which it is worth trying again, or null if that is not known. */
+  /** The suggested delay before a retry, in milliseconds, or null if it is unknown. */
   readonly retryAfterMs: number | null;
 
   constructor(
@@ -68,26 +68,26 @@ const STATUS: ReadonlyMap<ErrorCode, ContentfulStatusCode> = new Map([
   ['COMMAND_SKIPPED', 409],
 ]);
 
-/** What programs can ask for. */
+/** The API paths, for error messages. */
 const PATHS = [...new Set(HTTP_ROUTES.map(({ path }) => path))].filter((path) => path !== '/').join(', ');
 
-/** The answer to a path that means nothing. */
+/** Returns the error for an unknown path. */
 export function noSuchPath(): HttpError {
   return new HttpError(404, 'NOT_FOUND', `there are ${PATHS}, and at / a page for browsers`);
 }
 
-/** The answer to a program that asks for the page. */
+/** Returns the error for a request to `/` that does not accept HTML. */
 export function pageForBrowsers(): HttpError {
   const text = `the page here is for browsers, which accept text/html; for programs there are ${PATHS}`;
   return new HttpError(404, 'NOT_FOUND', text);
 }
 
-/** The answer to a request whose sender went away before it was whole. */
+/** Returns the error for a request that its client aborted before it was complete. */
 export function gone(): HttpError {
   return new HttpError(400, 'BAD_REQUEST', 'the request was given up by its sender');
 }
 
-/** What any error of a request means to its client. */
+/** Converts any error of a request to the error that its client gets. */
 export function toHttpError(error: unknown): HttpError {
   if (error instanceof HttpError) return error;
   if (error instanceof SmaltiError) {
@@ -117,7 +117,7 @@ export function errorBody({
 }
 
 export function sendError(context: Context, error: HttpError): Response {
-  // Whole seconds, of which there is at least one: the body tells more exactly.
+  // The header is rounded up to whole seconds; the body has the exact delay.
   if (error.retryAfterMs !== null)
     context.header('retry-after', String(Math.ceil(error.retryAfterMs / 1_000)));
   return context.json(errorBody(error), error.status);

@@ -31,13 +31,13 @@ import { secureServer } from './secure-server.ts';
 import { sessionRoutes } from './session-routes.ts';
 import { statusRoutes } from './status-routes.ts';
 
-/** Bounds of the HTTP server. */
+/** The limits of the HTTP server. */
 export interface HttpLimits {
-  /** The longest value, in bytes; a longer one is answered with 413. */
+  /** The maximum size of a value, in bytes. A larger one gets 413. */
   readonly maxValueBytes: number;
-  /** Connections; one more is told so and closed. */
+  /** The maximum number of connections. Further ones get 503 and are closed. */
   readonly maxConnections: number;
-  /** What lets one change the members; null for nobody. */
+  /** The token for the admin API, or null to disable it. */
   readonly adminToken: string | null;
 }
 
@@ -47,18 +47,18 @@ export const DEFAULT_HTTP_LIMITS: HttpLimits = Object.freeze({
   adminToken: null,
 });
 
-/** Request line and headers, at most: keys are in the request line. */
+/** The maximum size of the request line and headers. Keys are part of the request line. */
 const MAX_HEADER_BYTES = 64 * 1024;
 const HEADERS_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 60_000;
 /** Load balancers keep idle connections for 60 s. If the node closed one first, a request that crossed the close would get a 502. */
 const KEEP_ALIVE_MS = 75_000;
-/** How often those two are looked at: by default they can be late by half a minute. */
+/** How often the header and request timeouts are checked. With Node's default, they can fire 30 s late. */
 const CHECK_MS = 1_000;
-/** How long a client may take to ask once more when the server ends, in milliseconds. */
+/** How long a client has to send one more request when the server stops, in milliseconds. */
 const LEAVING_MS = 100;
 
-/** What is served, by its paths. */
+/** Returns the application with all routes. */
 export function routesOf(
   service: KvService,
   logger: Logger,
@@ -82,7 +82,7 @@ export function routesOf(
   };
   app.notFound((context) => refuse(context, noSuchPath()));
   app.onError((error, context) => {
-    // Whoever asked went away in the middle of the request: nothing failed here, and nobody hears the answer.
+    // The client disconnected during the request. That is not a server error, and the response is never received.
     if (context.req.raw.signal.aborted && 'code' in error && error.code === 'ECONNRESET')
       return sendError(context, gone());
     const answer = toHttpError(error);
@@ -92,7 +92,7 @@ export function routesOf(
   return app;
 }
 
-/** Speaks HTTP: keys and values, health and status, the members, and a page for people. */
+/** The HTTP server of a node: keys and values, health and status, the admin API and the dashboard. */
 export class HttpServer {
   readonly #server: Server;
   readonly #answers = new LastAnswers();
@@ -117,7 +117,7 @@ export class HttpServer {
       requestTimeout: REQUEST_TIMEOUT_MS,
       keepAliveTimeout: KEEP_ALIVE_MS,
       connectionsCheckingInterval: CHECK_MS,
-      // The listener refuses what has none, with a code.
+      // The listener rejects a request without a Host header itself, with an error code.
       requireHostHeader: false,
     };
     const serve = oneAtATime((request, response) => {
@@ -142,19 +142,19 @@ export class HttpServer {
     return { connections, accepted, refused, requests: this.#requests };
   }
 
-  /** The address of this machine at which it listens. */
+  /** The local address on which the server listens. */
   get boundTo(): string {
     return boundAddress(this.#server);
   }
 
-  /** @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, naming the flag. Gives the port. */
+  /** Starts listening and returns the port. @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, which names `setting`. */
   listen(address: string, setting = '--http'): Promise<number> {
     return listenOn(this.#server, setting, address);
   }
 
   /**
-   * Ends each connection with the answer that is under way, or with the next one, accepts no more, and after a moment ends those
-   * that ask for nothing. Resolves when all have ended, or when `mostMs` are over.
+   * Stops gracefully. Each connection closes after its current or next response. After a short delay, the server stops accepting and
+   * closes idle connections. Resolves when all have closed, or after `mostMs`.
    */
   async drain(mostMs: number): Promise<void> {
     this.#answers.leave();
@@ -162,7 +162,7 @@ export class HttpServer {
     const over = new Promise<void>((resolve) => {
       late = setTimeout(resolve, mostMs);
     });
-    // A connection that ends by itself can cross with a request, and its client then knows nothing of what became of that.
+    // Closing an idle connection can race with a request, whose client would then not know the outcome.
     if (this.#closed === null && (await this.#isConnected())) await pause(Math.min(LEAVING_MS, mostMs));
     this.#closed ??= new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#tlsAcceptor?.close();
@@ -174,7 +174,7 @@ export class HttpServer {
     return new Promise((resolve) => this.#server.getConnections((_, count) => resolve(count > 0)));
   }
 
-  /** The same, and then ends every connection in any case. */
+  /** Calls {@link drain}, and then destroys the remaining connections. */
   async close(graceMs = 1_000): Promise<void> {
     await this.drain(graceMs);
     this.#server.closeAllConnections();

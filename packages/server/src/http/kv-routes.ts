@@ -23,7 +23,7 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
   app.use(`${PREFIX}*`, (context, next) => {
-    // The pattern takes the path without its last slash, too.
+    // The pattern also matches the path without its trailing slash.
     return context.req.path.startsWith(PREFIX) ? next() : Promise.reject(noSuchPath());
   });
 
@@ -43,7 +43,7 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
     if (result.value === null) throw notFound();
     if (isNotModified(context, await etagOf(result.value))) return context.body(null, 304);
     context.header('content-type', 'application/octet-stream');
-    // For HEAD, whose answer has no body to measure.
+    // A HEAD response has no body from which to derive the length.
     context.header('content-length', String(result.value.length));
     if (result.value.length > PIECE_BYTES) return context.body(inPieces(result.value));
     return context.body(Buffer.from(result.value, 'latin1'));
@@ -129,7 +129,7 @@ function traced<Answer extends { readonly at: Cursor }>(
   return tracer === null ? work() : tracer.ofRequest(operation, context.req.header('traceparent'), work);
 }
 
-/** The number of a client session that the client gave, if it did: a request that is sent again counts once. */
+/** Returns the request's client session and sequence number, if it has them. A resent request is then applied only once. */
 function numberOf(context: Context<HttpEnv>): CommandOptions {
   const session = context.req.header('smalti-session');
   if (session === undefined) return {};
@@ -145,7 +145,7 @@ function headerNumber(context: Context<HttpEnv>, name: string): number | null {
   throw new HttpError(400, 'BAD_REQUEST', `${name} must be an integer of at least 0`, 'not-applied');
 }
 
-/** The position that an answer is of. */
+/** Sets the headers with the log position of the response. */
 function mark(context: Context<HttpEnv>, at: Cursor): void {
   context.header('smalti-index', String(at.index));
   context.header('smalti-term', String(at.term));
@@ -156,8 +156,8 @@ function keyOf(context: Context<HttpEnv>): string {
 }
 
 /**
- * `strong` sees all that was acknowledged anywhere before, and is the default; `weak` is what this node has; `maxAge`
- * is what it has if that is known to be no older than so many milliseconds, and else strong.
+ * Parses the read consistency. `strong`, the default, is linearizable, and `weak` reads the local state. `maxAge` reads the local
+ * state if it is known to be at most that many milliseconds old, and is otherwise strong.
  */
 function consistencyOf(context: Context<HttpEnv>): Consistency {
   const maxAge = context.req.query('maxAge');

@@ -2,15 +2,15 @@ import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
 /**
- * Ends connections of a server that stops with the answers that are under way, and has these say so: their clients then ask
- * for more over another connection, and none is cut in the middle of a request.
+ * Closes the connections of a stopping server after their responses in flight, which get `connection: close`. Clients then use a
+ * new connection for their next request, and none is cut off in the middle of one.
  */
 export class LastAnswers {
   readonly #underWay = new Set<ServerResponse>();
   readonly #ending = new WeakSet<Socket>();
   #leaving = false;
 
-  /** A request is about to begin. False if its connection ends before it: it has not happened, as its client can tell. */
+  /** Registers a request before it starts. Returns false if an earlier response closes the connection, so that it must not run. */
   begins(response: ServerResponse): boolean {
     if (this.#ending.has(response.req.socket)) return false;
     this.#underWay.add(response);
@@ -19,7 +19,7 @@ export class LastAnswers {
     return true;
   }
 
-  /** From now on each answer is the last of its connection. */
+  /** Makes each response from now on the last of its connection. */
   leave(): void {
     this.#leaving = true;
     for (const response of this.#underWay) this.#isLast(response);

@@ -3,10 +3,10 @@ import { Hono } from 'hono';
 import { HttpError } from './http-error.ts';
 import { type HttpEnv, rawPath } from './raw-path.ts';
 
-/** As Prometheus tells the format and its version. */
+/** The content type of Prometheus's text format. */
 const TEXT = 'text/plain; version=0.0.4; charset=utf-8';
 
-/** `GET /metrics`, for Prometheus: also of a node that is opening its log. */
+/** `GET /metrics` serves Prometheus, even while the node is opening its log. */
 export function metricsRoute(service: KvService): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 

@@ -13,8 +13,8 @@ const PREFERENCES = ['normal', 'reluctant', 'observer'] as const;
 type Wanted = Readonly<Record<string, string | undefined>>;
 
 /**
- * The node that a request to add one names, as JSON: `id`, and what this node does not know of it: `incarnation`,
- * `address`, `preference`. It knows of members and of those that it is bonded to.
+ * Parses the JSON body of a request to add a member. `id` is required. `incarnation`, `address` and `preference` default to what
+ * this node knows from the configuration and its bonds.
  *
  * @throws HttpError `BAD_REQUEST`.
  */

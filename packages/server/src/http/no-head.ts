@@ -3,8 +3,8 @@ import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
 
 /**
- * For paths whose answer is a stream. A HEAD is otherwise answered as a GET whose body is thrown away: it would begin a
- * stream that nobody reads.
+ * Rejects HEAD on a route that streams. Hono would otherwise run the GET handler and discard the body, which starts a stream that
+ * is never read.
  *
  * @throws HttpError 405.
  */

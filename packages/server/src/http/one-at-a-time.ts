@@ -1,17 +1,17 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** Requests of one connection that wait for those before them. One more ends the connection. */
+/** The maximum number of queued requests per connection. One more closes the connection. */
 const MAX_WAITING = 64;
 
 type Listener = (request: IncomingMessage, response: ServerResponse) => void;
 
 /**
- * Begins the requests of a connection one after the other. Their answers leave in that order anyway: were they begun
- * together, a client that sends many at once and does not read would have all the answers held for it.
+ * Runs the pipelined requests of a connection one at a time. Responses are sent in order anyway, and running the requests
+ * concurrently would buffer all responses for a client that does not read.
  */
 export function oneAtATime(listener: Listener): Listener {
-  /** Of connections on which a request is under way. */
+  /** The queued requests of each connection that has a request in flight. */
   const lines = new WeakMap<Socket, (() => void)[]>();
   const next = (socket: Socket): void => {
     const begin = socket.destroyed ? undefined : lines.get(socket)?.shift();
@@ -20,7 +20,7 @@ export function oneAtATime(listener: Listener): Listener {
   };
   return (request, response) => {
     const { socket } = request;
-    // Of what came together with the one too many.
+    // This request arrived together with the one that exceeded the limit.
     if (socket.destroyed) return;
     const begin = (): void => {
       response.once('close', () => next(socket));

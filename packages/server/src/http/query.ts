@@ -6,7 +6,7 @@ import { wholeNumber } from './whole-number.ts';
 const DEFAULT_WAIT_MS = 10_000;
 const MAX_WAIT_MS = 300_000;
 
-/** A parameter that is true or false. @throws HttpError 400. */
+/** Parses a boolean query parameter, which defaults to false. @throws HttpError 400. */
 export function flagOf(context: Context<HttpEnv>, name: string): boolean {
   const text = context.req.query(name) ?? 'false';
   if (text === 'true' || text === 'false') return text === 'true';

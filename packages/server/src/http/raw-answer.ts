@@ -1,7 +1,7 @@
 import { STATUS_CODES } from 'node:http';
 import { errorBody, type HttpError } from './http-error.ts';
 
-/** An answer that is written to the socket itself, after which the connection ends. */
+/** Returns an error response to write directly to a socket, which is closed afterwards. */
 export function rawAnswer(error: HttpError): string {
   const body = JSON.stringify(errorBody(error));
   const head = [

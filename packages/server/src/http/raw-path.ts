@@ -1,15 +1,12 @@
 import type { HttpBindings } from '@hono/node-server';
 import { HttpError } from './http-error.ts';
 
-/** What handlers get of Node.js. */
+/** The Node.js request and response that handlers receive. */
 export interface HttpEnv {
   Bindings: HttpBindings;
 }
 
-/**
- * The path as it was sent. Not that of the parsed URL, which takes `..`, even as `%2e%2e`, for a way up: here it may
- * be a key.
- */
+/** Returns the path as it was sent. URL parsing resolves `..` and even `%2e%2e`, which here can be part of a key. */
 export function rawPath(request: Request, options?: { env?: HttpBindings | undefined }): string {
   const url = (options?.env?.incoming.url ?? request.url).replace(/^[a-z]+:\/\/[^/?#]*/i, '');
   const end = url.search(/[?#]/);
@@ -17,7 +14,7 @@ export function rawPath(request: Request, options?: { env?: HttpBindings | undef
 }
 
 /**
- * The bytes that a percent-encoded text stands for, as a latin1 string.
+ * Decodes a percent-encoded key to its bytes, as a latin1 string.
  *
  * @throws HttpError `BAD_KEY`.
  */

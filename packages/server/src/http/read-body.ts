@@ -2,20 +2,20 @@ import type { Context } from 'hono';
 import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
 
-/** A body that is too long is read to its end up to so many bytes: most clients hear nothing before they have sent it. */
+/** An oversized body is read and discarded up to this size, because most clients read no response until they have sent it. */
 const MAX_PASSED_BYTES = 1024 * 1024 * 1024;
 
 /**
- * The body of a request, whether its length is announced or not; empty if there is none.
+ * Reads a request's body, with or without a `content-length`. A missing body is empty.
  *
- * @throws HttpError `BODY_TOO_LARGE`. What was too long is not kept, and the connection goes on if it can.
+ * @throws HttpError `BODY_TOO_LARGE`. The body is discarded, and the connection stays open if possible.
  */
 export async function readBody(context: Context<HttpEnv>, maxBytes: number): Promise<Buffer> {
   const announced = Number(context.req.header('content-length') ?? 0);
   if (announced > MAX_PASSED_BYTES) throw endless(context, maxBytes);
   const chunks: Uint8Array[] = [];
   let bytes = 0;
-  // Its type does not say so, but a web stream can be iterated on every Node.js that this runs on.
+  // A web stream is iterable on every supported Node.js, although its type does not declare that.
   const body = context.req.raw.body as AsyncIterable<Uint8Array> | null;
   for await (const chunk of body ?? []) {
     bytes += chunk.length;
@@ -28,7 +28,7 @@ export async function readBody(context: Context<HttpEnv>, maxBytes: number): Pro
 }
 
 function endless(context: Context<HttpEnv>, maxBytes: number): HttpError {
-  // What is left of the body is not waited for.
+  // Close the connection instead of reading the rest of the body.
   context.header('connection', 'close');
   return tooLarge(maxBytes);
 }

@@ -3,16 +3,16 @@ import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { errorBody, HttpError } from './http-error.ts';
 import { rawAnswer } from './raw-answer.ts';
 
-/** What Node.js says of bytes that are no request it can take, by its codes. */
+/** The status and message for Node's parser errors, by error code. */
 const REFUSALS: ReadonlyMap<string, readonly [ContentfulStatusCode, string]> = new Map([
   ['HPE_HEADER_OVERFLOW', [431, 'the path and the headers are too long: 64 KiB at most, together']],
   ['ERR_HTTP_REQUEST_TIMEOUT', [408, 'the request did not come whole in time']],
 ]);
 
-/** Gives what never becomes a request an answer with a code, as all others have one. */
+/** Responds to requests that Node.js rejects itself with the same JSON errors as to all others. */
 export function refuseMalformed(server: Server): void {
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-    // Gone, or in the middle of an answer that a second one would only garble.
+    // The client is gone, or a response is in progress that a second one would corrupt.
     if (error.code === 'ECONNRESET' || !socket.writable || started(socket)) {
       socket.destroy();
       return;
@@ -27,14 +27,14 @@ export function refuseMalformed(server: Server): void {
   });
 }
 
-/** The answer to a request whose head was read, but that does not say what it asks for. */
+/** Returns the response to a request whose headers were parsed, but whose target is invalid. */
 export function malformed(error: unknown): Response {
   const why = error instanceof Error ? error.message : String(error);
   const refusal = new HttpError(400, 'BAD_REQUEST', `the request cannot be understood: ${why}`);
   return Response.json(errorBody(refusal), { status: refusal.status });
 }
 
-/** Node.js itself looks there, at the answer that is being written. */
+/** Returns true if a response is in progress. Node.js checks the same private field. */
 function started(socket: object): boolean {
   const { _httpMessage: answer } = socket as {
     readonly _httpMessage?: { readonly headersSent: boolean } | null;

@@ -8,12 +8,11 @@ import type { HttpEnv } from './raw-path.ts';
 const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
 /**
- * Refuses what a page in a browser would change as if it came from this server, unless it knows the operator's token, as the page
- * of this server may. Another's name can be made to mean this address after it was loaded from elsewhere (DNS rebinding), so that
- * the browser lets it do what it wants.
+ * Protects writes against DNS rebinding, in which a foreign page points its own host name at this server, so that the browser
+ * treats its requests as same-origin. Such a write needs the admin token, which the dashboard can have.
  *
- * From other pages browsers ask first whether they may, by `OPTIONS`, and are not told so. What comes through a proxy with
- * pages of its own has that one's port, or a name that is none.
+ * Ordinary cross-origin writes fail their CORS preflight. A page served through a proxy is not affected, because its host has the
+ * proxy's port or is not a valid name.
  */
 export function refusePages(token: string | null): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {
@@ -33,7 +32,7 @@ export function refusePages(token: string | null): MiddlewareHandler<HttpEnv> {
   };
 }
 
-/** True for a name that is looked up, so that it can be made to mean another address, and that a proxy would not have. */
+/** Returns true if `host` could be rebound: it is a DNS name other than localhost, with this server's port rather than a proxy's. */
 export function mayMeanAnything(host: string, socket: Socket): boolean {
   const scheme = schemeOf(socket);
   const url = `${scheme}://${host}`;

@@ -1,13 +1,13 @@
-/** A request that the HTTP server answers, as its reference tells of it. */
+/** A route of the HTTP API, as the reference describes it. */
 export interface HttpRoute {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
   readonly path: string;
-  /** Who may ask: everybody, who knows the password (if the node has one), or who knows the operator's token. */
+  /** The credential that the route needs: none, the password if the node has one, or the admin token. */
   readonly needs: 'nothing' | 'password' | 'token';
   readonly answer: string;
 }
 
-/** Every path but those that the page of a node asks for itself. A test compares it with what is served. */
+/** All routes except the dashboard's internal ones. A test compares this list with the served routes. */
 export const HTTP_ROUTES: readonly HttpRoute[] = [
   {
     method: 'GET',

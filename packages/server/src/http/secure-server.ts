@@ -6,16 +6,16 @@ import { HttpError } from './http-error.ts';
 import { rawAnswer } from './raw-answer.ts';
 
 /**
- * Has a server speak over TLS with those who come to its port.
+ * Adds TLS to an HTTP server.
  *
- * @param isRefused true for a connection that was answered already.
+ * @param isRefused returns true for a connection that has already been refused.
  */
 export function secureServer(
   server: Server,
   tls: NodeTls,
   isRefused: (socket: Socket) => boolean,
 ): TlsAcceptor {
-  // What Node.js itself does with a connection is its first listener. It is to be done with what TLS carries.
+  // The first listener is Node's own HTTP handler. It must get the decrypted socket instead of the raw one.
   const [speak] = server.listeners('connection') as ((this: Server, socket: Socket) => void)[];
   if (speak === undefined) throw new Error('this server does not listen to connections');
   server.off('connection', speak);

@@ -4,7 +4,7 @@ import { HttpError } from './http-error.ts';
 import { openGroup } from './kv-routes.ts';
 import { type HttpEnv, rawPath } from './raw-path.ts';
 
-/** `POST /sessions`: opens a client session, and names it. */
+/** `POST /sessions` opens a client session and returns its name. */
 export function sessionRoutes(service: KvService): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   app.post('/sessions', async (context) => {

@@ -6,16 +6,16 @@ import type { HttpEnv } from './raw-path.ts';
 import { readBody } from './read-body.ts';
 import { wholeNumber } from './whole-number.ts';
 
-/** Room for the longest reason, with every byte of it escaped. */
+/** Enough for the longest reason with every byte escaped. */
 const MAX_BYTES = 6 * MAX_SKIP_REASON_BYTES + 64;
 
-/** A command that is to be skipped, and why. */
+/** The entry to skip, and the reason. */
 export interface SkipRequest {
   readonly index: number;
   readonly reason: string;
 }
 
-/** The index is a part of the path, the reason is in the body, as JSON. @throws HttpError `BAD_REQUEST`. */
+/** Reads the index from the path and the reason from the JSON body. @throws HttpError `BAD_REQUEST`. */
 export async function readSkip(context: Context<HttpEnv>): Promise<SkipRequest> {
   const index = wholeNumber('index', context.req.param('index') ?? '', Number.MAX_SAFE_INTEGER, 'an index');
   return { index, reason: reasonOf(decodeText(await readBody(context, MAX_BYTES))) };

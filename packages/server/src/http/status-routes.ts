@@ -11,7 +11,7 @@ import { wholeNumber } from './whole-number.ts';
 
 const DEFAULT_WAIT_MS = 10_000;
 const MAX_WAIT_MS = 300_000;
-/** For whoever asks often: a digest is worked out of the whole state, and a new one whenever that has changed. */
+/** Frequent pollers should omit the digest, which is recomputed over the whole state after every change. */
 const NO_DIGEST = 'none';
 
 /** `/healthz`, `/readyz` and `/status`. */

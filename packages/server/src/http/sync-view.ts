@@ -1,6 +1,6 @@
 import type { SyncStatus } from '@smalti/raft';
 
-/** What `/status` tells of catching up: the session that is under way, and what has become of all. */
+/** Converts the state sync status for `/status`: the current session, the last failure and the totals. */
 export function syncView(sync: SyncStatus | null): Record<string, unknown> | null {
   if (sync === null) return null;
   const { session, failure, totals } = sync;

@@ -1,6 +1,6 @@
 import { HttpError } from './http-error.ts';
 
-/** A parameter of a request. @throws HttpError 400 if it is not a whole number from 0 to `max`. */
+/** Parses a request parameter. @throws HttpError 400 if it is not an integer from 0 to `max`. */
 export function wholeNumber(name: string, text: string, max: number, what: string): number {
   const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
   if (value <= max) return value;

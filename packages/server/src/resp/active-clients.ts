@@ -1,15 +1,15 @@
-/** Clients are active for so many milliseconds after they have sent something, and at most for twice as many. */
+/** The length of a time window, in milliseconds. A client is active during the window of its last request and the next one. */
 const LATELY_MS = 8;
 
-/** In which stretch of time a client has sent something last; null at first. */
+/** The time window of a client's last request, or null before its first. */
 export interface LastSent {
   stretch: number | null;
 }
 
-/** How many clients send something now and again, and will soon send more. */
+/** Counts the clients that have sent a request recently, and are likely to send another soon. */
 export class ActiveClients {
   #stretch = 0;
-  /** Clients that were heard in this stretch of time, and clients that were last heard in the one before. */
+  /** The numbers of clients whose last request was in the current window, and in the previous one. */
   #now = 0;
   #before = 0;
 
@@ -17,7 +17,7 @@ export class ActiveClients {
     return this.#now + this.#before;
   }
 
-  /** @param now in milliseconds. Once a turn is enough. */
+  /** Advances to `now`, in milliseconds. One call per turn of the event loop is enough. */
   timeIs(now: number): void {
     const stretch = Math.floor(now / LATELY_MS);
     if (stretch === this.#stretch) return;

@@ -1,21 +1,21 @@
 import type { Logger } from '@smalti/core';
 
-/** A connection, as far as it keeps something in memory for its client. */
+/** A connection that holds memory for its client. */
 export interface MemoryHolder {
   /** The address of the client. */
   readonly client: string;
-  /** Bytes, about. */
+  /** The approximate number of bytes held. */
   readonly held: number;
   destroy(): void;
 }
 
-/** How often it is said that connections are ended, in milliseconds. */
+/** The minimum interval between warnings about closed connections, in milliseconds. */
 const SAY_EVERY_MS = 60_000;
 
 /**
- * What all connections keep together: requests that are not whole or not answered, transactions, and replies that are not
- * read. Each has bounds of its own, and thousands of them would fill the heap all the same. Where that is too much, the one that
- * holds most is ended, as by Redis: without a word, since its client may not be told that what is under way has not happened.
+ * Limits the total memory of all connections: incomplete and unanswered requests, transactions, and unread replies. Each
+ * connection has its own limits, but thousands of them could still fill the heap. Over the limit, the largest connection is
+ * closed, as in Redis. It gets no error reply, which would wrongly suggest that its commands in flight were not applied.
  */
 export class ClientMemory {
   readonly #limit: number;
@@ -39,13 +39,13 @@ export class ClientMemory {
     this.#now = now;
   }
 
-  /** A connection holds so many bytes more, or less. */
+  /** Records that a connection's memory has changed by `by` bytes, and enforces the limit. */
   changed(by: number): void {
     this.#sum += by;
     if (by > 0) while (this.#sum > this.#limit && this.#endLargest());
   }
 
-  /** False if none holds anything. */
+  /** Closes the largest connection. Returns false if none holds any memory. */
   #endLargest(): boolean {
     let largest: MemoryHolder | null = null;
     for (const each of this.#holders) if (each.held > (largest?.held ?? 0)) largest = each;

@@ -3,7 +3,7 @@ import type { LastSent } from './active-clients.ts';
 import type { ServerFacts } from './connection-state.ts';
 import { type Answered, type Step, Steps } from './steps.ts';
 
-/** These answer with a few bytes and need no more than their key: as steps of a transaction they do what they do by themselves. */
+/** The operations that can be batched. They have short replies, need only their keys, and behave the same inside a transaction. */
 const JOINABLE: ReadonlySet<KvCommand['op']> = new Set([
   'set',
   'setat',
@@ -25,23 +25,23 @@ const JOINABLE: ReadonlySet<KvCommand['op']> = new Set([
   'zincrby',
   'zrem',
 ]);
-/** What is longer is sent by itself: to copy it once more costs more than an entry does. */
+/** The maximum size of a batch. A larger command is sent alone, because another copy of it costs more than a log entry. */
 const MOST_BYTES = 64 * 1024;
-/** The version of the state machine that has transactions. */
+/** The machine version that added transactions. */
 const SINCE = 2;
-/** What a word, and a step, may take in the log besides their bytes. */
+/** The maximum encoding overhead of an argument and of a step in the log. */
 const WORD_BYTES = 8;
 const STEP_BYTES = 16;
 const LIMITS_BYTES = 32;
 
-/** A client that has waited for its replies so often, one after the other, is one that does. */
+/** A client counts as non-pipelining once it has waited for its replies this many times in a row. */
 const WAITS = 16;
 
 /**
- * Commands of one connection that were read in one go are sent as one: most of what a command costs, on every node, is then paid once
- * for all of them. Those of a client that waits for its replies share that with what others have sent in the same turn.
+ * Batches the commands that one connection sent together into one log entry, so that every node pays most of the cost per command
+ * only once. If the client waits for its replies, its batch is merged with those of other clients from the same turn.
  *
- * What is shared is in an order of its own, and not in that of the connection: so nothing else of it is begun before it was answered.
+ * A shared batch is not ordered with the connection's other requests, so none of those starts until the batch is answered.
  */
 export class CommandRun {
   readonly #server: Pick<ServerFacts, 'machineVersion' | 'connections' | 'sharedRuns'>;
@@ -51,7 +51,7 @@ export class CommandRun {
   #steps = new Steps();
   #isShared = false;
   readonly #lastShared: LastSent = { stretch: null };
-  /** So often the client has yet to wait for its replies. */
+  /** How many more times the client must wait for its replies before its batches are shared. */
   #toWait = WAITS;
 
   constructor(
@@ -63,22 +63,22 @@ export class CommandRun {
     this.#send = send;
   }
 
-  /** Commands that are kept. */
+  /** The number of commands in the current batch. */
   get size(): number {
     return this.#steps.size;
   }
 
-  /** Nothing else of the connection may be begun. */
+  /** True while a shared batch is in flight. No other request of the connection may start then. */
   get isShared(): boolean {
     return this.#isShared;
   }
 
-  /** More commands may follow at once: they are kept until {@link end}. */
+  /** Starts collecting commands, until {@link end}. */
   begin(): void {
     this.#gathers = true;
   }
 
-  /** @param isAll nothing of the connection is under way but what is kept here, nor has a part of another request come. */
+  /** Sends the batch. @param isAll is true if the connection has no other request in flight or partly received. */
   end(isAll: boolean): void {
     this.#gathers = false;
     if (this.size === 0) return;
@@ -88,12 +88,12 @@ export class CommandRun {
     this.flush();
   }
 
-  /** The client has sent more. */
+  /** Records that data has arrived. If a shared batch is in flight, the client is pipelining. */
   heard(): void {
     if (this.#isShared) this.#toWait = WAITS;
   }
 
-  /** Takes a command that was sent in these words, unless it has to be sent by itself. */
+  /** Adds a command to the batch, or returns false if it must be sent alone. `words` is its request. */
   take(command: KvCommand, words: readonly string[], answered: Answered): boolean {
     if (!this.#gathers || !isStep(command)) return false;
     let bytes = STEP_BYTES + (command.limits === undefined ? 0 : LIMITS_BYTES);
@@ -104,7 +104,7 @@ export class CommandRun {
     return true;
   }
 
-  /** Sends what was kept: before anything else of the connection that goes to the group. */
+  /** Sends the batch. This must happen before the connection sends anything else to the group. */
   flush(): void {
     if (this.size > 0) this.#sendAlone(this.#taken());
   }
@@ -122,10 +122,10 @@ export class CommandRun {
     }
   }
 
-  /** False if it has to be sent alone. */
+  /** Adds the batch to the shared one, or returns false if it must be sent alone. */
   #share(): boolean {
     const { machineVersion, connections, sharedRuns } = this.#server;
-    // An only client would wait for the end of the turn, and for nobody.
+    // A single client would wait for the end of the turn without any benefit.
     if (machineVersion < SINCE || connections < 2 || !sharedRuns.canTake(this.#steps.bytes)) return false;
     this.#isShared = true;
     sharedRuns.add(this.#taken(), this.#lastShared, (refused) => {
@@ -136,7 +136,7 @@ export class CommandRun {
   }
 }
 
-/** True if it can be one of several. What a key held before can be as long as anything. */
+/** Returns true if the command can be batched. One that returns the old value cannot, because that can have any size. */
 function isStep(command: KvCommand): command is Step {
   if (command.op === 'set') return !command.get;
   return JOINABLE.has(command.op) && !(command.op === 'setat' && command.get === 'yes');

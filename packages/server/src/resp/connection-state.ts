@@ -9,24 +9,24 @@ import type { Answered } from './steps.ts';
 import { Transaction } from './transaction.ts';
 import { WeakReads } from './weak-reads.ts';
 
-/** What a connection remembers between commands. */
+/** The state of a connection between commands. */
 export class ConnectionState {
-  /** Counts connections of this process, from 1. */
+  /** The connection's id, counted from 1. */
   readonly id: number;
   /** The address of the client. */
   readonly client: string;
   readonly service: KvService;
   readonly server: ServerFacts;
   protocol: Protocol = 2;
-  /** As `CLIENT SETNAME` set it; empty if it did not. */
+  /** The name from `CLIENT SETNAME`, or empty. */
   name = '';
-  /** True between `READONLY` and `READWRITE`: reads ask this node alone. */
+  /** True between `READONLY` and `READWRITE`, when reads use only the local state. */
   readonly = false;
   readonly weakReads = new WeakReads();
-  /** What was read in one go, and is sent as one. */
+  /** The batch of commands that were received together. */
   readonly run: CommandRun;
   transaction: Transaction;
-  /** True once the client may be served: it has given a password, or none was needed when it came. */
+  /** True once the client has given a password, or if none was required when it connected. */
   authenticated: boolean;
   #handle: KvHandle | null = null;
   #retained = false;
@@ -48,13 +48,13 @@ export class ConnectionState {
     return this.#handle !== null;
   }
 
-  /** Keeps the order of this connection's commands: what was read before goes first. Null while there is no group. */
+  /** The handle that orders this connection's commands, or null while there is no group. Reading it sends the pending batch first. */
   get handle(): KvHandle | null {
     this.run.flush();
     return this.isServed ? this.#handle : null;
   }
 
-  /** Sends a command by itself, if there is a group. */
+  /** Sends a command without batching, if there is a group. */
   submit(command: KvCommand, answered: Answered, number?: CommandOptions): void {
     const { handle } = this;
     const settled = this.weakReads.write();
@@ -68,13 +68,13 @@ export class ConnectionState {
     );
   }
 
-  /** It was carried out, or will not be. What was watched for it is forgotten, too. */
+  /** Discards the executed or aborted transaction, and its watched keys. */
   endTransaction(): void {
     this.transaction.release();
     this.transaction = new Transaction(this.server.maxCommandBytes);
   }
 
-  /** As a new connection has it. */
+  /** Restores the state of a new connection. */
   reset(): void {
     this.endTransaction();
     this.protocol = 2;
@@ -92,18 +92,18 @@ export class ConnectionState {
     };
   }
 
-  /** The connection has ended. What it asked for goes on. */
+  /** Cleans up after the connection has closed. Commands in flight continue. */
   end(): void {
     this.#ended = true;
     this.transaction.release();
     if (this.#retained) return;
-    // Without a group there is nobody who would have to know.
+    // A failure to close does not matter once the group is gone.
     this.#handle?.close().catch(() => {});
     this.#handle = null;
   }
 }
 
-/** What connections share: what the server knows of itself, and what it remembers for them. */
+/** The server's statistics, limits and services that all connections share. */
 export interface ServerFacts {
   readonly startedAt: number;
   readonly connections: number;
@@ -113,9 +113,9 @@ export interface ServerFacts {
   readonly totalConnections: number;
   readonly totalCommands: number;
   readonly maxReplyBytes: number;
-  /** The longest command that the group takes. */
+  /** The maximum size of a command that the group accepts. */
   readonly maxCommandBytes: number;
-  /** Of the state machine: the version that is in force here. */
+  /** The machine version that is active on this node. */
   readonly machineVersion: number;
   readonly gateway: Gateway;
   readonly httpWarning: HttpWarning;

@@ -2,7 +2,7 @@ import type { ErrorCode } from '@smalti/core';
 import { SmaltiError } from '@smalti/core';
 import { failure, toLatin1 } from './reply.ts';
 
-/** Trying the same again would fail again. */
+/** The errors for which a retry would fail again. */
 const FOR_GOOD: ReadonlySet<ErrorCode> = new Set([
   'BAD_OPTION',
   'COMMAND_TOO_LARGE',
@@ -11,13 +11,13 @@ const FOR_GOOD: ReadonlySet<ErrorCode> = new Set([
   'COMMAND_SKIPPED',
 ]);
 
-/** The number that the client gave is used up. */
+/** The errors that consume the client's sequence number. */
 const USED_UP: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAND_SKIPPED']);
 
 /**
- * The reply to a command that the group did not carry out: `-TRYAGAIN CODE …` if it has not happened and will not,
- * `-UNKNOWN CODE …` if it may have happened, `-ERR CODE …` if it has not happened and never will. If the client gave the
- * command a number, and that is not used up, the last is `-NOEXEC CODE …`.
+ * Returns the reply for a failed command: `-TRYAGAIN CODE …` if it was not applied and can be retried, `-UNKNOWN CODE …` if it may
+ * have been applied, and `-ERR CODE …` if a retry would fail too. For a numbered command whose number is still unused,
+ * `-NOEXEC CODE …` replaces `-ERR`.
  */
 export function errorReply(error: unknown, numbered = false): string {
   if (!(error instanceof SmaltiError)) {

@@ -1,9 +1,9 @@
 import type { Logger } from '@smalti/core';
 
-/** Whoever sends such requests can send many: the log is not to be filled with them. */
+/** The minimum interval between warnings, so that an attacker cannot flood the log. */
 const QUIET_MS = 60_000;
 
-/** Tells the operator of HTTP requests to the port of the Redis protocol, once a minute at most. */
+/** Logs a warning about HTTP requests on the Redis port, at most once a minute. */
 export class HttpWarning {
   readonly #logger: Logger;
   #quietUntil = 0;
@@ -12,7 +12,7 @@ export class HttpWarning {
     this.#logger = logger;
   }
 
-  /** @param client is the address that it came from. */
+  /** @param client is the address that sent the request. */
   tell(client: string): void {
     const now = performance.now();
     if (now < this.#quietUntil) return;

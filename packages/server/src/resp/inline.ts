@@ -2,8 +2,8 @@ const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b
 const BLANK = /[ \t\r\n\v\f\0]/;
 
 /**
- * Splits the words of an inline command as Redis does: blanks part them; within double quotes `\n`, `\xHH` and the
- * like are escapes, within single quotes only `\'`. Null if a quote is not closed, or not followed by a blank.
+ * Splits an inline command at whitespace, as Redis does. Double quotes allow escapes such as `\n` and `\xHH`, and single quotes
+ * only `\'`. Returns null if a quote is not closed, or is not followed by whitespace.
  */
 export function splitInline(line: string): string[] | null {
   const words: string[] = [];
@@ -31,7 +31,7 @@ export function splitInline(line: string): string[] | null {
 
 interface Quoted {
   readonly text: string;
-  /** Where the line goes on, after the closing quote. */
+  /** The position after the closing quote. */
   readonly end: number;
 }
 

@@ -1,20 +1,20 @@
 import type { RequestLimits } from './resp-parser.ts';
 
-/** Bounds of the RESP server's memory, and what happens at them. */
+/** The limits on the RESP server's memory, and what happens when each is reached. */
 export interface RespLimits extends RequestLimits {
-  /** Connections; one more is told so and closed. */
+  /** The maximum number of connections. Further ones get an error and are closed. */
   readonly maxConnections: number;
-  /** Commands of one connection without a reply yet; then it is not read from. */
+  /** The number of unanswered commands at which the server stops reading from a connection. */
   readonly maxOutstanding: number;
-  /** Bytes of those commands' arguments and of replies that wait for earlier ones; then it is not read from. */
+  /** The bytes of unanswered arguments and queued replies at which the server stops reading from a connection. */
   readonly maxOutstandingBytes: number;
-  /** Bytes that all connections keep together; beyond, the one that keeps most is ended. */
+  /** The bytes that all connections may hold together. Above this, the largest connection is closed. */
   readonly maxClientBytes: number;
-  /** Bytes of the values in a list that is not streamed, as in the reply to `EXEC` or `LPOP`; more are refused. */
+  /** The maximum bytes of values in a list reply that is not streamed, such as that of `EXEC` or `LPOP`. A larger one is refused. */
   readonly maxReplyBytes: number;
 }
 
-/** Defaults; the longest argument is set by the node, from the longest command, and the last from its heap. */
+/** The defaults. A node derives `maxBulkBytes` from `maxCommandBytes`, and `maxClientBytes` from its heap limit. */
 export const DEFAULT_RESP_LIMITS: RespLimits = Object.freeze({
   maxBulkBytes: 4 * 1024 * 1024,
   maxArguments: 1_048_576,

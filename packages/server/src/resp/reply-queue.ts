@@ -9,28 +9,28 @@ const MAX_BACKLOG_BYTES = 512 * 1024;
 /** What a streamed reply counts as while it waits, which bounds the number of snapshots that a connection holds. */
 const STREAM_BYTES = 64 * 1024;
 
-/** What a queue tells its connection. */
+/** The connection that owns a reply queue. */
 export interface ReplyQueueOwner {
   readonly state: ConnectionState;
-  /** The reply that is next to leave was given. */
+  /** Called when the next reply to send is ready. */
   replied(): void;
-  /** No request after this one is read. */
+  /** Stops reading requests after the current one. */
   hangUp(): void;
 }
 
-/** Replies of one connection, in the order of the requests, as they are given in any order. */
+/** Queues a connection's replies, which become ready in any order, so that they are sent in request order. */
 export class ReplyQueue {
   readonly #owner: ReplyQueueOwner;
   #places: Place[] = [];
   #head = 0;
-  /** Bytes of arguments whose reply is missing, or what they weigh, and of replies that have not left. */
+  /** The bytes, or declared weights, of unanswered requests, plus the bytes of unsent replies. */
   #bytes = 0;
   #held = 0;
   #unanswered = 0;
   /** The streamed replies that have not ended. */
   readonly #streams = new Set<StreamedReply>();
   #closed = false;
-  /** The request after which nothing is begun before it is answered, and what stops it. */
+  /** The blocking request that holds back later ones, and the function that stops it. */
   #waiting: { readonly place: Place; readonly stop: (gone: boolean) => void } | null = null;
 
   constructor(owner: ReplyQueueOwner) {
@@ -45,17 +45,17 @@ export class ReplyQueue {
     return this.#bytes;
   }
 
-  /** Requests whose reply is missing. */
+  /** The number of unanswered requests. */
   get unanswered(): number {
     return this.#unanswered;
   }
 
-  /** Memory of arguments whose reply is missing. Replies that wait mostly share their values with the state. */
+  /** The memory of unanswered requests. Queued replies are not counted, because they mostly share their values with the state. */
   get held(): number {
     return this.#held + (this.nextStream?.memory ?? 0);
   }
 
-  /** The reply that is next to leave, if it is streamed. */
+  /** The next reply to send, if it is streamed. */
   get nextStream(): StreamedReply | null {
     return this.#places[this.#head]?.stream ?? null;
   }
@@ -65,17 +65,17 @@ export class ReplyQueue {
     return this.#streams.size > 0;
   }
 
-  /** True while a request waits for something to happen. */
+  /** True while a request is blocked. */
   get waits(): boolean {
     return this.#waiting !== null;
   }
 
-  /** What waits is to be answered now. @param gone if nobody will read that. */
+  /** Makes the blocked request reply now. @param gone is true if the client has disconnected. */
   stop(gone: boolean): void {
     this.#waiting?.stop(gone);
   }
 
-  /** A place at the end, for the reply to these words. */
+  /** Appends a slot for the reply to a request. */
   add(words: readonly string[]): Call {
     let bytes = 0;
     for (const each of words) bytes += each.length;
@@ -108,7 +108,7 @@ export class ReplyQueue {
     this.#streams.clear();
   }
 
-  /** Replies that can leave, together; at least one if there is one, else empty. Stops after `enough` bytes. */
+  /** Removes and concatenates the replies that are ready, until the text has `enough` bytes. It is empty if none is ready. */
   take(enough: number): string {
     let text = '';
     while (text.length < enough) {
@@ -133,17 +133,17 @@ export class ReplyQueue {
     return this.#owner;
   }
 
-  /** For {@link Place}: it counts so many bytes more. */
+  /** For {@link Place}: its size has changed by `more` bytes. */
   grown(more: number): void {
     this.#bytes += more;
   }
 
-  /** For {@link Place}: it waits for something to happen. */
+  /** For {@link Place}: its request blocks. */
   hold(place: Place, stop: (gone: boolean) => void): void {
     this.#waiting = { place, stop };
   }
 
-  /** For {@link Place}: it was filled. */
+  /** For {@link Place}: its reply is ready. */
   filled(place: Place): void {
     if (this.#waiting?.place === place) this.#waiting = null;
     this.#held -= place.held;
@@ -161,7 +161,7 @@ class Place implements Call {
   /** The pieces that come before `text`, which is empty then. */
   stream: StreamedReply | null = null;
   bytes: number;
-  /** Memory of the words. */
+  /** The memory of the request's words. */
   readonly held: number;
   readonly #queue: ReplyQueue;
 
@@ -195,7 +195,7 @@ class Place implements Call {
       stream?.release();
       return;
     }
-    // In this order: to look into a long reply is to put it together.
+    // Check the command first, because inspecting a long reply flattens its string.
     if (this.#decides() && isFailure(text)) this.hangUp();
     this.text = text;
     this.stream = stream;
@@ -204,7 +204,10 @@ class Place implements Call {
     this.#queue.filled(this);
   }
 
-  /** To a client without a password everything is refused: nothing can be taken for something else, and it may yet log in. */
+  /**
+   * Returns true if a refusal must close the connection. An unauthenticated client is exempt: all its commands fail, and it may
+   * still log in.
+   */
   #decides(): boolean {
     return this.connection.authenticated && endsWhenRefused(this.words, this.connection.transaction.open);
   }

@@ -1,9 +1,7 @@
-/** The version of the protocol that a connection speaks. */
+/** The RESP version of a connection. */
 export type Protocol = 2 | 3;
 
-/*
- * Replies are latin1 strings: many are put together into one write, and values are held as such strings already.
- */
+/* Replies are latin1 strings, because many are concatenated into one write and values are already stored in that form. */
 
 /** A reply that is too long to compute at once. The connection pulls its pieces in time slices, while the socket takes them. */
 export interface StreamedReply {
@@ -19,12 +17,12 @@ export type Reply = string | StreamedReply;
 
 export const OK = '+OK\r\n';
 
-/** A short text without line breaks. */
+/** Encodes a simple string, which must not contain line breaks. */
 export function simple(text: string): string {
   return `+${text}\r\n`;
 }
 
-/** An error: a word in capitals, a blank, and a text, as a latin1 string. Line breaks become blanks. */
+/** Encodes an error from a latin1 string: an upper-case code, a space and a message. Line breaks become spaces. */
 export function failure(text: string): string {
   return `-${text.replace(/[\r\n]+/g, ' ')}\r\n`;
 }
@@ -38,7 +36,7 @@ export function integer(value: number | bigint): string {
   return `:${value}\r\n`;
 }
 
-/** A number with the fewest digits that read back as the same; RESP2 has texts alone for it. */
+/** Encodes a double with the fewest digits that round-trip. RESP2 sends it as a bulk string. */
 export function double(value: number, protocol: Protocol): string {
   const text = Number.isFinite(value)
     ? Object.is(value, -0)
@@ -50,59 +48,59 @@ export function double(value: number, protocol: Protocol): string {
   return protocol === 3 ? `,${text}\r\n` : bulk(text);
 }
 
-/** Bytes, as a latin1 string. */
+/** Encodes a bulk string from latin1 bytes. */
 export function bulk(bytes: string): string {
   return `$${bytes.length}\r\n${bytes}\r\n`;
 }
 
-/** Text for people; with RESP3 it says so. */
+/** Encodes human-readable text, as a verbatim string in RESP3. */
 export function verbatim(text: string, protocol: Protocol): string {
   const bytes = toLatin1(text);
   return protocol === 3 ? `=${bytes.length + 4}\r\ntxt:${bytes}\r\n` : bulk(bytes);
 }
 
-/** Nothing. */
+/** Encodes a null in place of a bulk string. */
 export function nil(protocol: Protocol): string {
   return protocol === 3 ? '_\r\n' : '$-1\r\n';
 }
 
-/** Nothing, where there would be an array. */
+/** Encodes a null in place of an array. */
 export function nullArray(protocol: Protocol): string {
   return protocol === 3 ? '_\r\n' : '*-1\r\n';
 }
 
-/** Replies one after the other. */
+/** Encodes an array of encoded items. */
 export function array(items: readonly string[]): string {
   return `*${items.length}\r\n${items.join('')}`;
 }
 
 /**
- * The same, of items that share their bytes with others: with the state, or with replies that wait as this one does. Put
- * together one by one they go on sharing them; `join` would copy each for every reply.
+ * Like {@link array}, for items that share their bytes with the state or with other queued replies. Concatenation keeps them
+ * shared, whereas `join` would copy them for every reply.
  */
 export function sharingArray(items: readonly string[]): string {
   return sharing(`*${items.length}\r\n`, items);
 }
 
-/** The same behind another beginning than that of an array. */
+/** Like {@link sharingArray}, with any header. */
 export function sharing(head: string, items: readonly string[]): string {
   let text = head;
   for (const item of items) text += item;
   return text;
 }
 
-/** Without an order, where RESP3 can say so. */
+/** Encodes a set, or an array in RESP2. */
 export function set(items: readonly string[], protocol: Protocol): string {
   return `${protocol === 3 ? '~' : '*'}${items.length}\r\n${items.join('')}`;
 }
 
-/** Keys and values in turn; to RESP2 a map is an array. */
+/** Encodes a map, or an array of alternating keys and values in RESP2. */
 export function map(pairs: readonly (readonly [string, string])[], protocol: Protocol): string {
   const body = pairs.map(([key, value]) => key + value).join('');
   return protocol === 3 ? `%${pairs.length}\r\n${body}` : `*${2 * pairs.length}\r\n${body}`;
 }
 
-/** UTF-8 of a text, a character a byte. */
+/** Returns the UTF-8 bytes of a text as a latin1 string. */
 export function toLatin1(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: plain ASCII is what it looks for
   return /^[\x00-\x7f]*$/.test(text) ? text : Buffer.from(text, 'utf8').toString('latin1');

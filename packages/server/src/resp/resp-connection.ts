@@ -12,7 +12,7 @@ import { ProtocolError, RespParser, STRANGER_LIMITS } from './resp-parser.ts';
 import { scheduleStep } from './time-slices.ts';
 import type { Flushable, TurnFlusher } from './turn-flusher.ts';
 
-/** Bytes of one write, about. */
+/** The approximate size of one socket write. */
 const WRITE_BYTES = 256 * 1024;
 /** How long a client may take to read its last replies, in milliseconds. */
 const FAREWELL_MS = 5_000;
@@ -20,12 +20,12 @@ const FAREWELL_MS = 5_000;
 export const MAX_STALL_MS = 60_000;
 
 /**
- * One client. Its requests are started as they are read and answered in their order. It is not read from while too
- * much of it is under way or its socket is full.
+ * One client connection. Requests start as they are read, and are answered in order. Reading pauses while too many are in flight
+ * or the socket's write buffer is full.
  */
 export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder {
   readonly state: ConnectionState;
-  /** Requests that were started. */
+  /** The number of requests started. */
   commands = 0;
   readonly #socket: Socket;
   readonly #limits: RespLimits;
@@ -33,20 +33,20 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
   readonly #memory: ClientMemory;
   readonly #logger: Logger;
   #stallTimer: NodeJS.Timeout | undefined;
-  /** What the others were told last. */
+  /** The memory use last reported to `ClientMemory`. */
   #told = 0;
   readonly #parser: RespParser;
   readonly #replies = new ReplyQueue(this);
-  /** The socket takes no more for now. */
+  /** True while the socket's write buffer is full. */
   #full = false;
   #marked = false;
-  /** It ends with the next reply after which nothing is under way. */
+  /** True if the connection closes after the next reply that leaves no request in flight. */
   #leaving = false;
   #answered = false;
-  /** A request that waits for the log to be open; nothing after it is begun. */
+  /** A request that waits for the log to open. Later requests wait behind it. */
   #early: Call | null = null;
   #opening = false;
-  /** No more requests are read; it ends when all replies have left. */
+  /** True if no more requests are read. The connection closes once all replies are sent. */
   #closing = false;
   #inputEnded = false;
   #ended = false;
@@ -80,13 +80,13 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
       this.#clearStallTimer();
       this.flush();
     });
-    // The client sends no more, and still gets what it asked for.
+    // The client has half-closed the connection, and still gets its outstanding replies.
     socket.on('end', () => {
       this.#inputEnded = true;
       this.#replies.stop(true);
       this.replied();
     });
-    // 'close' follows, and is all there is to do.
+    // A 'close' event follows, which does the cleanup.
     socket.on('error', () => {});
     socket.on('close', () => {
       this.#replies.stop(true);
@@ -112,14 +112,14 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
   }
 
   /**
-   * Answers what comes, and ends the connection right after a reply, when nothing is under way: its client has had no time to ask
-   * for more. What comes all the same is not begun, so that it can be sent again elsewhere.
+   * Keeps serving, and closes the connection right after a reply that leaves nothing in flight, before the client can send more. A
+   * request that arrives anyway is not started, so the client can safely resend it to another node.
    */
   leave(): void {
     this.#leaving = true;
   }
 
-  /** Reads no more, and ends the connection when what is under way was answered. */
+  /** Stops reading, and closes the connection once the requests in flight are answered. */
   close(): void {
     this.#closing = true;
     this.#replies.stop(false);
@@ -141,7 +141,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
     this.#flusher.mark(this);
   }
 
-  /** Sends the replies that are next, as many as the socket takes; then reads on. */
+  /** Sends as many ready replies as the socket accepts, and then continues reading. */
   flush(): void {
     this.#marked = false;
     if (this.#ended || this.#socket.destroyed) return;
@@ -152,7 +152,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
     }
     if (this.#replies.hasStreams) this.#continueStreams();
     this.#read();
-    // What is not stalled has started all requests that were whole.
+    // Unless the connection is stalled, all complete requests have been started.
     const last = this.#closing || ((this.#inputEnded || this.#isQuiet()) && !this.#stalled());
     if (last && this.#replies.length === 0) this.#end();
   }
@@ -197,9 +197,9 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
     this.#stallTimer = undefined;
   }
 
-  /** Starts the requests that are there, up to the bounds. */
+  /** Starts the buffered requests, up to the limits. */
   #read(): void {
-    // A reply can be given while its request is being started.
+    // Guard against reentry: a request can be answered while it is being started.
     if (this.#reading) return;
     this.#reading = true;
     const { run } = this.state;
@@ -243,7 +243,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
     return this.#replies.add(words);
   }
 
-  /** Nothing of the request has happened: it is begun again when the log is open, or has taken too long for anybody to wait. */
+  /** Defers a request that has had no effect yet. It is retried once the log is open, or the wait has timed out. */
   #awaitGroup(call: Call): void {
     this.#early = call;
     this.#opening = true;
@@ -253,12 +253,12 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
     });
   }
 
-  /** True if its client has just got all that it has asked for. */
+  /** Returns true if a reply was sent since {@link leave}, and the client is not in the middle of a request or transaction. */
   #isQuiet(): boolean {
     return this.#answered && this.#parser.between && !this.state.transaction.open;
   }
 
-  /** While a request waits, or shares an entry with those of others, what follows it is read and not begun. */
+  /** While a request blocks or is in a shared batch, later requests are buffered but not started. */
   #waits(): boolean {
     return this.#replies.waits || this.state.run.isShared;
   }
@@ -278,7 +278,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
 
   #end(): void {
     this.#ended = true;
-    // Nobody would get an answer to what still comes: it does not happen.
+    // Later requests could not be answered, so they must not run.
     this.#closing = true;
     this.#socket.end();
     this.#socket.resume();

@@ -1,38 +1,38 @@
 import { splitInline } from './inline.ts';
 
-/** Bounds of one request. */
+/** The limits of one request. */
 export interface RequestLimits {
   /** The longest argument, in bytes. */
   readonly maxBulkBytes: number;
-  /** The most arguments, the command's name among them. */
+  /** The maximum number of arguments, including the command name. */
   readonly maxArguments: number;
-  /** Bytes of a request's arguments together. */
+  /** The maximum total size of the arguments, in bytes. */
   readonly maxRequestBytes: number;
 }
 
-/** Bounds for a client that has yet to give a password, and words for what is beyond them, as Redis has them. */
+/** The limits for an unauthenticated client. They and their error messages match Redis. */
 export const STRANGER_LIMITS: RequestLimits = Object.freeze({
   maxBulkBytes: 16 * 1024,
   maxArguments: 10,
   maxRequestBytes: 64 * 1024,
 });
 
-/** What a client sent is not the protocol. The message is what Redis answers, after `ERR Protocol error: `. */
+/** A violation of the protocol. The message is Redis's text after `ERR Protocol error: `. */
 export class ProtocolError extends Error {
   override readonly name = 'ProtocolError';
 }
 
-/** What a word takes in memory besides its bytes. */
+/** The memory overhead of one argument, in bytes. */
 export const WORD_OVERHEAD = 32;
 
 /** The longest line: an inline command, or a number. */
 const MAX_LINE_BYTES = 64 * 1024;
 const MAX_NUMBER_BYTES = 32;
 const INITIAL_BYTES = 4 * 1024;
-/** A buffer that grew beyond this is let go of once it is empty. */
+/** A buffer larger than this is released once it is empty. */
 const KEEP_BYTES = 64 * 1024;
 
-/** A request that is too long is read to its end up to so many bytes, so that its connection can go on. */
+/** An oversized request is read and discarded up to this size, so that its connection can stay open. */
 const MAX_PASSED_BYTES = 1024 * 1024 * 1024;
 
 const CR = 13;
@@ -41,65 +41,65 @@ const ASTERISK = 42;
 const DOLLAR = 36;
 const MINUS = 45;
 const ZERO = 48;
-/** With this byte a client begins that wants to speak TLS. */
+/** The first byte of a TLS handshake. */
 const TLS_HANDSHAKE = 22;
 const NO_BYTES = Buffer.alloc(0);
 
 /**
- * Reads requests from bytes as they come: arrays of bulk strings, and inline commands. Arguments are latin1 strings.
- * What it keeps is bounded by the limits and by what was really received, never by what a length announces.
+ * An incremental parser for arrays of bulk strings and inline commands. Arguments are latin1 strings. Its memory is bounded by the
+ * limits and by the bytes received, and never depends on a declared length.
  */
 export class RespParser {
-  /** Of the requests that follow. */
+  /** The limits for the following requests. */
   limits: RequestLimits;
-  /** Bytes not read yet: `#at` to `#end`. The buffer is a chunk of the socket's, or our own. */
+  /** The unparsed bytes are from `#at` to `#end`. The buffer is a chunk from the socket, or the parser's own. */
   #buffer: Buffer = NO_BYTES;
   #at = 0;
   #end = 0;
   #own = false;
-  /** Where the search for the end of a line goes on. */
+  /** The position at which the search for a line end continues. */
   #searched = 0;
-  /** Of the array being read: arguments that are missing, those that are there, and their bytes. */
+  /** The current array's number of missing arguments, its parsed arguments, and their bytes. */
   #missing = 0;
   #arguments: string[] = [];
   #argumentBytes = 0;
-  /** What those that are there take in memory. */
+  /** The memory of the parsed arguments. */
   #keptBytes = 0;
-  /** Of the bulk being read, or -1 between two. */
+  /** The length of the current bulk string, or -1 between two. */
   #bulkBytes = -1;
-  /** What is left of the array is passed over. */
+  /** True while the rest of the array is being discarded. */
   #passing = false;
-  /** What the request that was given last goes beyond. */
+  /** The message for the limit that the last returned request exceeds, or null. */
   #beyond: string | null = null;
 
   constructor(limits: RequestLimits) {
     this.limits = limits;
   }
 
-  /** Bytes received and not read yet. */
+  /** The number of bytes received but not yet parsed. */
   get buffered(): number {
     return this.#end - this.#at;
   }
 
-  /** Bytes that were received of requests that are not whole, with what their words take besides. */
+  /** The memory held for incomplete requests, including the overhead of their arguments. */
   get held(): number {
     return this.buffered + (this.#arguments.length === 0 ? 0 : this.#keptBytes);
   }
 
-  /** True if no request has begun that is not whole yet. */
+  /** True if no request is partly received. */
   get between(): boolean {
     return this.#missing === 0 && this.buffered === 0;
   }
 
   /**
-   * Why the request that {@link next} gave last cannot be carried out, or null. Of such a one only the arguments before the one
-   * that is too long are there; the rest is passed over as it comes, and other requests follow.
+   * The reason why the last request from {@link next} must be refused, or null. Such a request has only the arguments before the
+   * oversized one. The rest is discarded as it arrives, and parsing continues with the next request.
    */
   get refusal(): string | null {
     return this.#beyond;
   }
 
-  /** Takes the bytes; they must not change until they were read. */
+  /** Appends received bytes. The chunk must not be modified until it is parsed. */
   push(chunk: Buffer): void {
     if (this.buffered === 0) {
       this.#buffer = chunk;
@@ -115,9 +115,9 @@ export class RespParser {
   }
 
   /**
-   * The next request, or null if it is not whole yet. Never an empty one.
+   * Returns the next request, which is never empty, or null if it is incomplete.
    *
-   * @throws ProtocolError; nothing that follows can be understood then.
+   * @throws ProtocolError, after which the rest of the input cannot be parsed.
    */
   next(): string[] | null {
     this.#beyond = null;
@@ -135,9 +135,9 @@ export class RespParser {
     }
   }
 
-  /** A line of words; empty if it is blank, null if it is not whole. */
+  /** Parses an inline command. Returns an empty array for a blank line, or null if the line is incomplete. */
   #inline(): string[] | null {
-    // What follows can hold lines that a stranger has chosen: a server of theirs gave them to the client for its next visit.
+    // A TLS handshake can contain lines that an attacker chose, in a session ticket from the attacker's server.
     if (this.#buffer[this.#at] === TLS_HANDSHAKE) throw new ProtocolError('this port speaks no TLS');
     const line = this.#line();
     if (line === null) return null;
@@ -146,14 +146,14 @@ export class RespParser {
     return words;
   }
 
-  /** The beginning of an array; empty if there is more to read, null if it is not whole. */
+  /** Parses an array header. Returns an empty array to continue parsing, or null if the header is incomplete. */
   #header(): string[] | null {
     const count = this.#number('too big mbulk count string');
     if (count === null) return null;
     if (Number.isNaN(count) || count > this.limits.maxArguments) {
       throw new ProtocolError(`${this.#refusal(count)} multibulk length`);
     }
-    // Redis skips arrays of no elements, and of less.
+    // Redis skips arrays with a zero or negative length.
     this.#missing = Math.max(0, count);
     this.#arguments = [];
     this.#argumentBytes = 0;
@@ -162,7 +162,7 @@ export class RespParser {
     return this.#arguments;
   }
 
-  /** The elements of an array; empty if it has none, null if it is not whole. */
+  /** Parses the elements of an array. Returns an empty array if none is kept, or null if the array is incomplete. */
   #bulks(): string[] | null {
     while (this.#missing > 0) {
       if (this.#bulkBytes < 0) {
@@ -183,7 +183,7 @@ export class RespParser {
       }
       const end = this.#at + this.#bulkBytes;
       if (end + 2 > this.#end) return null;
-      // Redis skips these two bytes unseen; whoever sends others there has lost count.
+      // Redis skips these two bytes unchecked, but any other bytes here mean that the client's length was wrong.
       if (this.#buffer[end] !== CR || this.#buffer[end + 1] !== LF) {
         throw new ProtocolError('expected CRLF after a bulk string');
       }
@@ -202,7 +202,7 @@ export class RespParser {
     return request;
   }
 
-  /** The arguments that are there, at least one: what follows them is not kept. */
+  /** Returns the arguments parsed so far, at least one, and starts discarding the rest. */
   #passOver(): string[] {
     this.#passing = true;
     const request = this.#arguments.length === 0 ? [''] : this.#arguments;
@@ -213,7 +213,7 @@ export class RespParser {
   #checkedBulk(length: number): number {
     const { maxBulkBytes } = this.limits;
     const isStranger = this.limits === STRANGER_LIMITS;
-    // Not a number fails this, too.
+    // The negated comparison also rejects NaN.
     if (!(length >= 0) || (length > maxBulkBytes && isStranger)) {
       throw new ProtocolError(`${this.#refusal(length)} bulk length`);
     }
@@ -233,7 +233,7 @@ export class RespParser {
     return this.#argumentBytes > maxRequestBytes ? `a request of more than ${maxRequestBytes} bytes` : null;
   }
 
-  /** The number after the character here, up to the end of the line. NaN if it is none, null if it is not whole. */
+  /** Parses the number between the type byte and the line end. Returns NaN if it is invalid, or null if it is incomplete. */
   #number(tooLong: string): number | null {
     const buffer = this.#buffer;
     const start = this.#at + 1;
@@ -249,7 +249,7 @@ export class RespParser {
     return buffer[at - 1] === CR ? parseDigits(buffer, start, at - 1) : Number.NaN;
   }
 
-  /** The line that begins here, without its end; null if it is not whole. */
+  /** Returns the next line without its terminator, or null if it is incomplete. */
   #line(): string | null {
     const from = Math.max(this.#searched, this.#at);
     const found = this.#buffer.subarray(0, this.#end).indexOf(LF, from);
@@ -266,7 +266,7 @@ export class RespParser {
     return line;
   }
 
-  /** What Redis calls a length that is too long. */
+  /** Returns the word that Redis's error uses for an unacceptable length. */
   #refusal(length: number): string {
     return this.limits === STRANGER_LIMITS && length > 0 ? 'unauthenticated' : 'invalid';
   }
@@ -282,12 +282,12 @@ export class RespParser {
     return null;
   }
 
-  /** Makes room for more bytes after those that are there, in a buffer of our own that grows by doubling. */
+  /** Ensures capacity for `more` bytes, in a buffer that the parser owns and that grows by doubling. */
   #room(more: number): void {
     const have = this.buffered;
     if (this.#own && this.#end + more <= this.#buffer.length) return;
     const fits = this.#own && have + more <= this.#buffer.length / 2;
-    // Not of Node.js' pool: a connection keeps it, and would keep all that it was cut from.
+    // Avoid Node's buffer pool: a connection keeps this buffer, and would pin the whole pool slab.
     const target = fits ? this.#buffer : Buffer.allocUnsafeSlow(Math.max(INITIAL_BYTES, 2 * (have + more)));
     this.#buffer.copy(target, 0, this.#at, this.#end);
     this.#buffer = target;
@@ -298,7 +298,7 @@ export class RespParser {
   }
 }
 
-/** A whole number, written as Redis does: no leading zeros, no plus. Else NaN. */
+/** Parses an integer in Redis's format, without leading zeros or a plus sign. Returns NaN for anything else. */
 function parseDigits(bytes: Buffer, from: number, to: number): number {
   const negative = bytes[from] === MINUS;
   const start = negative ? from + 1 : from;

@@ -22,10 +22,10 @@ import { RespConnection } from './resp-connection.ts';
 import { SharedRuns } from './shared-runs.ts';
 import { TurnFlusher } from './turn-flusher.ts';
 
-/** How long a client is served on that asks for nothing, or always has something under way, in milliseconds. */
+/** How long a stopping server keeps serving a client that is idle or always has requests in flight, in milliseconds. */
 const LEAVING_MS = 100;
 
-/** As Redis has it, for a client of another machine. */
+/** The reply to a remote client in protected mode, modelled on Redis's. */
 const PROTECTED = failure(
   'DENIED this node runs in protected mode, because protected mode is enabled and no password is set: it serves clients ' +
     'of its own machine alone. Start it with --password-file, or without --protected-mode to serve everybody who can reach it',
@@ -35,7 +35,7 @@ const NEEDS_TLS = failure(
   'ERR this port takes connections with TLS alone: connect by a URL that begins with rediss://, or with redis-cli --tls',
 );
 
-/** Speaks the Redis protocol, versions 2 and 3. */
+/** The Redis server of a node, for RESP2 and RESP3. */
 export class RespServer implements ServerFacts {
   readonly startedAt = performance.now();
   readonly httpWarning: HttpWarning;
@@ -54,9 +54,9 @@ export class RespServer implements ServerFacts {
   #closed: Promise<void> | null = null;
   #totalConnections = 0;
   #refused = 0;
-  /** Of the last connection that is served, as `CLIENT ID` tells it. */
+  /** The id of the newest served connection, as `CLIENT ID` returns it. */
   #lastId = 0;
-  /** Of connections that are gone. */
+  /** The number of commands from closed connections. */
   #commands = 0;
 
   constructor(
@@ -121,19 +121,19 @@ export class RespServer implements ServerFacts {
     return { connections, accepted, refused: this.#refused, requests };
   }
 
-  /** The address of this machine at which it listens. */
+  /** The local address on which the server listens. */
   get boundTo(): string {
     return boundAddress(this.#server);
   }
 
-  /** @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, naming the flag. Gives the port. */
+  /** Starts listening and returns the port. @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, which names `setting`. */
   listen(address: string, setting = '--resp'): Promise<number> {
     return listenOn(this.#server, setting, address);
   }
 
   /**
-   * Accepts no more, answers what still comes for a moment, and ends each connection when nothing of it is under way. Resolves
-   * when all have ended, or when `mostMs` are over.
+   * Stops accepting connections, serves the existing ones briefly, and closes each once it has nothing in flight. Resolves when all
+   * have closed, or after `mostMs`.
    */
   async drain(mostMs: number): Promise<void> {
     this.#closed ??= new Promise<void>((resolve) => this.#server.close(() => resolve()));
@@ -148,7 +148,7 @@ export class RespServer implements ServerFacts {
     clearTimeout(late);
   }
 
-  /** The same, and then ends every connection in any case. */
+  /** Calls {@link drain}, and then destroys the remaining connections. */
   async close(graceMs = 1_000): Promise<void> {
     await this.drain(graceMs);
     for (const each of this.#connections) each.destroy();
@@ -191,7 +191,7 @@ export class RespServer implements ServerFacts {
       this.#logger,
     );
     this.#connections.add(connection);
-    // It was still shaking hands when the server began to stop.
+    // The connection was still in its TLS handshake when the server began to stop.
     if (this.#closed !== null) connection.leave();
     socket.once('close', () => {
       this.#connections.delete(connection);

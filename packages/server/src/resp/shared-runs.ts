@@ -5,7 +5,7 @@ import { ActiveClients, type LastSent } from './active-clients.ts';
 import type { RespLimits } from './limits.ts';
 import { Steps } from './steps.ts';
 
-/** Told before anybody is told of a result: with the steps if they are to be sent by themselves, because of what others were. */
+/** Called before results are delivered. If the batch could not be encoded, it receives this client's commands, to be resent separately. */
 type Over = (refused: Steps | null) => void;
 
 interface Run {
@@ -13,28 +13,28 @@ interface Run {
   readonly over: Over;
 }
 
-/** What is longer together is sent in several parts: one that is applied holds up all else for as long. */
+/** The maximum size of a batch, because applying one blocks everything else. */
 const MOST_BYTES = 64 * 1024;
 
 /**
- * While so many are under way, others gather until these are answered: an entry costs every node more than what is in it. Of fewer
- * clients each would wait for another's disk, while processors have nothing to do.
+ * While this many clients have commands in flight, new commands wait for their results, because an entry costs every node more
+ * than its contents do. With fewer clients, batching would make each wait for another's fsync while the CPU is idle.
  */
 const MANY = 8;
-/** The longest that commands gather for that, in milliseconds: little beside an answer where disks or lines are slow. */
+/** The maximum wait for those results, in milliseconds. It is small compared with the latency of a slow disk or network. */
 const GATHER_MS = 4;
 /**
- * While so many others are likely to send something soon they are waited for, until so many milliseconds after something was sent or
- * answered: fewer entries have more commands each, and leave processors time for what else there is.
+ * While at least `OTHERS` other clients are likely to send soon, a batch waits for them until `APART_MS` after the last send or
+ * result. Fewer, larger entries leave CPU time for other work.
  */
 const OTHERS = 16;
 const APART_MS = 2;
-/** For less no timer is set. */
+/** A shorter wait is not worth a timer. */
 const LEAST_MS = 0.3;
 
 /**
- * What connections have sent in one turn of the event loop, or while many others wait for their answers, goes to the group as one
- * command, in the order in which it came. All of them learn the same if it is not known what became of it.
+ * Group commit across connections. The commands that arrive in one turn of the event loop, or while many others are in flight, go
+ * to the group as one command, in order of arrival. If its outcome is unknown, all of them get that error.
  */
 export class SharedRuns {
   readonly #service: Pick<KvService, 'group'>;
@@ -44,17 +44,17 @@ export class SharedRuns {
   #handle: KvHandle | null = null;
   #runs: Run[] = [];
   #bytes = 0;
-  /** What has not been answered, and its bytes. */
+  /** The number and bytes of batches in flight. */
   #calls = 0;
   #callBytes = 0;
-  /** Connections whose commands are in these. */
+  /** The number of connections with commands in those batches. */
   #underWay = 0;
-  /** Runs out while others gather, at that time. */
+  /** The timer that ends the wait for more commands, and its deadline. */
   #gathering: Timer | null = null;
   #gathersUntil = 0;
-  /** At the end of this turn it is seen whether they go. */
+  /** True if a check whether to send the batch is scheduled for the end of this turn. */
   #looks = false;
-  /** When that was decided, and when something was sent or answered last. */
+  /** The time when that check was scheduled, and the time of the last send or result. */
   #now = 0;
   #lastAt = 0;
   readonly #clients = new ActiveClients();
@@ -70,16 +70,16 @@ export class SharedRuns {
     this.#limits = limits;
   }
 
-  /** False if there is no group, or so many bytes more would be too many under way: as many as one connection may have. */
+  /** Returns false if there is no group, or if `bytes` more would exceed the limits of one connection, which also apply here. */
   canTake(bytes: number): boolean {
     const { maxOutstanding, maxOutstandingBytes } = this.#limits;
     this.#handle ??= this.#service.group?.handle() ?? null;
     if (this.#handle === null) return false;
-    // What is kept may become two calls with it.
+    // The new commands may not fit into the pending batch, which makes two calls.
     return this.#calls + 2 <= maxOutstanding && this.#callBytes + this.#bytes + bytes <= maxOutstandingBytes;
   }
 
-  /** Called right after it was said that this can be taken. */
+  /** Adds a client's commands. Call it right after {@link canTake} has returned true. */
   add(steps: Steps, client: LastSent, over: Over): void {
     if (this.#bytes + steps.bytes > Math.min(MOST_BYTES, this.#limits.maxBulkBytes)) this.#flush();
     this.#lookLater();
@@ -88,7 +88,7 @@ export class SharedRuns {
     this.#bytes += steps.bytes;
   }
 
-  /** No connection is there any more. What was sent goes on. */
+  /** Sends the pending batch and closes the handle, after the last connection has closed. Commands in flight continue. */
   close(): void {
     this.#flush();
     this.#handle?.close().catch(() => {});
@@ -118,7 +118,7 @@ export class SharedRuns {
     }
   }
 
-  /** A time that has passed if there is nothing to wait for. */
+  /** Returns the time until which the batch waits, which is in the past if it should be sent now. */
   #gatherUntil(): number {
     if (this.#underWay >= MANY) return this.#gathering === null ? this.#now + GATHER_MS : this.#gathersUntil;
     const others = this.#clients.count - this.#underWay - this.#runs.length;
@@ -151,7 +151,7 @@ export class SharedRuns {
   }
 }
 
-/** True if a command was not applied, since it cannot be written or read. */
+/** Returns true if a command was not applied because it could not be encoded or decoded. */
 function isUnreadable(error: unknown): boolean {
   return error instanceof SmaltiError && error.code === 'ENCODING' && error.outcome === 'not-applied';
 }

@@ -1,18 +1,18 @@
 import type { KvCommand, KvResult } from '@smalti/keyspace';
 
-/** Told what became of a command: an error, or its result. */
+/** Receives the outcome of a command: an error or a result. */
 export type Answered = (error: unknown, result: KvResult | null) => void;
 
-/** What can be one of several. */
+/** A command that can be part of a batch. */
 export type Step = Exclude<KvCommand, { readonly op: 'transaction' }>;
 
-// Never added to: most clients send one command at a time, and an array that grows gets room for 17 with the first.
+// These shared arrays are never appended to. Most clients send one command at a time, and the first push allocates 17 slots.
 const NO_STEPS: Step[] = [];
 const NOBODY: Answered[] = [];
 
-/** Commands that go to the group as one, and who is told what became of each. */
+/** A batch of commands that go to the group as one, with the callback of each. */
 export class Steps {
-  /** What they take in the log, at most. */
+  /** An upper bound on the batch's size in the log. */
   bytes = 0;
   #steps: Step[] = NO_STEPS;
   #answered: Answered[] = NOBODY;
@@ -21,7 +21,7 @@ export class Steps {
     return this.#steps.length;
   }
 
-  /** Each by itself. */
+  /** One batch for each command. */
   get each(): readonly Steps[] {
     return this.#steps.map((step, at) => {
       const alone = new Steps();
@@ -30,7 +30,7 @@ export class Steps {
     });
   }
 
-  /** What is sent: steps of a transaction without conditions, in which each has a result of its own, and none fails for another. */
+  /** The command to send. Several steps become a transaction without conditions, in which each succeeds or fails on its own. */
   get command(): KvCommand {
     const [only] = this.#steps;
     if (only !== undefined && this.size === 1) return only;
@@ -58,7 +58,7 @@ export class Steps {
     this.bytes += others.bytes;
   }
 
-  /** What became of the {@link command}. */
+  /** Delivers the outcome of {@link command} to each callback. */
   tell(error: unknown, result: KvResult | null): void {
     if (this.size === 1) {
       this.#answered[0]?.(error, result);

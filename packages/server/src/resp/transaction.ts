@@ -2,7 +2,7 @@ import { conditionBytes, type KeyWatch, type KvMachine } from '@smalti/keyspace'
 import type { RespCommand } from './commands/command.ts';
 import { WORD_OVERHEAD } from './resp-parser.ts';
 
-/** What a word counts for besides its bytes: no command is longer in the log than its words with that. */
+/** The overhead per argument that makes a request's size an upper bound on its size in the log. */
 const WORD_BYTES = 8;
 
 /** The bytes of the condition on a guard, besides the guarded key. */
@@ -16,7 +16,7 @@ export interface QueuedCommand {
   readonly words: readonly string[];
 }
 
-/** What a connection has to say of its next transaction: the keys that it watches, and the commands since `MULTI`. */
+/** A connection's next transaction: its watched keys, and the commands since `MULTI`. */
 export class Transaction {
   /** The longest entry, in bytes. */
   readonly #maxBytes: number;
@@ -37,17 +37,17 @@ export class Transaction {
     return this.#open;
   }
 
-  /** True if a command was refused since `MULTI`: nothing will be carried out. */
+  /** True if a command was refused since `MULTI`, so that `EXEC` will abort. */
   get spoiled(): boolean {
     return this.#spoiled;
   }
 
-  /** Of the entry, at most. */
+  /** An upper bound on the size of the log entry. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Memory that it takes, in bytes, about. */
+  /** The approximate memory held, in bytes. */
   get held(): number {
     return this.#bytes + this.#words * WORD_OVERHEAD;
   }
@@ -92,9 +92,9 @@ export class Transaction {
     this.takeWatch()?.release();
   }
 
-  /** False if the transaction is too long with it: it is spoiled then. */
+  /** Queues a command. If that makes the transaction too large, it spoils the transaction and returns false. */
   add(command: RespCommand, words: readonly string[]): boolean {
-    // Kept for nothing otherwise, and without a bound.
+    // A spoiled transaction never runs, and queueing its commands would use unbounded memory.
     if (this.#spoiled) return true;
     for (const word of words) this.#bytes += WORD_BYTES + word.length;
     this.#words += words.length;

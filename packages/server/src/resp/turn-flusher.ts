@@ -3,13 +3,13 @@ export interface Flushable {
   flush(): void;
 }
 
-/** So few do not wait for the end of the turn. */
+/** Up to this many connections are flushed without waiting for the end of the turn. */
 const FEW = 4;
 
 /**
- * Flushes what was marked, once at the end of the event loop's turn: replies that came in one turn leave in one
- * write for each connection. Those of a few clients leave right after what has made them: the next commands of many are on their
- * way first, but where there are only a few the group has little else to do.
+ * Flushes the marked connections at the end of the event loop's turn, so that each sends that turn's replies in one write. With
+ * many clients, this lets their next commands go to the group first. With only a few, the group has little else to do, so their
+ * replies are flushed in a microtask.
  */
 export class TurnFlusher {
   #marked: Flushable[] = [];
@@ -17,7 +17,7 @@ export class TurnFlusher {
     if (this.#marked.length <= FEW) this.#flush();
   };
 
-  /** Called at most once by each until it is flushed. */
+  /** Schedules a flush. A connection calls this at most once between flushes. */
   mark(each: Flushable): void {
     if (this.#marked.push(each) > 1) return;
     queueMicrotask(this.#flushFew);

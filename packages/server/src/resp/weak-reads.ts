@@ -1,6 +1,6 @@
 /**
- * Keeps the weak reads of a connection behind its own earlier commands: they see what it wrote, though they ask
- * nobody. A read runs within the call that tells the outcome of the last of those, so it sees none of the later ones.
+ * Orders a connection's weak reads after its own earlier writes, which gives read-your-writes on the local state. A read runs
+ * synchronously when the last of those writes settles, so it sees none of the connection's later writes.
  */
 export class WeakReads {
   #writes = 0;
@@ -8,7 +8,7 @@ export class WeakReads {
   readonly #open = new Set<number>();
   readonly #waiting: { readonly after: number; readonly run: () => void }[] = [];
 
-  /** A command is sent. @returns what to call when its outcome is known. */
+  /** Registers a write, and returns the function to call when it has settled. */
   write(): () => void {
     const number = ++this.#writes;
     this.#open.add(number);
@@ -18,7 +18,7 @@ export class WeakReads {
     };
   }
 
-  /** Runs a read when all commands that were sent before have settled: at once if they have. */
+  /** Runs a read once all earlier writes have settled, or immediately if they already have. */
   read(run: () => void): void {
     if (this.#open.size === 0) run();
     else this.#waiting.push({ after: this.#writes, run });

@@ -1,16 +1,16 @@
 import type { Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
 
-/** Descriptors that are kept from clients, at most, and as a share of all there are. */
+/** The size of the reserve: at most `MOST` descriptors, and at most `SHARE` of the process's limit. */
 const MOST = 128;
 const SHARE = 1 / 4;
-/** How often it is said that clients are refused, in milliseconds. */
+/** The minimum interval between warnings about refused clients, in milliseconds. */
 const SAY_EVERY_MS = 60_000;
 
 /**
- * For whom descriptors are kept: clients of the Redis protocol, who keep their connections, leave all of the reserve alone.
- * Those that are refused may have a quarter of it, for the moment in which they are told why. The next quarter is for HTTP,
- * by which an operator looks what is wrong, one more to refuse that in words, and the last for no client at all.
+ * Determines how much of the reserve a connection may use. Redis clients, whose connections are long-lived, get none of it. The
+ * first quarter is for sending them their refusal, and the second for HTTP, so that an operator can still inspect the node. The
+ * third is for refusing HTTP clients with an error, and no client gets the last.
  */
 export type ClientKind = 'redis' | 'refused redis' | 'http' | 'nobody';
 const KEPT_FROM: Readonly<Record<ClientKind, number>> = {
@@ -20,24 +20,21 @@ const KEPT_FROM: Readonly<Record<ClientKind, number>> = {
   nobody: 1 / 4,
 };
 
-/**
- * What a node keeps of the descriptors of its process for itself: for its log, its checkpoints and the other members. Whoever
- * has none left cannot write.
- */
+/** Reserves file descriptors for the node's log, checkpoints and peers. A node without free descriptors cannot write. */
 export class DescriptorReserve {
   readonly #logger: Logger;
   readonly #limit: number;
   readonly #now: () => number;
   #saidAt = Number.NEGATIVE_INFINITY;
 
-  /** @param limit how many descriptors this process may have. */
+  /** @param limit the process's limit on open descriptors. */
   constructor(logger: Logger, limit: number = descriptorLimit(), now = () => performance.now()) {
     this.#logger = logger;
     this.#limit = limit;
     this.#now = now;
   }
 
-  /** True if a connection has a descriptor that is kept from such clients. */
+  /** Returns true if the socket's descriptor is in the part of the reserve that this kind of client may not use. */
   isTouchedBy(socket: Socket, kind: ClientKind): boolean {
     const kept = Math.min(MOST, this.#limit * SHARE) * KEPT_FROM[kind];
     if (descriptorOf(socket) < this.#limit - kept) return false;
@@ -56,7 +53,7 @@ export class DescriptorReserve {
   }
 }
 
-/** The system gives the lowest that is free: all below it are in use. -1 where there is none, as on Windows. */
+/** Returns the socket's descriptor, or -1 if it has none, as on Windows. The OS assigns the lowest free one, so all below it are in use. */
 function descriptorOf(socket: Socket): number {
   return (socket as { readonly _handle?: { readonly fd?: number } | null })._handle?.fd ?? -1;
 }
@@ -70,7 +67,7 @@ function descriptorLimit(): number {
 
 function readLimit(report: NodeJS.ProcessReport & { excludeNetwork?: boolean }): number {
   const { excludeNetwork = false } = report;
-  // Names of hosts would be looked up meanwhile.
+  // The report would otherwise do DNS lookups.
   report.excludeNetwork = true;
   const { userLimits } = report.getReport() as { userLimits?: { open_files?: { soft?: unknown } } };
   report.excludeNetwork = excludeNetwork;

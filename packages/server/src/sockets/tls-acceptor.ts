@@ -3,22 +3,22 @@ import { createServer, type Server } from 'node:tls';
 import type { NodeTls } from '@smalti/node/internal';
 import { turnAway } from './turn-away.ts';
 
-/** The first byte of a connection that begins with TLS. */
+/** The first byte of a TLS handshake. */
 const HANDSHAKE = 0x16;
-/** How long a client may take to say something, and then for its handshake, in milliseconds. */
+/** The timeout for a client's first byte, and then for its handshake, in milliseconds. */
 const PATIENCE_MS = 10_000;
 
 /** What a {@link TlsAcceptor} does with connections. */
 export interface TlsAcceptorParts {
-  /** Speaks with a client, over TLS, or without where that is allowed. */
+  /** Serves a client, over TLS or, if that is allowed, in plaintext. */
   serve(socket: Socket): void;
-  /** To a client that comes without TLS and must not, in its protocol. */
+  /** The reply, in the port's protocol, to a plaintext client when TLS is required. */
   readonly refusal: string;
-  /** How long a client may say nothing, in milliseconds. Then it is one without TLS: that begins with words of the client. */
+  /** How long to wait for the first byte, in milliseconds. A silent client counts as plaintext, because a TLS client sends first. */
   readonly patienceMs?: number;
 }
 
-/** Takes connections of one port, and finds out which of them are TLS. */
+/** Accepts the connections of one port, and detects which of them use TLS. */
 export class TlsAcceptor {
   readonly #tls: NodeTls;
   readonly #parts: TlsAcceptorParts;
@@ -30,14 +30,14 @@ export class TlsAcceptor {
     this.#tls = tls;
     this.#parts = parts;
     const { cert, key } = tls.certificate;
-    // It never listens: connections are given to it.
+    // This server never listens; `accept` passes connections to it.
     this.#secured = createServer({ cert, key, handshakeTimeout: PATIENCE_MS, noDelay: true }, parts.serve);
-    // What is wrong with a handshake, its client knows better than this node.
+    // A failed handshake is not logged, because the client gets the more useful error.
     this.#secured.on('tlsClientError', (_, socket) => socket.destroy());
     tls.follow((renewed) => this.#secured.setSecureContext({ cert: renewed.cert, key: renewed.key }));
   }
 
-  /** How many connections there are, those that are served among them. */
+  /** The number of open connections, including those that are being served. */
   get size(): number {
     return this.#sockets.size;
   }
@@ -71,7 +71,7 @@ export class TlsAcceptor {
     });
   }
 
-  /** Ends the connections on which nothing was said yet. */
+  /** Closes the connections that have not sent anything yet. */
   close(): void {
     for (const socket of [...this.#silent.keys()]) socket.destroy();
   }

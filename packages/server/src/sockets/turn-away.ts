@@ -1,12 +1,12 @@
 import type { Socket } from 'node:net';
 
-/** How long a client has to read why it is refused, in milliseconds. */
+/** How long a client has to read its refusal, in milliseconds. */
 const READ_MS = 200;
 
 /**
- * Ends a connection that is not served, with words in its protocol.
+ * Sends a refusal in the client's protocol, and closes the connection.
  *
- * @param atOnce its descriptor is needed: a client that has sent something already may miss the words.
+ * @param atOnce is true if the descriptor is needed immediately. A client that has already sent data may then miss the refusal.
  */
 export function turnAway(socket: Socket, words: string, atOnce: boolean): void {
   socket.on('error', () => {});
@@ -15,7 +15,7 @@ export function turnAway(socket: Socket, words: string, atOnce: boolean): void {
     return;
   }
   socket.end(words);
-  // What it sends is read, and is no matter: an end that leaves something unread takes the words back.
+  // Discard the client's input, because closing with unread data sends a reset, which can drop the refusal.
   socket.resume();
   const timer = setTimeout(() => socket.destroy(), READ_MS);
   socket.once('close', () => clearTimeout(timer));

@@ -1,4 +1,4 @@
-/** What the page asks of its node. Paths are relative, so that it also works behind a prefix. */
+/** The dashboard's requests to its node. Paths are relative, so that it also works behind a path prefix. */
 
 const KEPT_AS = 'smalti-token';
 const TIMEOUT_MS = 3_000;
@@ -8,13 +8,13 @@ export interface Asked {
   readonly body?: string | Uint8Array<ArrayBuffer>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
-  /** False for what everybody may see who has the password, which the browser sends by itself: an old token spoils nothing then. */
+  /** False to omit the admin token where the password, which the browser sends itself, is enough. A stale token then does no harm. */
   readonly token?: boolean;
 }
 
 let token = sessionStorage.getItem(KEPT_AS);
 
-/** The operator's, if the page was given it. This tab keeps it until it is closed. */
+/** Returns the admin token, or null if none was entered. It is kept until the tab is closed. */
 export function knownToken(): string | null {
   return token;
 }
@@ -25,7 +25,7 @@ export function keepToken(given: string | null): void {
   else sessionStorage.setItem(KEPT_AS, given);
 }
 
-/** `smalti start` gives an address with the token behind `#`, which is never sent, and is not kept in the history. */
+/** Reads the token from the URL fragment that `smalti start` prints, which is never sent to a server, and removes it from the history. */
 export function takeTokenFromAddress(): void {
   const found = /^#token=([^&]+)$/.exec(location.hash)?.[1];
   if (found === undefined) return;
@@ -33,7 +33,7 @@ export function takeTokenFromAddress(): void {
   history.replaceState(null, '', location.pathname + location.search);
 }
 
-/** @throws Error with what the node says about it, or that it says nothing. */
+/** Sends a request and parses the JSON response. @throws Error with the node's message, or if the node does not respond. */
 export async function ask<Answer>(path: string, asked: Asked = {}): Promise<Answer> {
   const { method = 'GET', body, headers = {}, timeoutMs = TIMEOUT_MS, token: withToken = true } = asked;
   const response = await fetch(path, {

@@ -1,6 +1,6 @@
 /** Keys and values are bytes: latin1 strings here, one character a byte. */
 
-/** What they say if they are text, as UTF-8; else null. */
+/** Decodes the bytes as UTF-8, or returns null if they are not text. */
 export function textOf(latin1: string): string | null {
   try {
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(
@@ -66,12 +66,12 @@ export function latin1Of(text: string): string {
   return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join('');
 }
 
-/** For a path or a parameter. */
+/** Percent-encodes the bytes for a path or a query parameter. */
 export function percentOf(latin1: string): string {
   return latin1.replaceAll(/[^A-Za-z0-9_~-]/g, (each) => `%${hex(each)}`);
 }
 
-/** As `hexdump -C` shows them. */
+/** Formats the bytes like `hexdump -C`. */
 export function dumpOf(latin1: string): string {
   const lines = latin1.match(/[\s\S]{1,16}/g) ?? [];
   return lines

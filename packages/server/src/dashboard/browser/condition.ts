@@ -1,7 +1,7 @@
 import type { ClusterView, MemberView, RehearsedNode } from '@smalti/node/view';
 import { count, duration, list } from './figures.ts';
 
-/** How it stands with one node, in a word. */
+/** The state of one node, as the dashboard labels it. */
 export type Condition =
   | 'leads'
   | 'follows'
@@ -14,7 +14,7 @@ export type Condition =
   | 'cut off'
   | 'blank';
 
-/** How it stands with the cluster, for who looks for two seconds. */
+/** The headline that summarizes the cluster's health. */
 export interface Summary {
   readonly isWell: boolean;
   readonly title: string;

@@ -11,7 +11,7 @@ const search = byId<HTMLFormElement>('search');
 const keys = byId('keys');
 const moreKeys = byId<HTMLButtonElement>('more-keys');
 const moreEntries = byId<HTMLButtonElement>('more-entries');
-/** What the buttons for more go on with. */
+/** The cursors from which the next page of keys and of entries is loaded. */
 let next: { keys: string | null; entries: string | null } = { keys: null, entries: null };
 let shown: string | null = null;
 
@@ -24,7 +24,7 @@ moreEntries.addEventListener('click', () => {
   if (shown !== null) void addEntries(shown, next.entries);
 });
 
-/** Looks for the keys anew, with what the fields say. */
+/** Reloads the key list from the start, with the current search fields. */
 export async function showKeys(): Promise<void> {
   keys.replaceChildren();
   await addKeys(null);
@@ -89,7 +89,7 @@ async function addEntries(key: string, from: string | null): Promise<KeyContent>
   return content;
 }
 
-/** A string, as what it seems to be; its bytes can always be seen. */
+/** Renders a string as JSON or text if it looks like one. A byte view is always available. */
 function shownValue(value: string, size: number): HTMLElement {
   const text = textOf(value);
   const json = text === null || value.length < size ? null : jsonOf(text);

@@ -3,13 +3,13 @@ import { type Asked, ask } from './ask.ts';
 import type { Condition } from './condition.ts';
 import { type Question, question } from './question.ts';
 
-/** Something that can be done, with the words of its button. */
+/** An action and the label of its button. */
 export interface Deed {
   readonly label: string;
   act(): void;
 }
 
-/** How long a change of the group may take: longer than the node waits itself. */
+/** The timeout of an admin request. It is longer than the node's own timeout. */
 const CHANGE_MS = 12_000;
 const CHECKPOINT_MS = 60_000;
 
@@ -23,7 +23,7 @@ const STRIKES: readonly (readonly [misfortune: Misfortune, label: string, text: 
   ['cut-off', 'Cut off', 'It goes on, and neither hears the others nor is heard, until you heal it.'],
 ];
 
-/** @param left called when the node that serves this page does so no more. */
+/** Returns the actions for one node. @param left is called when the node that serves this page is killed or paused. */
 export function deedsOf(
   view: ClusterView,
   member: MemberView,
@@ -44,7 +44,7 @@ export function deedsOf(
   return deeds;
 }
 
-/** What is done to no node in particular. */
+/** Returns the actions for the whole cluster. */
 export function deedsOfAll(view: ClusterView): Deed[] {
   const deeds = [asks('Take a checkpoint', CHECKPOINT), asks('Add a node', addition(view))];
   if (view.rehearsal === null) return deeds;

@@ -1,4 +1,4 @@
-/** Elements of the page. What is put into them is always text, and never read as HTML. */
+/** DOM helpers. Content is always inserted as text, and never parsed as HTML. */
 
 type Attributes = Readonly<Record<string, string>>;
 
@@ -19,19 +19,19 @@ export function button(text: string, act: () => void, attributes: Attributes = {
   return element;
 }
 
-/** An element that `index.html` has. */
+/** Returns an element of `index.html`, and throws if it is missing. */
 export function byId<Found extends HTMLElement = HTMLElement>(id: string): Found {
   const found = document.getElementById(id);
   if (found === null) throw new Error(`the page has no #${id}`);
   return found as Found;
 }
 
-/** What has not changed is not touched: it may be selected, or read aloud. */
+/** Sets the text only if it has changed, so that a selection or a screen reader is not disturbed. */
 export function say(element: Element, text: string): void {
   if (element.textContent !== text) element.textContent = text;
 }
 
-/** Shows exactly these, and moves none that is where it belongs: it may have the focus. */
+/** Sets the children, without moving one that is already in place, because it may have the focus. */
 export function arrange(parent: Element, children: readonly Element[]): void {
   for (const child of [...parent.children]) if (!children.includes(child)) child.remove();
   for (const [at, child] of children.entries()) {

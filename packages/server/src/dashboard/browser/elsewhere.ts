@@ -1,15 +1,16 @@
 import type { ClusterView } from '@smalti/node/view';
 
-/** Where another node serves this page. */
+/** The dashboard URL of another node. */
 export interface Place {
   readonly id: string;
   readonly url: string;
 }
 
 /**
- * The pages of the other nodes that run, as far as they are reached as this one was: at its own port, and without a prefix.
+ * Returns the dashboards of the other running nodes. Outside demo mode, their URLs can be derived only if this page was reached
+ * directly, at the node's own port and without a prefix.
  *
- * @param here `location` of this page.
+ * @param here the `location` of this page.
  */
 export function elsewhere(view: ClusterView, here: Pick<URL, 'protocol' | 'port' | 'pathname'>): Place[] {
   if (view.rehearsal !== null) {
@@ -19,7 +20,7 @@ export function elsewhere(view: ClusterView, here: Pick<URL, 'protocol' | 'port'
   const own = view.members.find(({ id }) => id === view.by)?.report;
   if (own == null || here.pathname !== '/' || portOf(own.http) !== here.port) return [];
   return view.members.flatMap(({ id, address, report }) => {
-    // Some serve no page, and some only those on their own machine.
+    // Skip nodes that serve no HTTP, or serve it only on their loopback interface.
     if (id === view.by || report === null || report.http === '') return [];
     if (isLocal(report.http) && !isLocal(address)) return [];
     const url = `${report.isSecure ? 'https' : 'http'}://${hostOf(address)}:${portOf(report.http)}/`;

@@ -1,4 +1,4 @@
-/** Numbers as people read them. */
+/** Formats numbers for display. */
 
 const UNITS = ['bytes', 'KB', 'MB', 'GB', 'TB'];
 
@@ -13,7 +13,7 @@ export function bytes(number: number): string {
   return `${scaled.toFixed(digits)} ${UNITS[power]}`;
 }
 
-/** How long something takes, or took. */
+/** Formats a duration in a suitable unit. */
 export function duration(ms: number): string {
   const seconds = Math.round(ms / 1_000);
   if (ms < 9_950) return `${(ms / 1_000).toFixed(1)} s`;
@@ -23,7 +23,7 @@ export function duration(ms: number): string {
   return count(seconds / 86_400) + (seconds < 172_800 ? ' day' : ' days');
 }
 
-/** Times that matter below a second. */
+/** Formats a latency in milliseconds, with decimals below 10. */
 export function milliseconds(ms: number): string {
   return ms < 10 ? ms.toFixed(ms < 1 ? 2 : 1) : count(ms);
 }

@@ -1,10 +1,10 @@
 import type { ClusterView, EventReport } from '@smalti/node/view';
 
-/** Nodes see the same thing within so many milliseconds, by clocks that may differ a little. */
+/** Equal events within this many milliseconds count as one, because the clocks of the nodes differ slightly. */
 const TOGETHER_MS = 5_000;
 const MOST = 30;
 
-/** What all nodes tell, the newest first, and what several have seen once. */
+/** Merges the events of all nodes, newest first, without duplicates. */
 export function eventsOf({ members }: ClusterView): EventReport[] {
   const all = members.flatMap(({ report }) => report?.events ?? []).sort((a, b) => a.time - b.time);
   const last = new Map<string, number>();
@@ -16,18 +16,18 @@ export function eventsOf({ members }: ClusterView): EventReport[] {
   return told.reverse().slice(0, MOST);
 }
 
-/** How many entries were committed in each second that was seen. */
+/** The number of entries committed per second, for each sample of the cluster view. */
 export class Rates {
   readonly #most: number;
   readonly #rates: number[] = [];
   #last: { readonly time: number; readonly committed: number } | null = null;
 
-  /** @param most how many seconds are kept. */
+  /** @param most the number of samples to keep. */
   constructor(most: number) {
     this.#most = most;
   }
 
-  /** The oldest first. */
+  /** The rates, oldest first. */
   get all(): readonly number[] {
     return this.#rates;
   }

@@ -11,10 +11,10 @@ import { question } from './question.ts';
 import { showTraffic } from './traffic.ts';
 
 const EVERY_MS = 1_000;
-/** After so many questions without an answer the page says so. */
+/** The number of consecutive failed polls after which the page shows a notice. */
 const PATIENCE = 2;
 
-/** How long it stays to be read that something went wrong. */
+/** How long an error notice stays visible. */
 const READ_MS = 8_000;
 
 const rows = new Map<string, NodeRow>();
@@ -55,7 +55,7 @@ function showNodes(seen: ClusterView): void {
   say(byId('lock'), isKnown ? 'Lock changes' : 'Unlock changes');
 }
 
-/** Which node tells all this, and where else it can be seen. */
+/** Shows which node serves this view, with links to the other dashboards. */
 function showOrigin(seen: ClusterView): void {
   const version = seen.members.find(({ id }) => id === seen.by)?.report?.version ?? '';
   const words = `As ${seen.by} knows it. Smalti ${version}${seen.cluster === null ? '' : `, cluster ${seen.cluster.slice(0, 8)}`}`;
@@ -72,19 +72,19 @@ function linksTo(seen: ClusterView, places: readonly Place[]): (Node | string)[]
   return links.flatMap((link, at) => [at === 0 ? 'See it from ' : ' or ', link]);
 }
 
-/** The nodes of `smalti start` have the same token. */
+/** Adds the token to the URL in demo mode, where all nodes share it. */
 function addressOf({ rehearsal }: ClusterView, { url }: Place): string {
   const token = rehearsal === null ? null : knownToken();
   return token === null ? url : `${url}#token=${encodeURIComponent(token)}`;
 }
 
-/** The node that serves this page is struck: it goes on with another. */
+/** Navigates to another node's dashboard, because this node was killed or paused. */
 function leave(seen: ClusterView): void {
   const [place] = elsewhere(seen, location);
   if (place !== undefined) location.assign(addressOf(seen, place));
 }
 
-/** A page that nobody sees asks nothing. */
+/** Waits until the cluster view is visible, so that a hidden page does not poll. */
 async function untilSeen(): Promise<void> {
   while (document.hidden || byId('cluster-view').hidden) {
     const heard = new AbortController();
@@ -161,7 +161,7 @@ byId('lock').addEventListener('click', () => {
   if (view !== null) showNodes(view);
 });
 addEventListener('hashchange', route);
-// What a button did that has no dialog.
+// Shows the errors of buttons that have no dialog.
 addEventListener('unhandledrejection', ({ reason }) => {
   notice((reason as Error).message);
   setTimeout(() => notice(), READ_MS);

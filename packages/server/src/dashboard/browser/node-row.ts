@@ -5,14 +5,14 @@ import { type Deed, deedsOf } from './deeds.ts';
 import { arrange, button, make, say } from './dom.ts';
 import { bytes, count, duration, list, milliseconds } from './figures.ts';
 
-/** Entries that a node may lack because the nodes were asked one after the other. */
+/** A lag of up to this many entries is not shown, because the nodes are not sampled at the same moment. */
 const EVEN = 50;
-/** What has room beside the buttons. */
+/** The number of facts that fit beside the buttons. */
 const MOST_FACTS = 3;
-/** How far the strip of a log moves in a second at most, in pixels. */
+/** The maximum speed of the log strip, in pixels per second. */
 const FASTEST = 90;
 
-/** One node: who it is, how far its log is, and what can be done to it. */
+/** The row of one node, with its name, log position and actions. */
 export class NodeRow {
   readonly #name = make('h3');
   readonly #does = make('span', { class: 'does' });
@@ -48,8 +48,10 @@ export class NodeRow {
   #end: number | null = null;
 
   /**
-   * @param rate what is written in a second: nodes are not asked at the same moment, and may seem to lack that.
-   * @param left called when the node that serves this page does so no more.
+   * Updates the row.
+   *
+   * @param rate entries per second. Nodes are sampled at different moments, so a lag up to this is not shown.
+   * @param left is called when the node that serves this page is killed or paused.
    */
   show(view: ClusterView, member: MemberView, rate: number, left: () => void): void {
     const condition = conditionOf(view, member);
@@ -70,7 +72,7 @@ export class NodeRow {
   }
 
   #showLog(end: number | null, lacks: number): void {
-    // A hundred entries show, and so do ten million.
+    // The scale is logarithmic, so that a lag of a hundred entries is visible and one of ten million fits.
     const gap = lacks === 0 ? 0 : Math.min(0.8, Math.log10(lacks) / 9);
     this.#laid.style.width = `${Math.round((1 - gap) * 1_000) / 10}%`;
     const grown = this.#end === null || end === null ? 0 : Math.max(0, end - this.#end);
@@ -92,7 +94,7 @@ export class NodeRow {
   }
 }
 
-/** Buttons stay as they are while they say the same: one of them may have the focus. */
+/** Renders action buttons. They are replaced only if their labels change, because one may have the focus. */
 export function showDeeds(place: HTMLElement, deeds: readonly Deed[], about: string): void {
   const words = [about, ...deeds.map(({ label }) => label)].join('|');
   const acts = new Map(deeds.map(({ label, act }) => [label, act]));
@@ -106,10 +108,10 @@ export function showDeeds(place: HTMLElement, deeds: readonly Deed[], about: str
   );
 }
 
-/** What the buttons of a place do: of the newest view. */
+/** The current handlers of each container's buttons, from the newest view. */
 const latest = new WeakMap<HTMLElement, ReadonlyMap<string, () => void>>();
 
-/** Where the log of a node ends; of one that does not answer as its leader knows. */
+/** Returns the end of a node's log. For a node that does not respond, it is the leader's match index. */
 function endOf({ members }: ClusterView, { id, incarnation, report }: MemberView): number | null {
   if (report !== null) return Math.max(report.log.last, report.applied);
   const known = members.flatMap(({ report }) => report?.followers ?? []);

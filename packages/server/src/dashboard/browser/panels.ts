@@ -3,13 +3,13 @@ import { arrange, byId, make, say } from './dom.ts';
 import { bytes, count, milliseconds } from './figures.ts';
 import { eventsOf } from './history.ts';
 
-/** With more nodes a table of all ways between them is no help. */
+/** With more nodes than this, the table shows only the leader's row. */
 const MOST_NODES = 9;
 
-/** How long a message from each node to each other one and back takes. */
+/** Shows the round-trip times between the nodes. */
 export function showDistances({ members, leader }: ClusterView): void {
   const from = members.length <= MOST_NODES ? members : members.filter(({ id }) => id === leader);
-  // The corner says nothing, and a heading would have to.
+  // The empty corner is a `td`, because a header cell must have text.
   const head = [make('td'), ...members.map(({ id }) => make('th', { scope: 'col' }, id))];
   const rows = from.map(({ id, report }) => {
     const cells = members.map((to) => {

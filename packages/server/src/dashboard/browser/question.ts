@@ -1,13 +1,13 @@
 import { byId, make, say } from './dom.ts';
 
-/** Something that is done once it was said again that it is wanted. */
+/** A confirmation dialog for an action. */
 export interface Question {
   readonly title: string;
   readonly text: string;
-  /** What the button says. */
+  /** The label of the confirm button. */
   readonly deed: string;
   readonly fields?: readonly Field[];
-  /** The values of the fields, in their order. What it throws is shown, and can be tried again. */
+  /** Runs the action with the field values, in order. If it throws, the dialog shows the error and allows a retry. */
   act(values: readonly string[]): Promise<void>;
 }
 

@@ -3,7 +3,7 @@ import { arrange, byId, make, say } from './dom.ts';
 import { count, milliseconds } from './figures.ts';
 import { Rates } from './history.ts';
 
-/** Seconds that are shown, and how many tiles the busiest is high. */
+/** The number of seconds shown, and the height of the busiest second in tiles. */
 const SECONDS = 60;
 const TILES = 8;
 const TILE_PX = 7;
@@ -11,7 +11,7 @@ const TILE_PX = 7;
 const rates = new Rates(SECONDS);
 const bars = Array.from({ length: SECONDS }, () => make('span'));
 
-/** What is written in the whole cluster: a column of tiles for each second. Gives how much it is in a second now. */
+/** Draws the cluster's write rate as one column of tiles per second, and returns the current rate. */
 export function showTraffic(view: ClusterView): number {
   rates.see(view);
   const { all, newest } = rates;
@@ -28,7 +28,7 @@ export function showTraffic(view: ClusterView): number {
   return newest ?? 0;
 }
 
-/** Of the node with the most that were looked at. */
+/** Describes the write latency of the node with the most samples. */
 function latencyOf({ members }: ClusterView): string {
   const [busiest] = members
     .flatMap(({ report }) => report?.commands ?? [])

@@ -11,10 +11,10 @@ import { type Taking, take } from './waiting.ts';
 const lists = { group: 'list', since: 3 } as const;
 const sortedSets = { group: 'sorted-set', since: 3 } as const;
 const waits = ['write', 'blocking'];
-/** Milliseconds have 64 bits. */
+/** Timeouts in milliseconds are signed 64-bit integers. */
 const MAX_MS = 2 ** 63;
 
-/** Commands that wait for something to be there. */
+/** The blocking commands. */
 export const blockingCommands: readonly RespCommand[] = [
   {
     ...lists,
@@ -109,7 +109,7 @@ export const blockingCommands: readonly RespCommand[] = [
   },
 ];
 
-/** Seconds as milliseconds, 0 for no end; or the reply that says what is wrong with them. */
+/** Parses a timeout in seconds to milliseconds, where 0 means none. Returns an error reply if it is invalid. */
 function parseTimeout(text: string): number | string {
   const seconds = parseScore(text);
   if (seconds === null) return failure('ERR timeout is not a float or out of range');
@@ -152,7 +152,7 @@ function move(call: Call, from: Side, side: Side, end: string): string | null {
     command: () => ({ op: 'lmove', key, to, from, side }),
     render: (result, plain) => plain(result),
     nothing: nil,
-    // It is in the other list.
+    // The element is already in the destination list, so nothing is lost.
     putBack: () => null,
   };
   return take(call, taking, timeout);
@@ -164,7 +164,7 @@ function popMember(call: Call, side: 'min' | 'max'): string | null {
   return take(call, members(call.words.slice(1, -1), side, 1, keyAndMember(call)), timeout);
 }
 
-/** The key, the member and its score. */
+/** Renders the key, the member and its score. */
 function keyAndMember({ connection }: Call): Render {
   return (result, plain) => {
     const [first] = result.kind === 'scored' ? result.members : [];
@@ -184,7 +184,7 @@ function members(keys: readonly string[], side: 'min' | 'max', count: number, re
   };
 }
 
-/** One that has come again meanwhile stays as it is. */
+/** Restores popped members, except those that were added again in the meantime. */
 function putMembersBack(taken: KvResult): KvCommand | null {
   if (taken.kind !== 'scored') return null;
   const found = taken.members.filter((each) => each !== null);

@@ -10,12 +10,12 @@ const one = { keys: [1, 1, 1], since: 3, flags: ['readonly'], arity: -2 } as con
 
 const FIRST = firstOf(nameOrNil);
 
-/** Chance comes with the command, so that every replica chooses the same. */
+/** Returns a random seed. It is sent with the command, so that every replica makes the same choice. */
 export function seed(): number {
   return randomInt(2 ** 32);
 }
 
-/** Commands that give fields and members by chance. */
+/** Commands that return random fields and members. */
 export const chanceCommands: readonly RespCommand[] = [
   {
     ...one,
@@ -45,7 +45,7 @@ export const chanceCommands: readonly RespCommand[] = [
   },
 ];
 
-/** `key [count [option]]`: how many, null for one alone, and whether what belongs to them is wanted. */
+/** Parses `key [count [option]]`. `count` is null for a single result, and `more` requests values or scores. */
 function parse(
   { words }: Call,
   option: string,

@@ -47,12 +47,12 @@ function answer(call: Call, reply: string | null): void {
 
 const asItIs: Render = (result, plain) => plain(result);
 
-/** Of a query for several, where one was asked for. */
+/** Renders the first value of a query that returns a list. */
 export const onlyValue: Render = (result, plain) => {
   return plain(result.kind === 'values' ? { kind: 'value', value: result.values[0] ?? null } : result);
 };
 
-/** What has one form only, in the protocol of the connection. */
+/** Returns the default renderer for the connection's protocol version. */
 export function rendererOf({ connection }: Call): (result: KvResult) => string {
   return (result) => renderPlain(result, connection.protocol, connection.server.maxReplyBytes);
 }
@@ -65,7 +65,7 @@ export function inShape({ connection }: Call, shape: Shape, protocol = connectio
   };
 }
 
-/** A result as Redis puts it. */
+/** Encodes a result that has only one Redis representation. */
 function renderPlain(result: KvResult, protocol: Protocol, maxBytes: number): string {
   switch (result.kind) {
     case 'ok':

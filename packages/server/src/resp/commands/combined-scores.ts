@@ -14,16 +14,16 @@ const none = [0, 0, 0] as const;
 
 type Combined = Pick<Extract<KvQuery, { op: 'zcombine' }>, 'how' | 'keys' | 'weights' | 'aggregate'>;
 
-/** What follows the keys, besides weights and how scores become one. */
+/** The options after the keys, other than `WEIGHTS` and `AGGREGATE`. */
 interface Tail {
   readonly scores: boolean;
   readonly limit: number;
 }
 
-/** Which of it a command takes. */
+/** The trailing option that a command accepts. */
 type Ending = 'scores' | 'limit' | 'nothing';
 
-/** Commands that make one sorted set of several, or of a part of one. */
+/** Commands that build a sorted set from several others, or from a range of one. */
 export const combinedScoreCommands: readonly RespCommand[] = [
   shows('zunion', 'union', 'Returns the members that are in any of the sorted sets.'),
   shows('zinter', 'inter', 'Returns the members that are in all of the sorted sets.'),
@@ -97,8 +97,8 @@ function stores(name: string, how: Combined['how'], summary: string): RespComman
 }
 
 /**
- * Reads `numkeys key [key …] [WEIGHTS weight …] [AGGREGATE SUM|MIN|MAX] [WITHSCORES] [LIMIT limit]`, from the word at that place on. The reply
- * that says what is wrong with it, if it is.
+ * Parses `numkeys key [key …] [WEIGHTS weight …] [AGGREGATE SUM|MIN|MAX] [WITHSCORES] [LIMIT limit]` from index `from`, or returns
+ * an error reply.
  */
 function parseCombined(
   call: Call,

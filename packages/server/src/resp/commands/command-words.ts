@@ -1,19 +1,19 @@
 import { TABLE } from './table.ts';
 
-/** A command of the Redis protocol, as the reference tells of it. */
+/** A Redis command, as the reference describes it. */
 export interface RedisCommandWords {
   readonly name: string;
   readonly group: string;
   readonly summary: string;
-  /** What is not as in Redis; null if that is nothing. */
+  /** How the command differs from Redis, or null if it does not. */
   readonly differs: string | null;
-  /** The version of the state machine that has it. */
+  /** The machine version that added the command. */
   readonly since: number;
-  /** Whether it can be between `MULTI` and `EXEC`. */
+  /** True if the command is allowed between `MULTI` and `EXEC`. */
   readonly inTransactions: boolean;
 }
 
-/** All commands, from the table by which they are run. */
+/** Returns all commands of the dispatch table. */
 export function redisCommandWords(): readonly RedisCommandWords[] {
   return [...TABLE.values()].map(({ name, group, summary, differs = null, since = 1, inTransaction }) => ({
     name,

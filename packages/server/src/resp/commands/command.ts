@@ -3,34 +3,34 @@ import type { CommandOptions } from '@smalti/raft';
 import type { ConnectionState } from '../connection-state.ts';
 import type { Reply } from '../reply.ts';
 
-/** The reply to what the machine said, or null if it is given later. `plain` renders what has one form only. */
+/** Converts a result to its reply, or returns null if the reply is given later. `plain` is the default renderer. */
 export type Render = (result: KvResult, plain: (result: KvResult) => string) => string | null;
 
-/** One request that was made, and the place of its reply. */
+/** One request, and the slot for its reply. */
 export interface Call {
   /** The command's name as it was sent, and its arguments. */
   readonly words: readonly string[];
   readonly connection: ConnectionState;
-  /** The number of a client session that the client gave; absent if this connection's own is to be used. */
+  /** The client's session and sequence number. If absent, the connection's own session is used. */
   readonly number?: Pick<CommandOptions, 'as' | 'through'>;
   /**
-   * Until the reply is given the request counts as so many bytes: of one whose reply can be much longer than what was asked
-   * for. Enough of them together, and no request after them is begun before.
+   * Counts the request as `bytes` until it is answered, because its reply can be much larger than its arguments. Once a connection's
+   * requests reach `maxOutstandingBytes`, later ones wait.
    */
   weigh(bytes: number): void;
   /**
-   * Nothing after it is begun before the reply is given, however long that takes, and its client is still read from, so that it is
-   * known when it has gone. `stop` is called once it has, or with false if the server ends the connection: the reply is to be given
-   * then.
+   * Blocks later requests until this one is answered, however long that takes. The socket is still read, to detect a disconnect.
+   * `stop` is called with true if the client disconnects, or false if the server closes the connection, and must then give the
+   * reply.
    */
   hold(stop: (gone: boolean) => void): void;
-  /** Gives the reply; the first call counts. Replies leave in the order of the requests, whenever they are given. */
+  /** Gives the reply; only the first call counts. Replies are sent in request order, whenever they are given. */
   reply(reply: Reply): void;
   /** True while many bytes of the connection's replies wait to be sent. A read then streams its reply instead of adding to them. */
   readonly backlogged?: boolean;
   /** Ends the connection after this reply. */
   hangUp(): void;
-  /** Takes what is meant for the machine, as a step of a transaction; absent if that is to be sent by itself. */
+  /** Collects the command as a step of a transaction. Absent if the command is sent on its own. */
   collect?(step: KvStep, render: Render): void;
 }
 
@@ -38,34 +38,34 @@ export interface Call {
 export interface RespCommand {
   /** In lower case. */
   readonly name: string;
-  /** Number of words, the name among them; if negative, the least number. */
+  /** The number of words, including the name. A negative arity is a minimum. */
   readonly arity: number;
   readonly flags: readonly string[];
-  /** Which words are keys: the first, the last (-1 for the last word), and the step. All 0 if none is. */
+  /** The positions of the keys: the first, the last (-1 for the last word) and the step. All are 0 if there are no keys. */
   readonly keys: readonly [number, number, number];
   readonly group: string;
   readonly summary: string;
-  /** What is not as in Redis, for the reference. */
+  /** How the command differs from Redis, for the reference. */
   readonly differs?: string;
-  /** The version of the state machine that has it. Always there if it is left out. */
+  /** The machine version that added the command. If absent, every version has it. */
   readonly since?: number;
-  /** What becomes of it between `MULTI` and `EXEC`: it waits there if nothing is said, is run at once, or is refused. */
+  /** Between `MULTI` and `EXEC`, the command is queued (the default), run immediately, or refused. */
   readonly inTransaction?: 'queued' | 'now' | 'never';
-  /** The reply, or null if it is given later with `call.reply`. */
+  /** Returns the reply, or null if it is given later with `call.reply`. */
   run(call: Call): string | null;
 }
 
-/** The argument at a place; the arity says that it is there. */
+/** Returns the argument at an index. The arity check guarantees that it exists. */
 export function word(call: Call, at: number): string {
   return call.words[at] ?? '';
 }
 
-/** Redis' words for a wrong number of arguments. `name` is `get`, or `client|setname`. */
+/** Returns Redis's message for a wrong number of arguments. `name` has the form `get` or `client|setname`. */
 export function wrongArity(name: string): string {
   return `ERR wrong number of arguments for '${name}' command`;
 }
 
-/** Redis' words for a subcommand that is not there. */
+/** Returns Redis's message for an unknown subcommand. */
 export function unknownSubcommand(call: Call): string {
   const name = word(call, 0).toUpperCase();
   return `ERR unknown subcommand '${word(call, 1).slice(0, 128)}'. Try ${name} HELP.`;

@@ -12,7 +12,7 @@ const HELLO_NEEDS_AUTH = failure(
   'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> ' +
     'option can be used to authenticate the client and select the RESP protocol version at the same time',
 );
-/** The one user there is. */
+/** The only user. */
 const USER = 'default';
 
 const plain = { keys: [0, 0, 0], group: 'connection' } as const;
@@ -44,7 +44,7 @@ export const connectionCommands: readonly RespCommand[] = [
     arity: -1,
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],
     summary: 'Chooses the version of the protocol.',
-    // As with those below, it would change how replies of the same transaction are read, or made.
+    // Like `READONLY` and `READWRITE`, it would change how other replies of the same transaction are produced or parsed.
     inTransaction: 'never',
     run: hello,
   },
@@ -139,13 +139,13 @@ function setReadonly({ connection }: Call, on: boolean): string {
 }
 
 /**
- * Lets the client in if that is right. @returns what is wrong, or null. A client that is in already stays so.
+ * Authenticates the client, or returns an error reply. A failed attempt does not log out an authenticated client.
  *
- * Where no password is needed any is right, as with Redis: clients can be given theirs before the nodes are.
+ * As in Redis, any password is accepted if none is required, so clients can be configured before the nodes.
  */
 function refusalOfPassword({ connection }: Call, user: string, password: string): string | null {
   const { access } = connection.server;
-  // In this order: how long it takes says nothing.
+  // The password is always compared first, so that the timing reveals nothing.
   const isRight = access.isPassword(password) || !access.needsPassword;
   if (!isRight || user !== USER) return WRONG_PASSWORD;
   connection.authenticated = true;
@@ -205,7 +205,7 @@ function isName(text: string): boolean {
   return /^[!-~]*$/.test(text) && text.length <= 1_024;
 }
 
-/** Number of words of each subcommand. */
+/** The arity of each subcommand. */
 const CLIENT_WORDS: ReadonlyMap<string, number> = new Map(
   Object.entries({ setname: 3, getname: 2, id: 2, setinfo: 4, 'no-evict': 3 }),
 );
@@ -226,14 +226,14 @@ function client(call: Call): string {
     case 'id':
       return integer(connection.id);
     case 'no-evict':
-      // No client is ever evicted, so either is so.
+      // The flag has no effect here, so both values are accepted.
       return /^(?:on|off)$/i.test(word(call, 2)) ? OK : SYNTAX;
     default:
       return setInfo(word(call, 2), word(call, 3));
   }
 }
 
-/** What a library says of itself is checked, and not kept. */
+/** Validates the library name or version, and discards it. */
 function setInfo(attribute: string, value: string): string {
   const name = attribute.toLowerCase();
   if (name !== 'lib-name' && name !== 'lib-ver') {

@@ -1,26 +1,25 @@
 /*
- * Commands that decide what later ones of the connection mean. Many clients send those without waiting, or never look at
- * the reply: they would go on, and what they send would be carried out as something else than they meant. So whoever is
- * refused one of these is answered, and the connection ends with that.
+ * Commands that change the meaning of a connection's later commands. Many clients pipeline those or ignore the reply, so after a
+ * refusal their commands would run with a different meaning. The server therefore sends the error and closes the connection.
  *
- * Others change the connection, too, and are harmless when they are refused, because what follows is still carried out as it
- * was meant: `AUTH` and `HELLO` (there is one user, and replies stay in a form that the client can read), `SUBSCRIBE` and
- * `MONITOR` (nothing is ever sent unasked), `ASKING` (no node sends a client elsewhere), `CLIENT TRACKING`.
+ * Other commands also change the connection, but refusing them is harmless, because later commands keep their meaning: `AUTH` and
+ * `HELLO` (there is one user, and replies stay in a format that the client can read), `SUBSCRIBE` and `MONITOR` (the server never
+ * pushes data), `ASKING` (no node redirects a client) and `CLIENT TRACKING`.
  */
 const DECIDING: ReadonlySet<string> = new Set([
-  // What is meant for another database would be written into this one.
+  // Writes meant for another database would go to this one.
   'select',
-  // What is meant to happen all at once, or not at all, would be carried out one by one.
+  // Commands meant to be atomic would run one by one.
   'multi',
   'watch',
-  // The client would take each reply for that to another command.
+  // The client would match replies to the wrong commands.
   'client reply',
 ]);
 
-/** True if nothing that the client sends after that command may be carried out once it was refused. */
+/** Returns true if no later command of the connection may run once this one is refused. */
 export function endsWhenRefused(words: readonly string[], inTransaction: boolean): boolean {
   const name = words[0]?.toLowerCase() ?? '';
-  // What follows is queued as before.
+  // The transaction stays open, so later commands are still queued.
   if (inTransaction && (name === 'multi' || name === 'watch')) return false;
   return DECIDING.has(name === 'client' ? `client ${words[1]?.toLowerCase()}` : name);
 }

@@ -15,7 +15,7 @@ const NEVER_EXPIRES = integer(-1);
 const NX_AND = failure('ERR NX and XX, GT or LT options at the same time are not compatible');
 const GT_AND_LT = failure('ERR GT and LT options at the same time are not compatible');
 
-/** Commands about when keys expire. */
+/** Commands for key expiry. */
 export const expiryCommands: readonly RespCommand[] = [
   {
     ...one,
@@ -109,7 +109,7 @@ function expire(call: Call, unit: Unit, from: 'in' | 'at' = 'in'): string | null
   return submit(call, command, expiringBy(name));
 }
 
-/** The condition that the options make together, or the reply that says what is wrong with them. */
+/** Combines the options into one condition, or returns an error reply. */
 function parseConditions(
   words: readonly string[],
 ): { readonly when: KvExpireIf } | { readonly problem: string } {
@@ -129,7 +129,7 @@ function parseConditions(
   return { when: given.has('xx') ? 'xx' : 'always' };
 }
 
-/** The answer has the time of the newest entry, which may be long ago: what has passed since then counts as well. */
+/** The result carries the time of the newest entry, which may be old, so the time since then is subtracted too. */
 function timeToLive(call: Call, unit: Unit): string | null {
   return askExpiry(call, (at, time) => {
     const now = Math.max(time, timeOf(call.connection.service));
@@ -142,7 +142,7 @@ function timeOfEnd(call: Call, unit: Unit): string | null {
   return askExpiry(call, (at) => inUnits(at, unit));
 }
 
-/** @param count what is answered of a key that expires then, by an answer of that time. */
+/** @param count computes the reply from the key's expiry time and the group time of the result. */
 function askExpiry(call: Call, count: (at: KvInteger, time: number) => KvInteger): string | null {
   return ask(call, { op: 'expiry', key: word(call, 1) }, (result, plain) => {
     if (result.kind === 'value') return KEY_IS_ABSENT;
@@ -153,7 +153,7 @@ function askExpiry(call: Call, count: (at: KvInteger, time: number) => KvInteger
 
 function inUnits(milliseconds: KvInteger, unit: Unit): KvInteger {
   if (unit === 'milliseconds') return milliseconds;
-  // As Redis rounds.
+  // Round to the nearest second, as Redis does.
   return typeof milliseconds === 'number'
     ? Math.floor((milliseconds + 500) / 1_000)
     : (milliseconds + 500n) / 1_000n;

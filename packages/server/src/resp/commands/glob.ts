@@ -1,12 +1,11 @@
 /**
- * True if the text matches the pattern: `*` stands for any characters, `?` for one, `[a-c]` for one of those and
- * `[^a-c]` for one of the others; `\` makes the next one plain. A class that is not closed ends with the pattern.
- * Takes time that grows with the product of the lengths at most, whatever the pattern.
+ * Matches a Redis glob: `*` is any text, `?` one character, `[a-c]` one of a class and `[^a-c]` one outside it; `\` escapes the
+ * next character. An unclosed class ends with the pattern. The worst-case time is proportional to the product of both lengths.
  */
 export function matchesGlob(pattern: string, text: string): boolean {
   let p = 0;
   let t = 0;
-  /** Where the last star was, and the text that it covers ends. */
+  /** The position of the last star in the pattern, and the end of the text that it matches. */
   let star = -1;
   let covered = 0;
   while (t < text.length) {
@@ -30,18 +29,18 @@ export function matchesGlob(pattern: string, text: string): boolean {
   return p === pattern.length;
 }
 
-/** True if the pattern is the one that Redis takes for all keys without a look at them. */
+/** Returns true for the pattern that Redis accepts for every key without matching. */
 export function isEveryKey(pattern: string): boolean {
   return pattern === '*';
 }
 
-/** As Redis matches keys: to the empty key, no star matches but a single one. */
+/** Matches a key as Redis does: the empty key matches only the empty pattern and a single star. */
 export function matchesKey(pattern: string, key: string): boolean {
   if (isEveryKey(pattern)) return true;
   return key === '' ? pattern === '' : matchesGlob(pattern, key);
 }
 
-/** Where the pattern goes on if what stands there matches the character, or -1. */
+/** Returns the position after the pattern element at `at` if it matches `char`, or -1. */
 function matchOne(pattern: string, at: number, char: string): number {
   if (at >= pattern.length) return -1;
   const first = pattern.charAt(at);
@@ -52,7 +51,7 @@ function matchOne(pattern: string, at: number, char: string): number {
   return plain === char ? at + (escaped ? 2 : 1) : -1;
 }
 
-/** The same for a class; `at` is right after its bracket. */
+/** Like {@link matchOne}, for a character class. `at` is the position after its opening bracket. */
 function matchClass(pattern: string, at: number, char: string): number {
   const not = pattern.charAt(at) === '^';
   let matches = false;
@@ -72,7 +71,7 @@ function matchClass(pattern: string, at: number, char: string): number {
   return matches === not ? -1 : Math.min(p + 1, pattern.length);
 }
 
-/** In either direction. */
+/** The bounds can be in either order. */
 function isBetween(char: string, a: string, b: string): boolean {
   return a <= b ? a <= char && char <= b : b <= char && char <= a;
 }

@@ -145,7 +145,7 @@ export const hashCommands: readonly RespCommand[] = [
   },
 ];
 
-/** `HSET`, and `HMSET`, which does not count. */
+/** Runs `HSET`, or `HMSET`, which replies OK instead of a count. */
 function setFields(call: Call): string | null {
   const name = word(call, 0).toLowerCase();
   if (call.words.length % 2 !== 0) return failure(wrongArity(name));
@@ -157,7 +157,7 @@ function setFields(call: Call): string | null {
   );
 }
 
-/** The words from there on, two by two. */
+/** Returns the arguments from index `from` as pairs. */
 function pairs({ words }: Call, from: number): readonly (readonly [string, string])[] {
   const found: [string, string][] = [];
   for (let at = from; at < words.length; at += 2) found.push([words[at] ?? '', words[at + 1] ?? '']);

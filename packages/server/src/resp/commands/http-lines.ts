@@ -2,13 +2,13 @@ import { failure } from '../reply.ts';
 import type { Call } from './command.ts';
 
 /**
- * An HTTP request is read as commands, line by line, and its body as well: so a page in a browser could send any command
- * to a node that its reader can reach. Each request that a page can make begins with the one or has the other, before
- * anything that the page decides.
+ * An HTTP request, including its body, would be parsed as inline commands, so a web page could send commands to any node that the
+ * browser can reach. Every request that a page can make starts with `POST` or has a `Host:` header before any line that the page
+ * controls.
  */
 const HTTP: ReadonlySet<string> = new Set(['post', 'host:']);
 
-/** Ends the connection if that is a line of an HTTP request, as Redis does. @returns the reply, or null if it is none. */
+/** Closes the connection if the request is a line of HTTP, as Redis does. Returns the error reply, or null for other requests. */
 export function refuseHttp(call: Call, name: string): string | null {
   if (!HTTP.has(name)) return null;
   const { server, client, service } = call.connection;

@@ -1,6 +1,6 @@
 import type { ConnectionState } from '../connection-state.ts';
 
-/** The version of Redis whose protocol and words this server follows: clients choose by it what they send. */
+/** The Redis version that this server reports. Clients use it to decide which commands to send. */
 export const REDIS_VERSION = '7.2.0';
 
 type Section = (connection: ConnectionState) => Readonly<Record<string, string | number>>;
@@ -33,7 +33,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     total_connections_received: server.totalConnections,
     total_commands_processed: server.totalCommands,
   }),
-  // Every node takes writes and gives linearizable reads: to a client each one is a master.
+  // Every node accepts writes and serves linearizable reads, so each is a master to its clients.
   Replication: ({ service }) => {
     const status = service.group?.status();
     return {
@@ -57,7 +57,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
   },
 };
 
-/** The text of `INFO`; of all sections if none is named. */
+/** Returns the text of `INFO`, with all sections if `names` is empty. */
 export function infoText(connection: ConnectionState, names: readonly string[]): string {
   const wanted = new Set(names.map((name) => name.toLowerCase()));
   const all = names.length === 0 || ['all', 'default', 'everything'].some((name) => wanted.has(name));

@@ -5,12 +5,12 @@ import type { Render } from './command.ts';
 export const NOT_AN_INTEGER = failure('ERR value is not an integer or out of range');
 
 const MAX = 2n ** 63n - 1n;
-/** The most and the least seconds whose milliseconds have 64 bits. */
+/** The largest number of seconds, positive or negative, whose milliseconds fit into 64 bits. */
 const MAX_SECONDS = MAX / 1_000n;
 
 export type Unit = 'seconds' | 'milliseconds';
 
-/** A time in milliseconds, or null if that is beyond 64 bits. */
+/** Converts a time to milliseconds, or returns null if that overflows 64 bits. */
 export function toMilliseconds(time: KvInteger, unit: Unit): KvInteger | null {
   if (unit === 'milliseconds') return time;
   if (time > MAX_SECONDS || time < -MAX_SECONDS) return null;
@@ -19,14 +19,14 @@ export function toMilliseconds(time: KvInteger, unit: Unit): KvInteger | null {
   return Number.isSafeInteger(number) ? number : milliseconds;
 }
 
-/** In how many milliseconds a value is to expire, more than 0; or the reply that says what is wrong with that. */
+/** Parses a positive TTL to milliseconds, or returns an error reply. */
 export function parseLifetime(text: string, unit: Unit, command: string): KvInteger | string {
   const amount = parseInteger(text);
   if (amount === null) return NOT_AN_INTEGER;
   return (amount > 0 ? toMilliseconds(amount, unit) : null) ?? invalidExpiry(command);
 }
 
-/** Renders what became of a command that sets an expiry: the machine does not know by what name it was asked. */
+/** Renders the result of a command that sets an expiry. It adds the command's name, which the machine does not know, to the error. */
 export function expiringBy(command: string): Render {
   return (result, plain) => {
     const tooLate = result.kind === 'error' && result.message === 'ERR invalid expire time';
@@ -34,14 +34,14 @@ export function expiringBy(command: string): Render {
   };
 }
 
-/** Redis' words for a time that is no time, or too far away. */
+/** Returns Redis's error for an invalid or overflowing expiry time. */
 export function invalidExpiry(command: string): string {
   return failure(`ERR invalid expire time in '${command}' command`);
 }
 
 const MAX_NATURAL = 2 ** 32 - 1;
 
-/** How many, 0 or more; or the reply that says that this is no such number. What is beyond 32 bits is as good as all. */
+/** Parses a non-negative count, or returns an error reply. The count is capped at 2^32 - 1, which in effect means all. */
 export function toNatural(
   text: string,
   problem = 'ERR value is out of range, must be positive',

@@ -12,17 +12,17 @@ import { ARRAY, COUNT } from './shapes.ts';
 
 const none = [0, 0, 0] as const;
 
-/** What a page of keys takes at most, about, and each key of it as far as that is not known. */
+/** The approximate maximum size of a page of keys, and the assumed size of one key. */
 const PAGE_BYTES = 1024 * 1024;
 const KEY_BYTES = 1024;
 
 /** A page of `SCAN` with more keys is filtered and sent in time slices. */
 const MAX_DIRECT_PAGE_KEYS = 1_024;
 
-/** Keys between two looks at the clock. */
+/** The number of keys processed between two checks of the clock. */
 const KEYS_A_LOOK = 256;
 
-/** Commands about which keys there are. */
+/** Commands that work on keys of any type. */
 export const keyspaceCommands: readonly RespCommand[] = [
   {
     name: 'del',
@@ -64,7 +64,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     name: 'object',
     arity: -2,
     flags: ['readonly'],
-    // As Redis says of a command whose subcommands have the keys.
+    // Redis reports no keys for a command whose subcommands take them.
     keys: [0, 0, 0],
     group: 'generic',
     summary: 'Tells how the value of a key is kept: of each type one word.',
@@ -121,7 +121,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     summary: 'Returns all keys that match a pattern, all of one moment.',
     differs:
       'Looks at all keys, of one moment: for a million of them that takes some tenths of a second. Use `SCAN` where there are many.',
-    // As with SCAN, a few bytes would have every replica look at all keys, and hold all else up meanwhile.
+    // As with SCAN, a tiny log entry would block every replica while it examines all keys.
     inTransaction: 'never',
     run: keys,
   },
@@ -186,7 +186,7 @@ function exists(call: Call): string | null {
 
 function type(call: Call): string | null {
   const key = word(call, 1);
-  // Before version 3 there are strings alone, and nobody may ask for more.
+  // Before machine version 3, all values are strings and the `type` query does not exist.
   if (call.connection.server.machineVersion < 3) {
     return ask(call, { op: 'exists', keys: [key] }, (result, plain) => {
       return result.kind === 'integer' ? simple(result.value === 0 ? 'none' : 'string') : plain(result);
@@ -197,7 +197,7 @@ function type(call: Call): string | null {
   });
 }
 
-/** How Redis would keep a value that is large; how it is kept here is nobody's business. */
+/** The encodings that Redis reports for large values. Smalti's own representation is not exposed. */
 const ENCODINGS: Readonly<Record<string, string>> = {
   string: 'raw',
   hash: 'hashtable',
@@ -270,8 +270,8 @@ function scan(call: Call): string | null {
 }
 
 /**
- * Machines whose keys are being put in order: once for all who wait. Who scans first where there are many keys may get an empty page
- * and a cursor: as Redis says, only a cursor of 0 is the end.
+ * The machines whose scan order is being built, shared by all waiting clients. With many keys, the first `SCAN` may return an
+ * empty page and a cursor, which Redis allows: only cursor 0 ends an iteration.
  */
 const preparing = new WeakMap<KvMachine, Promise<void>>();
 

@@ -213,7 +213,7 @@ function pop(call: Call, side: Side): string | null {
   });
 }
 
-/** The key, and an array of what was taken there. */
+/** Renders the key and an array of the popped elements. */
 export function takenWithKey({ connection }: Call): Render {
   return (result, plain) => {
     if (result.kind === 'value') return nullArray(connection.protocol);

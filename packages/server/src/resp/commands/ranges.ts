@@ -15,23 +15,23 @@ const MAX_NATURAL = 2 ** 32 - 1;
 export type Range = Extract<KvQuery, { op: 'zrange' }>['range'];
 export type By = Range['by'];
 
-/** What the words of a `ZRANGE`, or of one of its kin, ask for. */
+/** The parsed arguments of `ZRANGE` and its variants. */
 export interface RangeOptions {
   readonly range: Range;
   readonly direction: 'up' | 'down';
   readonly offset: number;
-  /** Null for all. */
+  /** Null for no limit. */
   readonly count: number | null;
   readonly scores: boolean;
 }
 
-/** Which way a command goes, and what it takes: null where its options say so. */
+/** The range type and direction of a command. Each is null if the command's options choose it. */
 export interface RangeCommand {
   readonly by: By | null;
   readonly direction: 'up' | 'down' | null;
 }
 
-/** Reads a range and what follows it, from the third word on. The reply that says what is wrong with it, if it is. */
+/** Parses a range and its options from the third word on, or returns an error reply. */
 export function parseRangeOptions(words: readonly string[], command: RangeCommand): RangeOptions | string {
   let { by, direction } = command;
   let limit: readonly [KvInteger, KvInteger] | null = null;
@@ -50,7 +50,7 @@ export function parseRangeOptions(words: readonly string[], command: RangeComman
     else return SYNTAX;
   }
   by ??= 'rank';
-  // A limit that leaves out nothing is none.
+  // `LIMIT 0 -1` counts as no limit.
   if (by === 'rank' && limit !== null && !(limit[0] === 0 && limit[1] === -1)) return LIMIT_OF_RANKS;
   if (scores && by === 'lex') return SCORES_OF_MEMBERS;
   const down = direction === 'down' && by !== 'rank';
@@ -60,7 +60,7 @@ export function parseRangeOptions(words: readonly string[], command: RangeComman
   return { range, direction: direction ?? 'up', scores, ...pageOf(limit) };
 }
 
-/** Below 0 an offset leaves out all, and a number of members none. */
+/** A negative offset selects nothing, and a negative count selects everything. */
 function pageOf(limit: readonly [KvInteger, KvInteger] | null): Pick<RangeOptions, 'offset' | 'count'> {
   const [offset, count] = limit ?? [0, -1];
   if (offset < 0) return { offset: 0, count: 0 };
@@ -70,7 +70,7 @@ function pageOf(limit: readonly [KvInteger, KvInteger] | null): Pick<RangeOption
   };
 }
 
-/** The reply that says what is wrong with an end, if it is. */
+/** Parses the bounds of a range, or returns an error reply. */
 export function parseRange(by: By, min: string, max: string): Range | string {
   if (by === 'rank') {
     const [from, to] = [parseInteger(min), parseInteger(max)];
@@ -82,7 +82,7 @@ export function parseRange(by: By, min: string, max: string): Range | string {
     return least === null || most === null ? NO_SCORE : { by, min: least, max: most, open };
   }
   if (![min, max].every((end) => /^(?:[-+]$|[[(])/.test(end))) return NO_MEMBER;
-  // Nothing is behind the last, or before the first.
+  // No member is above `+` or below `-`, so the range is empty.
   if (min === '+' || max === '-') return { by, min: '', max: '', open: { min: true, max: true } };
   return { by, min: min === '-' ? null : min.slice(1), max: max === '+' ? null : max.slice(1), open };
 }

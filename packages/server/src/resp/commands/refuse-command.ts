@@ -2,13 +2,10 @@ import { failure } from '../reply.ts';
 import { LOADING } from './calls.ts';
 import { type Call, type RespCommand, wrongArity } from './command.ts';
 
-/** To a client that has yet to give a password. */
+/** The reply to a client that has not authenticated. */
 export const NO_AUTH = failure('NOAUTH Authentication required.');
 
-/**
- * The reply to a request that is none of this command, or comes from a client that has yet to give a password, or that not
- * every member could carry out; else null.
- */
+/** Returns an error reply if the arity is wrong, the client has not authenticated, or the machine version is too old; otherwise null. */
 export function refusalOf(
   { words, connection }: Call,
   { name, arity, flags, since }: RespCommand,
@@ -19,7 +16,7 @@ export function refusalOf(
   return since === undefined ? null : refuseVersion({ connection }, name.toUpperCase(), since);
 }
 
-/** The reply to what not every member could carry out; null if all can. */
+/** Returns an error reply if the active machine version is below `since`; otherwise null. */
 export function refuseVersion(
   { connection }: Pick<Call, 'connection'>,
   what: string,

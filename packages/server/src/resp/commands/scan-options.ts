@@ -5,20 +5,20 @@ import { SYNTAX } from './set-options.ts';
 
 export const INVALID_CURSOR = failure('ERR invalid cursor');
 const DEFAULT_COUNT = 10;
-/** Keys that one call looks at, at most, whatever it asks for: it holds the event loop meanwhile. */
+/** The cap on `COUNT`, because one call blocks the event loop. */
 const MAX_COUNT = 10_000;
 
-/** What the words of a `SCAN` say. */
+/** The parsed arguments of `SCAN`. */
 export interface ScanOptions {
-  /** The hash that it goes on from. */
+  /** The hash at which the scan continues. */
   readonly from: number;
   readonly count: number;
   readonly pattern: string;
-  /** What the keys hold that are asked for; null for anything. */
+  /** The type of keys to return, or null for any. */
   readonly type: string | null;
 }
 
-/** Reads a `SCAN`. The reply that says what is wrong with it, if it is. */
+/** Parses the arguments of `SCAN`, or returns an error reply. */
 export function parseScanOptions(words: readonly string[]): ScanOptions | string {
   const from = hashIn(words[1] ?? '');
   if (from === null) return INVALID_CURSOR;
@@ -49,7 +49,7 @@ export function parseScanOptions(words: readonly string[]): ScanOptions | string
   return { from, count, pattern, type };
 }
 
-/** The cursor for what goes on from that hash, and 0 for what is over. Numbers stay small: some clients keep them as doubles. */
+/** Encodes the next hash as a cursor, or 0 at the end. Cursors stay small because some clients store them as doubles. */
 export function cursorOf(next: number | null): string {
   return String(next === null ? 0 : next + 1);
 }
@@ -59,7 +59,7 @@ export function pageHead(next: number | null, length: number): string {
   return `*2\r\n${bulk(cursorOf(next))}*${length}\r\n`;
 }
 
-/** Null for what is no cursor of this program: nothing must be passed over without a word. */
+/** Decodes a cursor. Returns null for one that this server cannot have issued, so that no keys are silently skipped. */
 function hashIn(cursor: string): number | null {
   const hash = /^\d{1,20}$/.test(cursor) ? Math.max(0, Number(cursor) - 1) : MAX_HASH + 1;
   return hash > MAX_HASH ? null : hash;

@@ -11,17 +11,17 @@ import { itemsOf } from './shapes.ts';
 
 type Type = 'hash' | 'set' | 'zset';
 
-/** A collection with so few members is given whole, as by Redis. */
+/** A collection with at most this many members is returned in one page, as in Redis. */
 const SMALL = 128;
-/** What a page of members takes at most, about, and each of them as far as that is not known. */
+/** The approximate maximum size of a page of members, and the assumed size of one member. */
 const PAGE_BYTES = 1024 * 1024;
 const MEMBER_BYTES = 1024;
-/** Members between two looks at the clock. */
+/** The number of members processed between two checks of the clock. */
 const MEMBERS_A_LOOK = 256;
 
 const one = { arity: -3, flags: ['readonly'], keys: [1, 1, 1], since: 3, inTransaction: 'never' } as const;
 
-/** Commands that give the members of a collection little by little. */
+/** Commands that iterate over the members of a collection. */
 export const scanCommands: readonly RespCommand[] = [
   {
     ...one,

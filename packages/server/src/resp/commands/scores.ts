@@ -1,10 +1,10 @@
 const NUMBER = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
 const HEX = /^([+-]?)0x(?=\.?[\da-f])([\da-f]{0,32})(?:\.([\da-f]{0,32}))?(?:p([+-]?\d{1,4}))?$/i;
 const INFINITY = /^([+-]?)inf(?:inity)?$/i;
-/** A digit that is not 0, before the exponent. */
+/** Matches a non-zero digit before the exponent. */
 const NOT_ZERO = /^[^e]*[1-9]/i;
 
-/** Reads a score as Redis does, or gives null for what is none, or too near to 0 or too far from it. */
+/** Parses a score as Redis does. Returns null if the text is not a number, or overflows or underflows. */
 export function parseScore(text: string): number | null {
   const infinite = INFINITY.exec(text);
   if (infinite !== null) return infinite[1] === '-' ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;

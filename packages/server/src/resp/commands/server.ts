@@ -7,7 +7,7 @@ import { infoText } from './info.ts';
 
 type Table = ReadonlyMap<string, RespCommand>;
 
-/** Commands about the server. `table` is the table of all commands, these among them. */
+/** Commands about the server. `table` returns all commands, including these. */
 export function serverCommands(table: () => Table): readonly RespCommand[] {
   const plain = { keys: [0, 0, 0], group: 'server' } as const;
   return [
@@ -84,7 +84,7 @@ function command(call: Call, table: Table): string {
   }
 }
 
-/** What Redis says of a command: name, arity, flags, keys, and four lists that are empty here. */
+/** Encodes an entry of `COMMAND INFO`: name, arity, flags, key positions, and four lists that are empty here. */
 function describe(each: RespCommand | undefined, protocol: Protocol): string {
   if (each === undefined) return nil(protocol);
   const [first, last, step] = each.keys;
@@ -123,7 +123,7 @@ function config(call: Call): string {
   return map(pairs, call.connection.protocol);
 }
 
-/** What is so, in the words of Redis: every command is on disk before it is acknowledged. */
+/** Returns the Redis settings that describe this node. For example, every write is on disk before it is acknowledged. */
 function settings({ service, server }: ConnectionState): Record<string, string> {
   return {
     appendfsync: 'always',

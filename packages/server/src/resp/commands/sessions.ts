@@ -6,12 +6,12 @@ import { type Call, type RespCommand, word } from './command.ts';
 import { refusalOf } from './refuse-command.ts';
 
 const plain = { keys: [0, 0, 0], group: 'smalti', inTransaction: 'never' } as const;
-/** What begins so was not run, and its number is not used up. */
+/** The prefix of errors for a command that did not run and whose sequence number is still unused. */
 const NOEXEC = 'NOEXEC';
 const NOT_A_NUMBER = failure(`${NOEXEC} number and read must be integers from 0 to 2^53 - 1`);
 const NO_WRITE = failure(`${NOEXEC} only a command that writes can have a number: send this one by itself`);
 
-/** Commands for clients that send a command again over another connection, and want it to count once. */
+/** Commands for exactly-once writes, which a client can resend over another connection. */
 export function sessionCommands(table: () => ReadonlyMap<string, RespCommand>): readonly RespCommand[] {
   return [
     {
@@ -62,7 +62,7 @@ function execute(call: Call, table: ReadonlyMap<string, RespCommand>): string | 
   if (command === undefined || !command.flags.includes('write') || name.startsWith('smalti.'))
     return NO_WRITE;
   const reply = refusalOf(inner, command) ?? command.run(inner);
-  // What is known at once was not sent: an error in the command's own words.
+  // An immediate error means that the command was invalid, and was not sent to the group.
   return reply?.startsWith('-ERR') ? `-${NOEXEC} ${reply.slice(1)}` : reply;
 }
 

@@ -4,7 +4,7 @@ import { parseLifetime, type Unit } from './integers.ts';
 
 export const SYNTAX = failure('ERR syntax error');
 
-/** Options that say when a value expires: in so many of a unit, or at such a time. */
+/** The expiry options, with their unit and whether their time is relative or absolute. */
 const TIMES: Readonly<Record<string, { readonly unit: Unit; readonly from: 'in' | 'at' }>> = {
   ex: { unit: 'seconds', from: 'in' },
   px: { unit: 'milliseconds', from: 'in' },
@@ -14,32 +14,32 @@ const TIMES: Readonly<Record<string, { readonly unit: Unit; readonly from: 'in' 
 
 /** When a value expires. */
 export interface Expiry {
-  /** In so many milliseconds, if there is no time. */
+  /** The TTL in milliseconds. It applies only if `at` is null. */
   readonly expiry: KvInteger | 'keep' | 'never';
-  /** In milliseconds since 1970. */
+  /** The absolute expiry time, in milliseconds since 1970. */
   readonly at: KvInteger | null;
 }
 
-/** What the words after the value of a `SET` say. */
+/** The parsed options of `SET`. */
 export interface SetOptions extends Expiry {
   readonly when: KvSetIf;
   readonly get: boolean;
 }
 
-/** The options about when a value expires, as they come: two different ones do not go together. */
+/** Parses the expiry options of a command. Different expiry options cannot be combined. */
 export class ExpiryOptions {
   readonly #without: string;
   readonly #command: string;
   #option: string | null = null;
   #text = '';
 
-  /** @param without the option that says so without a time: `keepttl`, or `persist`. */
+  /** @param without the command's expiry option that takes no time. */
   constructor(command: string, without: 'keepttl' | 'persist') {
     this.#command = command;
     this.#without = without;
   }
 
-  /** How many words the option takes, at that place: 0 if it is none of these, or does not go with another. */
+  /** Consumes the option at index `at` and returns its number of words, or 0 if it is no expiry option or conflicts with another. */
   take(words: readonly string[], at: number): number {
     const option = (words[at] ?? '').toLowerCase();
     const next = words[at + 1];
@@ -49,12 +49,12 @@ export class ExpiryOptions {
       return 1;
     }
     if (!Object.hasOwn(TIMES, option) || next === undefined) return 0;
-    // Of the same twice, the last counts.
+    // If an option is repeated, the last one wins.
     [this.#option, this.#text] = [option, next];
     return 2;
   }
 
-  /** What they say, `otherwise` if there are none; or the reply that says what is wrong with them. */
+  /** Returns the parsed expiry, `otherwise` if no option was given, or an error reply. */
   read(otherwise: 'keep' | 'never'): Expiry | string {
     if (this.#option === null) return { expiry: otherwise, at: null };
     const time = TIMES[this.#option];
@@ -67,7 +67,7 @@ export class ExpiryOptions {
 
 const NO_OPTIONS: SetOptions = { when: 'always', get: false, expiry: 'never', at: null };
 
-/** Reads the options of `SET`, from the fourth word on. The reply that says what is wrong with them, if it is. */
+/** Parses the options of `SET` from the fourth word on, or returns an error reply. */
 export function parseSetOptions(words: readonly string[]): SetOptions | string {
   if (words.length <= 3) return NO_OPTIONS;
   let when: KvSetIf = 'always';

@@ -4,16 +4,14 @@ import { SYNTAX } from './set-options.ts';
 
 const NO_KEYS = 'ERR numkeys should be greater than 0';
 
-/** Of which keys an end is asked for, and how many are to be taken there. */
+/** The arguments of a multi-key pop: the keys, the end to pop from, and the count. */
 export interface Several<Side extends string> {
   readonly keys: readonly string[];
   readonly side: Side;
   readonly count: number;
 }
 
-/**
- * Reads `numkeys key [key …] side [COUNT count]`, from the word at that place on. The reply that says what is wrong with it, if it is.
- */
+/** Parses `numkeys key [key …] side [COUNT count]` from index `from`, or returns an error reply. */
 export function parseSeveral<const Side extends string>(
   words: readonly string[],
   from: number,

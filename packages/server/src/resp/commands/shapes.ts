@@ -45,7 +45,7 @@ export const ARRAY: Shape = arrayOf(nameOrNil);
 /** Only the number of items. */
 export const COUNT: Shape = { head: integer };
 
-/** Keys and values in turn; a map in RESP3. */
+/** Alternating keys and values; a map in RESP3. */
 export const MAP: Shape = {
   head: (length, protocol) => (protocol === 3 ? `%${length / 2}\r\n` : arrayHead(length)),
   item: nameOrNil,
@@ -57,13 +57,13 @@ export const SET: Shape = {
   item: nameOrNil,
 };
 
-/** Members of a sorted set and their scores in turn. */
+/** Alternating members and scores of a sorted set. */
 export const FLAT_SCORES: Shape = {
   head: (length) => arrayHead(2 * length),
   item: (item, protocol) => nameOrNil(item, protocol) + scoreOrNil(item, protocol),
 };
 
-/** Members of a sorted set with their scores: pairs in RESP3, and in turn in RESP2. */
+/** Members of a sorted set with their scores: pairs in RESP3, and a flat list in RESP2. */
 export const PAIRED_SCORES: Shape = {
   head: (length, protocol) => arrayHead(protocol === 3 ? length : 2 * length),
   item: (item, protocol) =>
@@ -76,7 +76,7 @@ export const FIELDS: Shape = {
   item: (item, protocol, index) => (index % 2 === 0 ? nameOrNil(item, protocol) : ''),
 };
 
-/** Fields with their values: pairs in RESP3, and in turn in RESP2. */
+/** Fields with their values: pairs in RESP3, and a flat list in RESP2. */
 export const PAIRED_FIELDS: Shape = {
   head: (length, protocol) => arrayHead(protocol === 3 ? length / 2 : length),
   item: (item, protocol, index) =>

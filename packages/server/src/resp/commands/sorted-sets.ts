@@ -202,7 +202,7 @@ function pop(call: Call, side: 'min' | 'max'): string | null {
   return submit(call, { op: 'zpop', keys: [key], side, count }, inShape(call, shape));
 }
 
-/** The key, and an array of what was taken there. */
+/** Renders the key and an array of the popped members with their scores. */
 export function membersWithKey({ connection }: Call): Render {
   return (result, plain) => {
     if (result.kind !== 'scored') return plain(result);

@@ -12,7 +12,7 @@ const one = { keys: [1, 1, 1], group: 'string' } as const;
 const MIN = -(2n ** 63n);
 const MAX_OFFSET = 2 ** 32 - 1;
 
-/** Commands that read and change values. */
+/** Commands that read and change strings. */
 export const stringCommands: readonly RespCommand[] = [
   {
     ...one,
@@ -140,7 +140,7 @@ export const stringCommands: readonly RespCommand[] = [
     run(call) {
       const delta = parseInteger(word(call, 2));
       if (delta === null) return NOT_AN_INTEGER;
-      // The one integer whose opposite has more than 64 bits.
+      // Negating the smallest 64-bit integer overflows.
       return delta === MIN ? failure('ERR decrement would overflow') : add(call, -delta);
     },
   },
@@ -281,7 +281,7 @@ function setRange(call: Call): string | null {
   const offset = parseInteger(word(call, 2));
   if (offset === null) return NOT_AN_INTEGER;
   if (offset < 0) return failure('ERR offset is out of range');
-  // Any that is beyond what a value may have is as wrong as another.
+  // All offsets beyond the maximum value size fail alike, so the offset can be capped.
   return submit(call, {
     op: 'setrange',
     key: word(call, 1),

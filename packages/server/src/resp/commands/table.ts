@@ -39,14 +39,14 @@ export const TABLE: ReadonlyMap<string, RespCommand> = new Map(
   ].map((each) => [each.name, each]),
 );
 
-/** Starts a request. The reply, if it is known at once: also what is wrong with the request. */
+/** Starts a request. Returns its reply or error if that is known immediately, and otherwise null. */
 export function runCommand(call: Call): string | null {
   const name = word(call, 0).toLowerCase();
   const command = TABLE.get(name);
   if (command === undefined) {
     const http = refuseHttp(call, name);
     if (http !== null) return http;
-    // Many of these are commands of Redis, which answers so, too.
+    // Redis also returns NOAUTH here for its own commands, and many unknown commands are among those.
     return call.connection.authenticated ? refused(call, name, failure(unknownCommand(call.words))) : NO_AUTH;
   }
   const refusal = refusalOf(call, command);
@@ -55,7 +55,7 @@ export function runCommand(call: Call): string | null {
   return queued ? queue(call, command) : command.run(call);
 }
 
-/** The reply to a request that is not begun, for that reason. A transaction that it is in will not happen. */
+/** Refuses a request with `reply` without running it. An open transaction is aborted. */
 export function refuseCommand(call: Call, reply: string): string {
   return refused(call, word(call, 0).toLowerCase(), reply);
 }
@@ -64,7 +64,7 @@ function refused(call: Call, name: string, reply: string): string {
   return call.connection.transaction.open ? spoil(call, name, reply) : reply;
 }
 
-/** In Redis' words, with as many arguments as 128 characters hold. */
+/** Returns Redis's message for an unknown command, with up to 128 characters of its arguments. */
 function unknownCommand(words: readonly string[]): string {
   let args = '';
   for (let at = 1; at < words.length && args.length < 128; at++) {

@@ -10,7 +10,7 @@ import { readMachine } from './reads.ts';
 
 const QUEUED = simple('QUEUED');
 const ABORTED = failure('EXECABORT Transaction discarded because of previous errors.');
-/** More than any connection may have outstanding: nothing behind such a request is begun before it is answered. */
+/** A weight above any connection's limit, so that later requests wait until this one is answered. */
 const ALL_BYTES = 2 ** 40;
 
 /** The machine version that has the `guard` command. */
@@ -19,7 +19,7 @@ const GUARDS_SINCE = 4;
 const common = { keys: [0, 0, 0], group: 'transactions', inTransaction: 'now' } as const;
 const flags = ['noscript', 'loading', 'stale', 'fast'];
 
-/** Commands that make several others one entry of the log. */
+/** The transaction commands. A transaction is one log entry. */
 export const transactionCommands: readonly RespCommand[] = [
   {
     ...common,
@@ -80,7 +80,7 @@ export const transactionCommands: readonly RespCommand[] = [
   },
 ];
 
-/** Keeps a command for `EXEC`. What is wrong with its arguments is told there, as by Redis. */
+/** Queues a command for `EXEC`. As in Redis, invalid arguments are reported only by `EXEC`. */
 export function queue(call: Call, command: RespCommand): string {
   const { transaction, server } = call.connection;
   if (command.inTransaction === 'never') {
@@ -88,7 +88,7 @@ export function queue(call: Call, command: RespCommand): string {
     return failure(`ERR Command not allowed inside a transaction: '${command.name}'`);
   }
   if (endsWhenRefused(call.words, true)) {
-    // What follows it is not even to be queued, if it is refused; otherwise it changes nothing.
+    // Run it now, because a refusal must stop later commands from being queued. If it succeeds, it changes nothing.
     const reply = command.run(call);
     if (reply !== null && isFailure(reply)) return reply;
   }
@@ -98,7 +98,7 @@ export function queue(call: Call, command: RespCommand): string {
   );
 }
 
-/** The reply to a command that is wrong, within a transaction: that one will not happen. */
+/** Aborts the open transaction because of an invalid command, and returns that command's reply. */
 export function spoil({ connection }: Call, name: string, problem: string): string {
   connection.transaction.spoil();
   if (name !== 'exec') return problem;
@@ -190,7 +190,7 @@ function sendUnlessChanged(
   if (!sent) withoutGuards();
 }
 
-/** Makes a queued command a step, unless it needs no machine. @returns what renders its reply, given all results. */
+/** Adds a queued command to `steps` if it needs the machine. Returns a function that renders its reply from all results. */
 function prepare(
   { connection }: Call,
   { command, words }: QueuedCommand,
@@ -201,7 +201,7 @@ function prepare(
   const call: Call = {
     words,
     connection,
-    // It is answered with the others, and whatever would end the connection was refused before.
+    // `EXEC` sends this reply with the others, and commands that would close the connection were refused earlier.
     weigh: () => {},
     hold: () => {},
     reply: () => {},

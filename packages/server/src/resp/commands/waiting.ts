@@ -3,26 +3,26 @@ import { nullArray, type Protocol, type Reply } from '../reply.ts';
 import { submit } from './calls.ts';
 import type { Call, Render } from './command.ts';
 
-/** A command that takes something from one of several keys. */
+/** A blocking command that pops from one of several keys. */
 export interface Taking {
   readonly keys: readonly string[];
   readonly type: 'list' | 'zset';
-  /** Takes it from the first of these keys that has something. */
+  /** Returns the command that pops from the first non-empty key. */
   command(keys: readonly string[]): KvCommand;
-  /** Of what was taken. */
+  /** Renders the popped result. */
   readonly render: Render;
-  /** What is answered where nobody can wait, and nothing is there. */
+  /** Returns the reply for when all keys are empty and the call cannot block. */
   nothing(protocol: Protocol): string;
-  /** Puts back what was taken for a client that is gone; null if it is not lost. */
+  /** Returns the command that restores what was popped for a disconnected client, or null if nothing is lost. */
   putBack(taken: KvResult): KvCommand | null;
 }
 
-/** The longest time that a timer takes, in milliseconds. */
+/** The maximum delay of a timer, in milliseconds. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * Takes something, and waits until there is something to take; with 0 milliseconds for ever. What cannot wait, as part of a transaction
- * or as a command that has a number, takes what is there or gets nothing.
+ * Pops, blocking for up to `timeoutMs` (0 means no limit) while all keys are empty. Inside a transaction or with a session number,
+ * the command does not block.
  */
 export function take(call: Call, taking: Taking, timeoutMs: number): string | null {
   if (call.collect === undefined && call.number === undefined)
@@ -33,23 +33,23 @@ export function take(call: Call, taking: Taking, timeoutMs: number): string | nu
 }
 
 /**
- * Waiting is no state: each node has the lines of its own clients, and whoever is the first in one asks the group again when
- * something has come.
+ * A blocked client. Blocking is not replicated: each node keeps wait queues for its own clients, and the first in a queue retries
+ * its command when the key has data.
  */
 class Waiter {
   readonly #call: Call;
   readonly #taking: Taking;
   readonly #timeoutMs: number;
-  /** What is refused ends the waiting. */
+  /** The call that submits the pops. An error reply to it ends the wait. */
   readonly #asked: Call;
   #timer: NodeJS.Timeout | undefined;
-  /** Leaves the line; null before this stands in it. */
+  /** Leaves the wait queue. Null until the waiter has joined it. */
   #leave: (() => void) | null = null;
-  /** The group is asked, and has not answered. */
+  /** True while a pop is in flight. */
   #asking = false;
-  /** Something came meanwhile. */
+  /** True if data may have arrived while the pop was in flight. */
   #again = false;
-  /** Time is up, or the client is gone: the answer that is under way decides. */
+  /** True after the timeout or a disconnect. The result of the pop in flight is then final. */
   #over = false;
   #gone = false;
 
@@ -96,14 +96,14 @@ class Waiter {
     } else if (this.#leave === null) {
       const { keys, type } = this.#taking;
       this.#leave = this.#machine.changes.wait(keys, type, () => this.#look());
-      // Something may have come before this stood in line.
+      // Data may have arrived before the waiter joined the queue.
       this.#look();
     } else if (this.#again) {
       this.#look();
     }
   }
 
-  /** In a line it matters only if there is something to take: a key may hold anything else meanwhile. */
+  /** Once queued, an error counts only if there is something to pop, because a key may hold another type in the meantime. */
   #fail(text: string): void {
     if (this.#leave === null || this.#filled.length > 0) this.#finish(text);
     else this.#findNothing();
@@ -117,7 +117,7 @@ class Waiter {
     if (refusal !== null) this.#finish(refusal);
   }
 
-  /** Time is up, or the client is gone. */
+  /** Ends the wait after a timeout or a disconnect. */
   #stop(gone: boolean): void {
     this.#over = true;
     this.#gone ||= gone;
@@ -146,7 +146,7 @@ class Waiter {
     return nullArray(this.#call.connection.protocol);
   }
 
-  /** The keys at which something of that type is now. */
+  /** The keys that currently hold a collection of the right type. */
   get #filled(): readonly string[] {
     const { keys, type } = this.#taking;
     return keys.filter((key) => {

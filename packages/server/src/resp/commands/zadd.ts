@@ -11,7 +11,7 @@ const NX_AND_XX = failure('ERR XX and NX options at the same time are not compat
 const GT_LT_NX = failure('ERR GT, LT, and/or NX options at the same time are not compatible');
 const ONE_PAIR = failure('ERR INCR option supports a single increment-element pair');
 
-/** What the words of a `ZADD` ask for. The reply that says what is wrong with them, if it is. */
+/** Parses the arguments of `ZADD`, or returns an error reply. */
 export function parseZadd(words: readonly string[]): Zadd | Zincrby | string {
   const given = new Set<string>();
   let at = 2;
