@@ -7,8 +7,8 @@ import { MAX_DIRECT_STEPS } from './reads/stream.ts';
 import { Draw } from './sets/draw.ts';
 
 /**
- * Members by chance, which the seed decides: so many different ones, in byte order; with a number below 0 so many times any of them. Null if the
- * entry may not answer with so many.
+ * Chooses random members, as determined by `seed`: `count` distinct ones in byte order, or, if `count` is negative, `-count` with
+ * repetitions. Returns null if the result would exceed the log entry's answer limit.
  */
 export function byChance(
   database: Database,
@@ -17,7 +17,7 @@ export function byChance(
   count: number,
 ): Iterable<string> | null {
   const draw = new Draw(seed);
-  // Looked at one by one, until there are too many.
+  // The caller checks each member against the answer limit as it is produced.
   if (count < 0) return any(found, draw, -count);
   const most = Math.min(count, found.size);
   return database.mayAnswer(most, 0) ? different(found, draw, most) : null;

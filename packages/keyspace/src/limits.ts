@@ -1,5 +1,5 @@
-/** Of the key of a collection: every item of a checkpoint repeats it. */
+/** The maximum length of a collection's key, which every checkpoint item of the collection repeats. */
 export const MAX_COLLECTION_KEY_BYTES = 1024;
 
-/** Of a value that is made little by little: at twice that size a string would end what JavaScript can hold. */
+/** The maximum length of a value that is built incrementally. At twice this size, a string would run into JavaScript's limits. */
 export const MAX_VALUE_BYTES = 64 * 1024 * 1024;

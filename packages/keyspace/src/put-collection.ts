@@ -4,8 +4,8 @@ import type { Database } from './machine/database.ts';
 import { KEY_TOO_LONG, type KvResult } from './machine/result.ts';
 
 /**
- * Puts a collection of these entries, which come in the order of their members, in the place of whatever is there; nothing, if there are none.
- * The result is how many there are.
+ * Replaces the value at the key with a collection of these entries, which must be sorted by member. If there are no entries, the key is
+ * removed. The result is the number of entries.
  */
 export function putCollection(
   database: Database,

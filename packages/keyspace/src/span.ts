@@ -1,19 +1,19 @@
 import type { KvInteger } from './machine/integer.ts';
 
-/** Ranks from the first on, up to the one before `end`. */
+/** A range of ranks: `from` is inclusive, and `end` is exclusive. */
 export interface Span {
   readonly from: number;
   readonly end: number;
 }
 
-/** The ranks from one to another, both included; those below 0 count from the end. Empty ones end where they begin. */
+/** Resolves an inclusive range of indexes, where negative ones count from the end. An empty span has `from` equal to `end`. */
 export function spanOf(from: KvInteger, to: KvInteger, size: number): Span {
   const first = Math.max(0, rankOf(from, size));
   const last = Math.min(size - 1, rankOf(to, size));
   return first > last ? { from: 0, end: 0 } : { from: first, end: last + 1 };
 }
 
-/** Below 0 for an index that is before the first. */
+/** Resolves an index that may count from the end. The result is negative if the index lies before the first element. */
 export function rankOf(index: KvInteger, size: number): number {
   const rank = Number(index);
   return rank < 0 ? rank + size : rank;

@@ -2,25 +2,25 @@ import type { Type } from '../entries/types.ts';
 import { type KvItem, textOf } from '../machine/item.ts';
 import { Fifo } from './fifo.ts';
 
-/** What happened at a key. */
+/** One change to a key. */
 export interface Change {
-  /** Counts all changes from 1 on: a place to read on from. */
+  /** The sequence number in this feed, starting at 1. Readers use it as their cursor. */
   readonly place: number;
-  /** Of the entry of the log that did it. */
+  /** The index of the log entry that made the change. */
   readonly index: number;
   /** Counts the changes of that log entry from 0, across all keys. With `index` it names the change, and is the same on every node. */
   readonly ordinal: number;
-  /** The entry of a collection that was changed: `''` for a list, whose entries have no names. Null for the key as a whole. */
+  /** The collection member that changed: `''` for a list, whose elements have no names. Null if the whole key changed. */
   readonly member: string | null;
-  /** Of the collection whose entry was changed, or `string` where one was put. Null for the key as a whole otherwise. */
+  /** The type of the collection whose member changed, or `string` if a string was stored. Null for other changes to the whole key. */
   readonly type: Type | 'string' | null;
-  /** What is there now: of a key as a whole a string, or null for anything else. Null for an entry that is gone. */
+  /** The new value. Null if the member was removed, or if the whole key changed and does not hold a string now. */
   readonly item: KvItem | null;
 }
 
 type Position = Pick<Change, 'index' | 'ordinal'>;
 
-/** Of changes that are kept, at most, so that readers can be behind. */
+/** Bounds the changes that are retained for readers that lag behind. */
 export interface ChangeLimits {
   readonly records: number;
   readonly bytes: number;
@@ -29,50 +29,51 @@ export interface ChangeLimits {
 export const CHANGE_LIMITS: ChangeLimits = { records: 65_536, bytes: 16 * 1024 * 1024 };
 /** The limits while no watcher has asked for changes yet. They are small, because the feed keeps values that the state has dropped. */
 export const RECENT_CHANGE_LIMITS: ChangeLimits = { records: 4_096, bytes: 1024 * 1024 };
-/** Of a change besides what it has of the state. */
+/** The memory of a change record, excluding its member and value. */
 const RECORD_BYTES = 128;
 
-/** Somebody who wants to know when something changes at a key. */
+/** A subscriber to the changes of a key. */
 interface Follower {
   readonly wake: () => void;
-  /** What it waits for in a line, of which only the first is woken; null for who watches whatever happens. */
+  /** The type that a queued waiter needs; only the first waiter for a type is woken. Null for a watcher, which is always woken. */
   readonly type: Type | null;
 }
 
-/** The changes of a key that are kept. */
+/** The retained changes of one key. */
 interface Trail {
   readonly changes: Fifo<Change>;
-  /** The place of the last one that is kept no more. */
+  /** The `place` of the last change that was evicted. */
   lost: number;
-  /** Stands for what the key holds until that changes; null if nobody has asked for it since. */
+  /** An identity token for the key's current value. Null if it has not been requested since the last change. */
   state: object | null;
 }
 
 /**
- * The last changes of a database, for who is on this node: it is no part of the state. Who reads holds a place and nothing else;
- * who has fallen too far behind is told so. Followers are woken once a turn of the event loop, however much was changed in it.
+ * A feed of the recent changes to a database. It is local to this node and not part of the replicated state. A reader holds only a cursor,
+ * and gets `lost` if it falls too far behind. Followers are woken once per turn of the event loop, regardless of how many changes that turn
+ * made.
  */
 export class Changes {
-  /** They may be raised at any time. */
+  /** The limits may be raised at any time. */
   limits: ChangeLimits;
   readonly #holds: (key: string, type: Type) => boolean;
   readonly #trails = new Map<string, Trail>();
-  /** The keys and positions of all changes that are kept, in order. */
+  /** The keys and positions of all retained changes, in order. */
   readonly #order = new Fifo<Position & { readonly key: string }>();
   readonly #followers = new Map<string, Set<Follower>>();
   readonly #touched = new Set<string>();
   #place = 0;
   #bytes = 0;
-  /** The last change before which nothing can be told of any key: what was before this, or the state was replaced. */
+  /** The `place` at which the feed started or the state was last replaced. Earlier cursors are invalid for every key. */
   #begun = 0;
   /** The last change that is not kept. Its ordinal is infinite if the number of changes in that entry is unknown. */
   #lost: Position;
   /** The last change that was added. */
   #last: Position = { index: -1, ordinal: 0 };
-  /** The last entry before the state was replaced; null once the next has come, which tells what was in the new one. */
+  /** The index of the last entry before the state was replaced. Null once the next entry has revealed the new state's index. */
   #replacedAt: number | null = null;
   #waking = false;
-  /** What happened, and may not count. */
+  /** Changes that are buffered because they may be rolled back. */
   #held: Parameters<Changes['add']>[] | null = null;
   readonly #now: () => number;
 
@@ -87,7 +88,7 @@ export class Changes {
     this.limits = limits;
   }
 
-  /** Of the last change. */
+  /** The sequence number of the last change. */
   get place(): number {
     return this.#place;
   }
@@ -116,8 +117,8 @@ export class Changes {
   }
 
   /**
-   * What happened at the key after that place: the first thing, or the newest. Null if nothing has, `lost` if something of it is kept
-   * no more.
+   * Returns the first change to the key after `place`, or the newest one if `newest` is set. Returns null if there is none, and `lost` if
+   * one of them has been evicted.
    */
   next(key: string, place: number, newest = false): Change | 'lost' | null {
     const trail = this.#trails.get(key);
@@ -128,34 +129,33 @@ export class Changes {
     return change !== undefined && change.place > place ? change : null;
   }
 
-  /** True if all is kept that has happened after that place, wherever: so who was not following until now has missed nothing. */
+  /** Returns true if every change after `place` is retained, for all keys, so a reader that starts following now has missed nothing. */
   keepsAllAfter(place: number): boolean {
     return place >= Math.max(this.#begun, this.#place - this.#order.size);
   }
 
-  /** The same object as long as nothing happens at a key that somebody follows: for what one has made of all that it holds. */
+  /** Returns an object whose identity stays the same until the followed key changes. Use it to cache data derived from the key. */
   stateOf(key: string): object {
     const trail = this.#trailOf(key);
     trail.state ??= {};
     return trail.state;
   }
 
-  /** Calls at the end of each turn in which something happened at the key, until the call that it gives is made. */
+  /** Calls `wake` at the end of each turn in which the key changed. Returns a function that unsubscribes. */
   follow(key: string, wake: () => void): () => void {
     return this.#join([key], { wake, type: null });
   }
 
   /**
-   * Stands in line for something of that type at one of the keys. Whoever is the first at a key is called when something is there:
-   * at the end of a turn in which it came, or in which another before it left. Whoever looks and finds nothing stays where it is.
-   *
-   * @returns leaves the line.
+   * Joins the wait queue for a collection of `type` at any of the keys. The first waiter at a key is woken if such a collection exists, at
+   * the end of a turn in which the key changed or another waiter left. A waiter that then finds nothing keeps its position.
+   * @returns a function that leaves the queue.
    */
   wait(keys: readonly string[], type: Type, wake: () => void): () => void {
     return this.#join(keys, { wake, type });
   }
 
-  /** Something was done at the key: see {@link Change}. */
+  /** Records a change to the key: see {@link Change}. */
   add(key: string, member: string | null, item: KvItem | null, type: Change['type'] = null): void {
     if (this.#held !== null) {
       this.#held.push([key, member, item, type]);
@@ -176,7 +176,7 @@ export class Changes {
     if (this.#followers.has(key)) this.#touch(key);
   }
 
-  /** What is added from now on is told only if {@link release} says so. */
+  /** Buffers changes from now on, until {@link release} publishes or discards them. */
   hold(): void {
     this.#held = [];
   }
@@ -187,7 +187,7 @@ export class Changes {
     if (counts) for (const each of held) this.add(...each);
   }
 
-  /** All is another than before: whoever follows has to look at it anew. */
+  /** Records that the whole state was replaced, so all followers must read it again. */
   replaced(): void {
     if (this.#held !== null) this.#held = [];
     while (this.#order.size > 0) this.#drop();
@@ -198,7 +198,7 @@ export class Changes {
     for (const key of this.#followers.keys()) this.#touch(key);
   }
 
-  /** What replaced the state is of the entry before the next one that is applied. */
+  /** Infers the index of the replacement state: it precedes the next entry that is applied. */
   #lookForNext(): void {
     const now = this.#now();
     if (this.#replacedAt === null || this.#replacedAt === now) return;
@@ -223,7 +223,7 @@ export class Changes {
     this.#forget(first.key);
   }
 
-  /** Whoever follows a key has to know what is lost of it; others begin behind all that is. */
+  /** Drops an empty trail, unless a follower needs it to detect evicted changes. New readers start after all evicted changes. */
   #forget(key: string): void {
     if (this.#trails.get(key)?.changes.size === 0 && !this.#followers.has(key)) this.#trails.delete(key);
   }
@@ -241,7 +241,7 @@ export class Changes {
   #leave(key: string, follower: Follower): void {
     const all = this.#followers.get(key);
     if (all?.delete(follower) !== true) return;
-    // It may have left something for the next in line.
+    // The waiter that leaves may have left data for the next one in the queue.
     if (all.size > 0) {
       if (follower.type !== null) this.#touch(key);
       return;
@@ -254,7 +254,7 @@ export class Changes {
     this.#touched.add(key);
     if (this.#waking) return;
     this.#waking = true;
-    // Once all is done that this turn of the event loop does at once, such as applying many entries.
+    // Wake followers after this turn's synchronous work, such as applying a batch of entries.
     void Promise.resolve().then(() => this.#wake());
   }
 
@@ -264,7 +264,7 @@ export class Changes {
     this.#waking = false;
     for (const key of keys) {
       const served = new Set<Type>();
-      // Who leaves meanwhile is called no more.
+      // A follower that unsubscribes during this loop is not called.
       for (const { type, wake } of this.#followers.get(key) ?? []) {
         if (type !== null) {
           if (served.has(type)) continue;

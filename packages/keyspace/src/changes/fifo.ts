@@ -1,7 +1,7 @@
-/** What was added first leaves first; what is between can be looked at. */
+/** A FIFO queue with random access. */
 export class Fifo<T> {
   #items: (T | undefined)[] = [];
-  /** How many have left, and are still in the array. */
+  /** The number of consumed slots at the start of the array. */
   #left = 0;
 
   get size(): number {
@@ -27,7 +27,7 @@ export class Fifo<T> {
     return first;
   }
 
-  /** How many of the first are so: those that are come before all that are not. */
+  /** Counts the leading items that satisfy `isSo`, by binary search. All such items must precede the others. */
   countWhile(isSo: (item: T) => boolean): number {
     let [from, to] = [0, this.size];
     while (from < to) {

@@ -5,57 +5,57 @@ import type { Tree } from './tree.ts';
 import type { Type } from './types.ts';
 
 /**
- * What is at a key that holds no string. It is never changed, only replaced by another: so one that was captured stays as it
- * is. Its trees are written in place, and copied for that once they were captured; its numbers are those of when it was made.
+ * The value of a key that does not hold a string. The record is immutable, so a captured one stays valid. Its trees are updated in place,
+ * and copied on write after a capture. Its counts are those at the time the record was created.
  */
 export interface Collection {
   readonly type: Type;
-  /** The index of the entry of the log that wrote it last, its expiry and its name included. */
+  /** The index of the log entry that last wrote the collection. Changing the expiry and renaming count as writes. */
   readonly revision: number;
   /** When the key expires, in group time; null for never. */
   readonly at: KvInteger | null;
-  /** A string of few entries, as `packed` makes it; a tree of more. */
+  /** A packed string (see `FewEntries`) for a small collection, and a tree for a larger one. */
   readonly entries: string | Tree;
   /**
-   * Of a sorted set all members by score; of a hash the fields that expire, by expiry. The keys are {@link orderOf}. Null beside a
-   * string, of whose entries it is made when somebody asks.
+   * A secondary index: all members of a sorted set by score, or the expiring fields of a hash by expiry. Its keys come from
+   * {@link orderOf}. Null for a packed collection, whose index is built on demand.
    */
   readonly order: Tree | null;
-  /** How many entries there are, expired fields included. */
+  /** The number of entries, including expired fields. */
   readonly size: number;
-  /** Of all entries: members and what is kept of them, and 2 bytes each. */
+  /** The total length of all members and their values, plus 2 bytes per entry. */
   readonly bytes: number;
   /** When the first field of a hash expires; null if none does. */
   readonly nextExpiry: KvInteger | null;
 }
 
-/** What an entry counts for in {@link Collection.bytes}. */
+/** Returns an entry's contribution to {@link Collection.bytes}. */
 export function bytesOf(member: string, item: KvItem): number {
   return member.length + textOf(item).length + 2;
 }
 
-/** The place of an entry in the order of its collection; null if it has none. */
+/** Returns an entry's key in the collection's `order` index; null if the entry is not indexed. */
 export function orderOf(type: Type, member: string, item: KvItem): string | null {
   if (type === 'zset') return scoreOrder(scoreOf(textOf(item))) + member;
   const at = expiryOf(item);
   return at === null ? null : scoreOrder(Number(at)) + member;
 }
 
-/** The member of a place in an order. */
+/** Returns the member that a key of the `order` index refers to. */
 export function memberAt(place: string): string {
   return place.slice(8);
 }
 
-/** What a string of entries takes besides its characters, with the record and its place. */
+/** The memory overhead of a packed collection, including its record and its slot in the key tree. */
 const PACKED_BYTES = 200;
-/** What empty trees take, with the same. */
+/** The memory overhead of a collection with empty trees, including its record and its slot in the key tree. */
 const TREE_BYTES = 400;
-/** Of each entry: its strings without their characters, and its place in the nodes. */
+/** The memory overhead per entry: its string headers and its slots in tree nodes. */
 const ENTRY_BYTES: Readonly<Record<Type, number>> = { hash: 72, list: 72, set: 48, zset: 128 };
 
-/** Memory that a key takes with its collection, in bytes, about: the same on all replicas. */
+/** Estimates the memory of a key and its collection, in bytes. The estimate is the same on all replicas. */
 export function collectionMemory(key: string, { type, entries, size, bytes }: Collection): number {
   if (typeof entries === 'string') return PACKED_BYTES + key.length + entries.length;
-  // The order of a sorted set has the members once more.
+  // A sorted set stores its members a second time in the `order` index.
   return TREE_BYTES + key.length + size * ENTRY_BYTES[type] + (type === 'zset' ? 2 * bytes : bytes);
 }

@@ -2,30 +2,32 @@ import { expiryOf, type KvItem, textOf } from '../machine/item.ts';
 import { expiryIn, expiryText } from './number-text.ts';
 import type { Entries, Entry } from './types.ts';
 
-/** A lower number takes one character, with the highest bit clear; others, up to 16,383, take two. */
+/** Numbers below this take one character, with the top bit clear. Larger ones, up to 16,383, take two. */
 const SHORT = 0x80;
 const EXPIRY = 8;
 
 /**
- * The entries of a small collection, as one string: that takes far less memory than a string for each member and each value, and
- * looking through it takes no longer than a descent in a tree. Each entry is its member and its value, with their lengths before
- * them, and when it expires; the lowest bit of the second length says whether it does.
+ * The entries of a small collection, packed into one string. This takes far less memory than a string for each member and value, and a
+ * linear search of it is no slower than a tree lookup.
+ *
+ * An entry is a length-prefixed member, a length-prefixed value and an optional expiry. The lowest bit of the second length is set if the
+ * expiry is present.
  */
 export class FewEntries implements Entries {
   #text: string;
   #size: number;
 
-  /** @param text what {@link text} was of others. */
+  /** @param text the {@link text} of another instance. */
   constructor(text = '', size = 0) {
     this.#text = text;
     this.#size = size;
   }
 
-  /** Of entries that come in order. */
+  /** Packs entries that are already sorted. */
   static from(all: Iterable<Entry>): FewEntries {
     const parts: string[] = [];
     for (const [member, item] of all) parts.push(entryText(member, item));
-    // Joined it is flat: put together piece by piece it would keep all the pieces.
+    // `join` produces a flat string. Concatenation would produce a rope that retains all the pieces.
     return new FewEntries(parts.join(''), parts.length);
   }
 
@@ -84,7 +86,7 @@ export class FewEntries implements Entries {
     this.#text = [this.#text.slice(0, from), by, this.#text.slice(to)].join('');
   }
 
-  /** Where the first entry begins that is not before that member. */
+  /** Returns the offset of the first entry that does not sort before `member`. */
   #find(member: string): number {
     let at = 0;
     while (at < this.#text.length && this.#isBefore(at, member)) at = this.#endOf(at);
@@ -102,7 +104,7 @@ export class FewEntries implements Entries {
     return length < member.length;
   }
 
-  /** True if the entry that begins there is that of the member. */
+  /** Returns true if the entry at this offset has the given member. */
   #isAt(entry: number, member: string): boolean {
     if (entry >= this.#text.length) return false;
     const length = numberAt(this.#text, entry);
@@ -115,7 +117,7 @@ export class FewEntries implements Entries {
     return value + widthOf(number) + (number >> 1) + (number & 1) * EXPIRY;
   }
 
-  /** Where the length of its value is. */
+  /** Returns the offset of the length prefix of the entry's value. */
   #valueOf(entry: number): number {
     const length = numberAt(this.#text, entry);
     return entry + widthOf(length) + length;

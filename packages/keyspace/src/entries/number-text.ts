@@ -3,11 +3,11 @@ import { compact, type KvInteger } from '../machine/integer.ts';
 const view = new DataView(new ArrayBuffer(8));
 
 /**
- * Eight characters for a number, which is not NaN: `<` on them is `<` on the numbers, and -0 is 0. What comes after them in a
- * string decides between equal numbers.
+ * Encodes a number other than NaN as eight characters that sort with `<` as the numbers do; -0 equals 0. A suffix appended to them breaks
+ * ties between equal numbers.
  */
 export function scoreOrder(score: number): string {
-  // Adding 0 makes 0 of -0.
+  // Adding 0 turns -0 into 0.
   view.setFloat64(0, score + 0);
   const negative = view.getUint8(0) >= 0x80;
   const high = view.getUint32(0);
@@ -28,7 +28,7 @@ function characters(high: number, low: number): string {
   );
 }
 
-/** The 8 characters that a sorted set keeps of a score, before the value of the member: each number has its own, -0 too. */
+/** Encodes a score as the 8 characters that a sorted set stores before the member's value. The encoding is lossless, even for -0. */
 export function scoreText(score: number): string {
   view.setFloat64(0, score, true);
   let text = '';
@@ -36,19 +36,19 @@ export function scoreText(score: number): string {
   return text;
 }
 
-/** Eight characters for when something expires. */
+/** Encodes an expiry time as eight characters. */
 export function expiryText(at: KvInteger): string {
   view.setBigInt64(0, BigInt(at));
   return characters(view.getUint32(0), view.getUint32(4));
 }
 
-/** When something expires, by the eight characters at that place of a text. */
+/** Decodes the expiry time from the eight characters at offset `from`. */
 export function expiryIn(text: string, from: number): KvInteger {
   for (let at = 0; at < 8; at++) view.setUint8(at, text.charCodeAt(from + at));
   return compact(view.getBigInt64(0));
 }
 
-/** The score that a text of a sorted set begins with. */
+/** Decodes the score at the start of a sorted set's stored value. */
 export function scoreOf(text: string): number {
   for (let at = 0; at < 8; at++) view.setUint8(at, text.charCodeAt(at));
   return view.getFloat64(0, true);

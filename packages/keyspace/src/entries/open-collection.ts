@@ -6,25 +6,25 @@ import { scoreOrder } from './number-text.ts';
 import { Tree } from './tree.ts';
 import type { Draft, Entries, Entry, Type } from './types.ts';
 
-/** What is kept as one string: no more entries, and no more bytes of them. */
+/** A collection is packed into one string while it stays within both of these limits. */
 const FEW_ENTRIES = 64;
 const FEW_BYTES = 1024;
 
-/** False if the key has expired, or all fields of the hash. */
+/** Returns false if the key has expired, or if all fields of the hash have. */
 export function isThere(collection: Collection, time: number): boolean {
   const { at, nextExpiry, type } = collection;
   if (at !== null && at <= time) return false;
   return nextExpiry === null || nextExpiry > time || new OpenCollection(type, collection, time, {}).size > 0;
 }
 
-/** All entries, fields that have expired included. */
+/** Returns all entries, including expired fields. */
 export function entriesOf({ entries, size }: Collection): FewEntries | Tree {
   return typeof entries === 'string' ? new FewEntries(entries, size) : entries;
 }
 
-/** A collection that is looked at, or changed, at a moment: fields of a hash that have expired are hidden. */
+/** A collection opened for reading or writing at a given group time. Expired hash fields are hidden. */
 export class OpenCollection implements Draft {
-  /** Where entries are told that are changed, null for those that are gone; null if nobody asked, or after a refill. */
+  /** Collects the changed entries, with null for a removed one. It is null if changes are not tracked, and after a refill. */
   changed: (readonly [string, KvItem | null])[] | null = null;
   readonly type: Type;
   /** True if the key held no live collection when this was opened. */
@@ -32,14 +32,17 @@ export class OpenCollection implements Draft {
   readonly #time: number;
   readonly #era: object;
   #entries: FewEntries | Tree;
-  /** Of few entries it is made when somebody asks for it. */
+  /** For a packed collection, this index is built on demand. */
   #order: FewEntries | Tree | null;
   #bytes: number;
-  /** False while no field of a hash expires. */
+  /** False while no field of the hash has an expiry. */
   #expires: boolean;
   #written = false;
 
-  /** @param found null for one that is made. @param era in which it may be written. */
+  /**
+   * @param found null for a new collection.
+   * @param era the copy-on-write generation in which the collection may be written.
+   */
   constructor(type: Type, found: Collection | null, time: number, era: object) {
     this.type = type;
     this.isNew = found === null;
@@ -51,7 +54,7 @@ export class OpenCollection implements Draft {
     this.#expires = found !== null && found.nextExpiry !== null;
   }
 
-  /** True if it was changed. */
+  /** True if the collection was modified. */
   get written(): boolean {
     return this.#written;
   }
@@ -152,7 +155,7 @@ export class OpenCollection implements Draft {
     );
   }
 
-  /** Removes at most so many fields that have expired, the earliest first, and gives their number. */
+  /** Removes up to `most` expired fields, earliest first, and returns how many it removed. */
   removeDue(most: number): number {
     const count = Math.min(this.#due, most);
     if (count > 0) this.#write();
@@ -163,32 +166,32 @@ export class OpenCollection implements Draft {
     return count;
   }
 
-  /** As it is kept from now on; null if nothing is left. */
+  /** Returns the record to store; null if the collection is empty. */
   close(revision: number, at: KvInteger | null): Collection | null {
     if (this.size === 0) return null;
     const [entries, order, bytes] = [this.#entries, this.#order, this.#bytes];
     const { size } = entries;
     const common = { type: this.type, revision, at, size, bytes, nextExpiry: this.#expiryAt(0) };
-    // What it is kept as follows from what it holds alone: replicas have different ways to the same.
+    // The representation must depend only on the content, because replicas reach the same content by different paths.
     if (entries instanceof FewEntries) return { ...common, entries: entries.text, order: null };
     if (isSmall(size, bytes))
       return { ...common, entries: FewEntries.from(entries.walk()).text, order: null };
     return { ...common, entries, order: order as Tree };
   }
 
-  /** How many fields have expired and are not removed. They come first in the order. */
+  /** The number of expired fields that are not removed yet. They come first in the `order` index. */
   get #due(): number {
     return this.#expires ? this.order.rank(scoreOrder(this.#time + 1)) : 0;
   }
 
-  /** Of a hash, when the field expires that has that rank among those that do. */
+  /** Returns the expiry of the hash field at `rank` among the expiring fields. */
   #expiryAt(rank: number): KvInteger | null {
     const place = this.#expires ? this.order.at(rank) : undefined;
     const item = place === undefined ? undefined : this.#entries.get(memberAt(place[0]));
     return item === undefined ? null : expiryOf(item);
   }
 
-  /** Few hashes have fields that have expired, and not for long: these are looked through. */
+  /** A linear scan is acceptable here, because few hashes hold expired fields, and only briefly. */
   *#live(rank: number, backwards: boolean): IterableIterator<Entry> {
     let left = backwards ? this.size - 1 - rank : rank;
     for (const entry of this.#entries.walk(backwards ? this.#entries.size - 1 : 0, backwards)) {
@@ -199,7 +202,7 @@ export class OpenCollection implements Draft {
   #write(): void {
     if (this.#written) return;
     this.#written = true;
-    // Few entries were taken apart for this alone; trees may be part of something that was captured.
+    // Packed entries are private to this instance, but trees may be shared with a capture.
     if (this.#entries instanceof Tree) this.#entries = this.#entries.of(this.#era);
     if (this.#order instanceof Tree) this.#order = this.#order.of(this.#era);
   }
@@ -219,7 +222,7 @@ export class OpenCollection implements Draft {
     else this.#order = null;
   }
 
-  /** What is kept of the member counts no more. False if that is nothing. */
+  /** Removes the member from the byte count and the `order` index. Returns false if the member is not stored. */
   #forget(member: string): boolean {
     const item = this.#entries.get(member);
     if (item === undefined) return false;
@@ -231,7 +234,7 @@ export class OpenCollection implements Draft {
     return true;
   }
 
-  /** What its order has to have, in order. */
+  /** Returns the sorted keys of the `order` index. */
   #places(): string[] {
     const places: string[] = [];
     if (this.type !== 'zset' && !this.#expires) return places;
@@ -243,7 +246,7 @@ export class OpenCollection implements Draft {
   }
 }
 
-/** True if it is kept as one string. */
+/** Returns true if a collection of this size is packed into one string. */
 function isSmall(size: number, bytes: number): boolean {
   return size <= FEW_ENTRIES && bytes <= FEW_BYTES;
 }

@@ -6,7 +6,7 @@ import type { Type } from './types.ts';
 /** The collections of a database, in the byte order of their keys. */
 export class Shelf {
   readonly #records: MapOf<Collection>;
-  /** Hashes with fields that expire, by the first of these. */
+  /** The hashes that have expiring fields, ordered by their earliest expiry. */
   readonly #expiring: DeadlineSet;
   #era: object = {};
   #memory: number;
@@ -19,22 +19,22 @@ export class Shelf {
     this.#length = length;
   }
 
-  /** How many there are. */
+  /** The number of collections. */
   get size(): number {
     return this.#records.size;
   }
 
-  /** Memory that they take, in bytes, about. */
+  /** The estimated memory of all collections, in bytes. */
   get memory(): number {
     return this.#memory;
   }
 
-  /** How many items of a snapshot they are: one each, and one for each of their entries. */
+  /** The number of snapshot items: one for each collection, and one for each of its entries. */
   get length(): number {
     return this.#length;
   }
 
-  /** The hash whose field expires first, and when that is. */
+  /** The hash whose field expires first, and the time of that expiry. */
   get firstExpiring(): ReturnType<DeadlineSet['minKey']> {
     return this.#expiring.minKey();
   }
@@ -43,22 +43,22 @@ export class Shelf {
     return this.#records.get(key);
   }
 
-  /** Their keys, from that one on, or from the first. */
+  /** Iterates over the keys, starting at `from` or at the first. */
   keys(from?: string): IterableIterator<string> {
     return this.#records.keys(from);
   }
 
-  /** From that key on, or from the first. */
+  /** Iterates over the collections, starting at `key` or at the first. */
   from(key?: string): IterableIterator<[string, Collection]> {
     return this.#records.entries(key);
   }
 
-  /** To look at what is there, or to make another of it. */
+  /** Opens a collection for reading, or for building its next version. */
   open(type: Type, found: Collection | null, time: number): OpenCollection {
     return new OpenCollection(type, found, time, this.#era);
   }
 
-  /** Puts a collection at the key; null for none. */
+  /** Stores a collection at the key; null removes it. */
   set(key: string, collection: Collection | null): void {
     const before = this.#records.get(key);
     if (before !== undefined) this.#count(key, before, -1);
@@ -70,12 +70,12 @@ export class Shelf {
     }
   }
 
-  /** Trees that are here belong to somebody else, too, from now on: whoever writes in one makes a copy first. */
+  /** Marks all current trees as shared, so that the next write to one copies it first. */
   share(): void {
     this.#era = {};
   }
 
-  /** The same collections, held still: what is changed here does not reach them, nor the other way round. */
+  /** Returns a copy-on-write clone. Changes to either side do not affect the other. */
   clone(): Shelf {
     this.share();
     return new Shelf(this.#records.clone(), this.#expiring.clone(), this.#memory, this.#length);

@@ -3,8 +3,8 @@ import { OrderedTree, textOrder } from '../tree/index.ts';
 import type { Entries, Entry } from './types.ts';
 
 /**
- * Entries that are written in place, by whoever is of the same era: what was captured belongs to an earlier one, and shares
- * its nodes with the copy that is written from then on.
+ * The entries of a large collection. They are updated in place within one era (copy-on-write generation). A captured tree belongs to an
+ * earlier era, and shares its nodes with the copy that receives later writes.
  */
 export class Tree implements Entries {
   readonly #items: OrderedTree<string, KvItem>;
@@ -13,14 +13,14 @@ export class Tree implements Entries {
     this.#items = items;
   }
 
-  /** A tree of entries that come in order. */
+  /** Builds a tree from sorted entries. */
   static from(all: Iterable<Entry>, era: object): Tree {
     const items = new OrderedTree<string, KvItem>(textOrder, era);
     for (const [member, item] of all) if (!items.append(member, item)) items.set(member, item);
     return new Tree(era, items);
   }
 
-  /** This one if it may be written in that era, else a copy that may: in O(1). */
+  /** Returns this tree if it is writable in `era`, and otherwise a writable copy, in O(1). */
   of(era: object): Tree {
     const items = this.#items.of(era);
     return items === this.#items ? this : new Tree(era, items);

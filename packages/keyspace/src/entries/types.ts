@@ -1,45 +1,45 @@
 import type { KvInteger } from '../machine/integer.ts';
 import type { KvItem } from '../machine/item.ts';
 
-/** What a key can hold besides a string. */
+/** The types that a key can hold besides a string. */
 export type Type = 'hash' | 'list' | 'set' | 'zset';
 
 export const TYPES: readonly Type[] = Object.freeze(['hash', 'list', 'set', 'zset']);
 
-/** Members and what is kept of each, in the byte order of the members, which for these strings is that of `<`. */
+/** Members and their stored values, in the byte order of the members. For latin1 strings, that is the order of `<`. */
 export interface Entries {
   readonly size: number;
   get(member: string): KvItem | undefined;
-  /** The entry before which so many come. */
+  /** Returns the entry at the zero-based `rank`. */
   at(rank: number): Entry | undefined;
-  /** How many members come before this one, be it there or not. */
+  /** Returns the number of members that sort before `member`, which need not exist. */
   rank(member: string): number;
-  /** Entries from that rank on, towards the end, or towards the beginning. Nothing may be written meanwhile. */
+  /** Iterates from `rank`, forwards or backwards. The entries must not be modified during the iteration. */
   walk(rank?: number, backwards?: boolean): IterableIterator<Entry>;
 }
 
 export type Entry = readonly [member: string, item: KvItem];
 
-/** What a collection holds, as operations see it: what has expired is not there. */
+/** The content of a collection as operations see it, without expired entries. */
 export interface Content extends Entries {
-  /** Of a sorted set: `scoreOrder(score) + member` of each, so by score, and then by member. */
+  /** For a sorted set, `scoreOrder(score) + member` for each member, which sorts by score and then by member. */
   readonly order: Entries;
   /** All entries, including the expired fields of a hash that are not removed yet. Its ranks never cost more than O(log n). */
   readonly stored: Entries;
   /** The bytes of all stored members and their values, and 2 more for each. */
   readonly bytes: number;
-  /** Of a hash: when the first of its fields expires; null if none ever does. */
+  /** For a hash, the earliest expiry of a field; null if no field expires. */
   readonly nextExpiry: KvInteger | null;
 }
 
-/** What a collection holds, to be changed. */
+/** The writable content of a collection. */
 export interface Draft extends Content {
-  /** True if the member was not there. */
+  /** Stores the item. Returns true if the member is new. */
   set(member: string, item: KvItem): boolean;
-  /** False if the member was not there. */
+  /** Removes the member. Returns false if it did not exist. */
   delete(member: string): boolean;
   /** From now on, watchers learn only that the collection changed as a whole. */
   changeWhole(): void;
-  /** Holds these from now on, and nothing else. They come in the order of their members, each once. */
+  /** Replaces all entries. The new ones must be sorted by member, without duplicates. */
   refill(all: Iterable<Entry>): void;
 }

@@ -14,7 +14,10 @@ const HOLDS_NO_INTEGER = error('ERR hash value is not an integer');
 const INFINITE = error('ERR value is NaN or Infinity');
 const HOLDS_NO_FLOAT = error('ERR hash value is not a float');
 
-/** Sets fields, with `nx` or `xx` those alone that are not there, or are. The result counts those that are new, or were set. */
+/**
+ * Sets fields: with `nx` only absent ones, with `xx` only existing ones. The result counts the new fields or, with `nx` or `xx`, the fields
+ * that were set.
+ */
 const hset = operation({
   op: 'hset',
   number: 70,
@@ -39,7 +42,7 @@ const hset = operation({
   },
 });
 
-/** The value of each field, null for one that is not there. */
+/** Returns the value of each field, or null for an absent one. */
 const hget = listQuery({
   op: 'hget',
   number: 30,
@@ -52,7 +55,7 @@ const hget = listQuery({
   },
 });
 
-/** Removes fields; the result counts those that were there. */
+/** Removes fields. The result counts those that existed. */
 const hdel = operation({
   op: 'hdel',
   number: 71,
@@ -83,7 +86,7 @@ const hexpire = operation({
   },
 });
 
-/** Adds to the integer of a field, which counts as 0 if it is not there. Keeps its expiry. */
+/** Adds to the integer in a field, which counts as 0 if it is absent. Keeps the field's expiry. */
 const hincrby = operation({
   op: 'hincrby',
   number: 72,
@@ -103,7 +106,7 @@ const hincrby = operation({
   },
 });
 
-/** The same with decimal numbers. */
+/** Like `hincrby`, for decimal numbers. */
 const hincrbyfloat = operation({
   op: 'hincrbyfloat',
   number: 73,
@@ -126,7 +129,7 @@ const hincrbyfloat = operation({
   },
 });
 
-/** All fields in byte order, or their values, or both in turn. */
+/** Returns all fields in byte order, or their values, or both alternating. */
 const hall = listQuery({
   op: 'hall',
   number: 31,
@@ -141,7 +144,7 @@ const hall = listQuery({
   },
 });
 
-/** Fields by chance, each with its value behind it: so many different ones; with a number below 0 each time any of them. */
+/** Returns `count` distinct random fields, each followed by its value. A negative `count` allows repetitions. */
 const hrandom = operation({
   op: 'hrandom',
   number: 32,
@@ -185,7 +188,7 @@ function valueIn(item: KvItem | undefined): string | null {
   return item === undefined ? null : textOf(item);
 }
 
-/** Another value, and the same expiry. */
+/** Returns an item with the new value and the previous expiry. */
 function another(value: string, before: KvItem | undefined): KvItem {
   const at = before === undefined ? null : expiryOf(before);
   return at === null ? value : { value, at };

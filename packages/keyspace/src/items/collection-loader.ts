@@ -9,20 +9,20 @@ import type { StateContent } from '../machine/state.ts';
 import { entryPrefix, keyOfHead } from './collection-key.ts';
 import { decodeText, readExpiry } from './value.ts';
 
-/** The collection whose items come. */
+/** The collection whose items are being loaded. */
 interface Current {
   readonly type: Type;
   readonly revision: number;
   /** When the key expires. */
   readonly at: KvInteger | null;
   readonly key: string;
-  /** What the keys of its entries begin with. */
+  /** The prefix of its entries' keys. */
   readonly prefix: string;
-  /** Null while those that came are in the content. */
+  /** Null while all entries received so far are stored in the content. */
   open: OpenCollection | null;
 }
 
-/** Puts the collections of a database together from their items, which come in order. */
+/** Rebuilds the collections of a database from their snapshot items, which must arrive in order. */
 export class CollectionLoader {
   readonly #content: StateContent;
   #current: Current | null = null;
@@ -31,18 +31,21 @@ export class CollectionLoader {
     this.#content = content;
   }
 
-  /** True if the last collection has no entries: more has to come. */
+  /** True if the last collection has no entries yet, so more items must follow. */
   get lacksEntries(): boolean {
     return this.#current?.open?.size === 0;
   }
 
-  /** @param text the key as a latin1 string. @throws DecodeError if it is no item that can come here. */
+  /**
+   * @param text the key as a latin1 string.
+   * @throws DecodeError if the item is invalid at this position.
+   */
   add(text: string, key: Uint8Array, value: Uint8Array): void {
     const current = this.#current;
     if (current !== null && text.startsWith(current.prefix)) {
       const { collections } = this.#content;
       current.open ??= collections.open(current.type, collections.get(current.key) ?? null, 0);
-      // The member is a string of its own: a part of the other would keep all of that.
+      // Decode the member into a separate string: a slice of `text` would retain all of it.
       current.open.set(latin1Of(key, current.prefix.length), decodeEntry(current.type, value));
       return;
     }
@@ -51,7 +54,7 @@ export class CollectionLoader {
     this.#current = this.#begin(text, value);
   }
 
-  /** Puts what has come into the content. */
+  /** Stores the entries received so far in the content. */
   settle(): void {
     const current = this.#current;
     const collection = current?.open?.close(current.revision, current.at) ?? null;
@@ -84,7 +87,7 @@ function decodeEntry(type: Type, value: Uint8Array): KvItem {
   return text;
 }
 
-/** A score, and then nothing, or a byte that says so and a value. */
+/** Checks for a score, optionally followed by a marker byte and a value. */
 function isScored(text: string): boolean {
   if (text.length < 8 || Number.isNaN(scoreOf(text))) return false;
   return text.length === 8 || text.charCodeAt(8) === 1;

@@ -8,21 +8,21 @@ import { Latin1Writer } from '../machine/latin1-bytes.ts';
 import { entryPrefix, headKey } from './collection-key.ts';
 import { bytesOf, textItem } from './value.ts';
 
-/** Which database a collection is of: the first byte of its items. */
+/** The first byte of a collection's item keys identifies its database. */
 export const MAIN = '\x02';
 export const SYSTEM = '\x03';
 
-/** The collection that a walk is at. */
+/** The walk's position within the current collection. */
 interface Place {
   readonly head: string;
   readonly collection: Collection;
-  /** Its items that are behind. */
+  /** The number of its items already consumed. */
   done: number;
-  /** Its entries that are ahead; null before the first of them, and after some were skipped. */
+  /** Iterates over the remaining entries. Null before the first entry, and after a skip. */
   rest: Iterator<Entry> | null;
 }
 
-/** Gives the items of collections in their order, each once. */
+/** Produces the snapshot items of all collections, in order. */
 export class CollectionWalk {
   readonly #collections: Iterator<readonly [head: string, collection: Collection]>;
   #place: Place | null;
@@ -33,12 +33,12 @@ export class CollectionWalk {
     this.#place = this.#nextPlace();
   }
 
-  /** How many items are behind. */
+  /** The number of items already consumed. */
   get at(): number {
     return this.#at;
   }
 
-  /** Leaves out so many items. */
+  /** Skips `count` items. */
   skip(count: number): void {
     this.#at += count;
     for (let left = count; this.#place !== null; ) {
@@ -53,7 +53,7 @@ export class CollectionWalk {
     }
   }
 
-  /** Null at the end. */
+  /** Returns the next item, or null at the end. */
   next(): SnapshotItem | null {
     const place = this.#place;
     if (place === null) return null;
@@ -88,7 +88,7 @@ function* collectionsOf(main: Shelf, system: Shelf): Generator<readonly [string,
   for (const [key, collection] of system.from()) yield [headKey(SYSTEM, key), collection];
 }
 
-/** Its type, its revision, and when it expires. */
+/** Encodes the head item: the collection's type, revision and expiry. */
 function headItem({ head, collection: { type, revision, at } }: Place): SnapshotItem {
   const writer = new Latin1Writer(at === null ? 10 : 18).u8(TYPES.indexOf(type) + 1).i64(BigInt(revision));
   writer.u8(at === null ? 0 : 1);

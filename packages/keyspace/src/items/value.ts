@@ -3,11 +3,11 @@ import { compact, type KvInteger } from '../machine/integer.ts';
 import { expiryOf, type KvItem, textOf } from '../machine/item.ts';
 import { Latin1Reader, Latin1Writer, latin1Of } from '../machine/latin1-bytes.ts';
 
-/** Whether a value expires. */
+/** The first byte of an encoded value says whether it has an expiry. */
 export const LASTS = 0;
 export const EXPIRES = 1;
 
-/** An item whose value is a text that may expire. */
+/** Builds a snapshot item for a string with an optional expiry. */
 export function textItem(prefix: string, key: string, item: KvItem): SnapshotItem {
   const text = textOf(item);
   const at = expiryOf(item);
@@ -25,15 +25,15 @@ export function decodeText(bytes: Uint8Array): KvItem {
   return { at, value: reader.rest() };
 }
 
-/** Null for never. */
+/** Reads an expiry; null means never. */
 export function readExpiry(reader: Latin1Reader): KvInteger | null {
   const form = reader.u8();
   if (form > EXPIRES) throw new DecodeError('a value that is none', 0);
-  // As the machine keeps it: a number where one is exact.
+  // Use the machine's canonical form: a number if that is exact.
   return form === LASTS ? null : compact(reader.i64());
 }
 
-/** Two latin1 strings as bytes. */
+/** Concatenates two latin1 strings into bytes. */
 export function bytesOf(first: string, second: string): Uint8Array {
   return new Latin1Writer(first.length + second.length).raw(first).raw(second).finish();
 }

@@ -26,7 +26,7 @@ import { insertAt, MOVES, push as pushTo } from './places.ts';
 const side = oneOf(['left', 'right']);
 type Side = 'left' | 'right';
 
-/** Puts elements at an end, one after the other; with `xx` only if the list is there. The result is its length. */
+/** Pushes elements onto one end, in order; with `xx` only if the list exists. The result is the list's length. */
 const push = operation({
   op: 'push',
   number: 80,
@@ -42,8 +42,8 @@ const push = operation({
 });
 
 /**
- * Takes elements from an end of the first of these lists that is there, one if no number is said. The result is its key and what was
- * taken, or null if none is there.
+ * Pops `count` elements (default 1) from one end of the first of the lists that exists. The result is that list's key followed by the
+ * elements, or null if no list exists.
  */
 const pop = operation({
   op: 'pop',
@@ -70,7 +70,7 @@ const pop = operation({
   },
 });
 
-/** Puts another element at an index. */
+/** Replaces the element at an index. */
 const lset = operation({
   op: 'lset',
   number: 82,
@@ -88,7 +88,10 @@ const lset = operation({
   },
 });
 
-/** Puts an element beside the first that is `pivot`. The result is the length; -1 without a pivot, 0 without a list. */
+/**
+ * Inserts an element next to the first one that equals `pivot`. The result is the new length, -1 if the pivot is not found, or 0 if the
+ * list is absent.
+ */
 const linsert = operation({
   op: 'linsert',
   number: 83,
@@ -109,7 +112,7 @@ const linsert = operation({
   },
 });
 
-/** Removes so many of the elements that are `value`: the first ones, with a number below 0 the last ones, with 0 all. */
+/** Removes up to `count` elements that equal `value`: from the head, or from the tail if `count` is negative. 0 removes all. */
 const lrem = operation({
   op: 'lrem',
   number: 84,
@@ -135,7 +138,7 @@ const lrem = operation({
   },
 });
 
-/** Keeps the elements from one index to another, both included, and no others. */
+/** Trims the list to the inclusive range from `from` to `to`. */
 const ltrim = operation({
   op: 'ltrim',
   number: 85,
@@ -161,7 +164,7 @@ const ltrim = operation({
   },
 });
 
-/** Takes an element from an end of a list, and puts it at one of another, or of the same. The result is it, or null. */
+/** Pops an element from one list and pushes it onto another, or the same one. The result is the element, or null. */
 const lmove = operation({
   op: 'lmove',
   number: 86,
@@ -197,7 +200,7 @@ const lmove = operation({
   },
 });
 
-/** Removes so many elements from an index on, and puts others there. The result is what was removed. */
+/** Removes `remove` elements starting at `index`, and inserts `values` there. The result is the removed elements. */
 const splice = operation({
   op: 'splice',
   number: 87,
@@ -228,7 +231,7 @@ const splice = operation({
   },
 });
 
-/** Two elements change places. */
+/** Swaps two elements. */
 const lswap = operation({
   op: 'lswap',
   number: 88,
@@ -246,7 +249,7 @@ const lswap = operation({
   },
 });
 
-/** Elements from one index to another, both included. */
+/** Returns the elements in the inclusive range from `from` to `to`. */
 const lrange = listQuery({
   op: 'lrange',
   number: 34,
@@ -261,8 +264,8 @@ const lrange = listQuery({
 });
 
 /**
- * Where elements are that are `value`, as decimal numbers: from the `rank`th on, which counts from the end if it is below 0, at most
- * `count` (0 for all), among `most` elements (0 for all).
+ * Returns the indexes of the elements that equal `value`, as decimal strings. It starts at the `rank`th match, counted from the end if
+ * `rank` is negative, returns at most `count` matches, and examines at most `most` elements. 0 means all, for both limits.
  */
 const lfind = listQuery({
   op: 'lfind',
@@ -284,7 +287,7 @@ const lfind = listQuery({
   },
 });
 
-/** The ranks of so many elements at an end. */
+/** Returns the ranks of up to `count` elements at one end. */
 function ranksAt({ size }: Content, side: Side, count: number): Span {
   return side === 'left'
     ? { from: 0, end: Math.min(size, count) }

@@ -1,26 +1,26 @@
 import type { Draft, Entry } from '../entries/types.ts';
 
 /*
- * An element has a place: a whole number below 2^53, and as the member of the list 7 bytes, so that their order is that of the
- * places. Between two places there is room for others; where it is used up, elements around it move apart.
+ * Each element has a position (its "place"), an integer below 2^53. The position is stored as a 7-byte member, so that members sort by
+ * position. Positions leave gaps for insertions. When a gap is used up, the surrounding elements are spread out.
  */
 
 const MIDDLE = 2 ** 52;
 const MAX = 2 ** 53 - 1;
-/** Between elements that are put at an end. */
+/** The gap between elements that are pushed onto an end. */
 const APART = 1024;
-/** Elements that move apart are this many for each one that is put between others, about. */
+/** The approximate number of elements that move for each insertion in the middle. */
 export const MOVES = 20;
 
 /**
- * How many elements a block of 2^i places may hold, by i. Each block is relatively emptier than the smaller ones within it: so it
- * takes long until one that was spread is full again, and an element moves O(log n) others, in the long run.
+ * The maximum number of elements in a block of 2^i positions, indexed by i. Larger blocks must be sparser than the blocks within them, so a
+ * block that was spread takes long to fill again, and an insertion moves O(log n) elements, amortized.
  */
 const MOST: number[] = [1];
-// Multiplied one by one, they are the same on every machine.
+// Repeated multiplication gives the same values on every machine.
 while (MOST.length <= 53) MOST.push((MOST.at(-1) ?? 1) * 1.6);
 
-/** Puts elements before the one at that rank, or at the end. */
+/** Inserts elements before the one at `rank`, or at the end. */
 export function insertAt(list: Draft, rank: number, values: readonly string[]): void {
   if (values.length === 0) return;
   if (rank === list.size) push(list, values, 1);
@@ -28,7 +28,7 @@ export function insertAt(list: Draft, rank: number, values: readonly string[]): 
   else insertBetween(list, rank, values);
 }
 
-/** Puts elements at an end, one after the other: behind the last with 1, before the first with -1. */
+/** Pushes elements onto one end, in order: the tail if `side` is 1, and the head if it is -1. */
 export function push(list: Draft, values: readonly string[], side: 1 | -1): void {
   const end = list.at(side === 1 ? list.size - 1 : 0);
   let place = end === undefined ? MIDDLE - side * APART : numberOf(end[0]);
@@ -67,7 +67,7 @@ function insertOne(list: Draft, rank: number, value: string): void {
   list.set(memberOf(before + Math.floor((behind - before) / 2)), value);
 }
 
-/** Spreads the elements of the smallest block around that place which is empty enough. */
+/** Spreads out the elements of the smallest block around the position that is sparse enough. */
 function makeRoom(list: Draft, around: number): void {
   for (let power = 4; ; power++) {
     const size = 2 ** power;
@@ -94,7 +94,7 @@ function some(list: Draft, from: number, count: number): readonly Entry[] {
   return found;
 }
 
-/** Holds these elements from now on, around the middle. */
+/** Replaces the list's elements, spacing them evenly around the middle position. */
 function spread(list: Draft, values: readonly Entry[1][]): void {
   const first = MIDDLE - Math.floor(values.length / 2) * APART;
   list.refill(values.map((value, at) => [memberOf(first + at * APART), value] as const));

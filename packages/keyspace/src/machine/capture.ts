@@ -10,16 +10,19 @@ import type { OrderedMap } from './ordered-map.ts';
 
 /** The state of the machine at one moment. */
 export class KvCapture {
-  /** The string at each key, in the unsigned byte order of the keys: also what has expired and is not removed yet. */
+  /** The strings, in the unsigned byte order of their keys. This includes expired strings that are not removed yet. */
   readonly items: OrderedMap;
   /** Group time in milliseconds. */
   readonly time: number;
-  /** What is at the other keys. */
+  /** The keys that hold collections. */
   readonly collections: Shelf;
-  /** Locks and queues of work. */
+  /** Locks and job queues. */
   readonly system: Shelf;
 
-  /** @param items belongs to the capture from now on, as the others do. @param time is the group time. */
+  /**
+   * @param items is owned by the capture from now on, as are `collections` and `system`.
+   * @param time is the group time.
+   */
   constructor(items: OrderedMap, time: number, collections = new Shelf(), system = new Shelf()) {
     this.items = items;
     this.time = time;
@@ -32,7 +35,7 @@ export class KvCapture {
     this.items.release();
   }
 
-  /** Keys and strings, in the unsigned byte order of the keys. */
+  /** Yields each key that holds a string, with that string, in the unsigned byte order of the keys. */
   *entries(): IterableIterator<[string, string]> {
     for (const [key, item] of this.items.entries()) {
       if (this.holds(item)) yield [key, textOf(item)];
@@ -45,25 +48,25 @@ export class KvCapture {
     return item !== undefined && this.holds(item) ? item : undefined;
   }
 
-  /** True unless it has expired. */
+  /** Returns true unless the item has expired. */
   holds(item: KvItem): boolean {
     return isLive(item, this.time);
   }
 
-  /** All keys: first those of strings, in their order, and then those of collections, in theirs. */
+  /** Yields all keys: first those of strings in order, and then those of collections in order. */
   *keys(): IterableIterator<string> {
     for (const [key, item] of this.items.entries()) if (this.holds(item)) yield key;
     for (const [key, collection] of this.collections.from()) if (isThere(collection, this.time)) yield key;
   }
 
-  /** What is at a key, if that is no string, to be looked through at leisure: it stays as it is. */
+  /** Returns the collection at the key, or null. Later writes do not change it, so it can be read incrementally. */
   collection(key: string): { readonly type: Type; readonly content: Content } | null {
     const found = this.collections.get(key);
     if (found === undefined || !isThere(found, this.time)) return null;
     return { type: found.type, content: this.collections.open(found.type, found, this.time) };
   }
 
-  /** All collections as items of a snapshot, in their order. */
+  /** Yields all collections as snapshot items, in order. */
   *collectionItems(): IterableIterator<SnapshotItem> {
     const walk = new CollectionWalk(this.collections, this.system);
     for (let item = walk.next(); item !== null; item = walk.next()) yield item;

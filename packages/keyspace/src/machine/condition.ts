@@ -3,10 +3,10 @@ import { expiryOf, textOf } from './item.ts';
 import type { KvState } from './state.ts';
 import type { KvCondition } from './types.ts';
 
-/** What a sorted set keeps of a member before its value: the score, and a byte that says that there is a value. */
+/** The bytes that a sorted set stores before a member's value: the score and a marker byte. */
 const SCORED_BYTES = 9;
 
-/** That the key goes on holding what it holds now; or, of a member of a collection, that this does. */
+/** Returns a condition that the key, or the given member of its collection, still holds its current value. */
 export function conditionOn(key: string, state: KvState, member?: string): KvCondition {
   if (member !== undefined) return { key, member, held: textAt(key, member, state) };
   const found = state.collection(key);
@@ -14,11 +14,11 @@ export function conditionOn(key: string, state: KvState, member?: string): KvCon
   return { key, revision: found.revision, size: state.open(found.type, found).size };
 }
 
-/** @param system is where leases and jobs are. */
+/** @param system the database that holds leases and jobs. */
 export function holds(condition: KvCondition, state: KvState, system: KvState): boolean {
   const { key } = condition;
   if ('token' in condition) {
-    // That of work which nobody has taken.
+    // 0 is the token of a job that no worker has taken.
     if (condition.token === 0) return false;
     const text = textAt(key, condition.member, system) ?? '';
     const isJob = system.collection(key)?.type === 'zset';
@@ -36,7 +36,7 @@ export function holds(condition: KvCondition, state: KvState, system: KvState): 
   return item !== undefined && expiryOf(item) === expiryOf(held) && textOf(item) === textOf(held);
 }
 
-/** What a collection keeps of a member; null if it is not there. */
+/** Returns the stored text of a collection's member; null if the member is absent. */
 function textAt(key: string, member: string, state: KvState): string | null {
   const found = state.collection(key);
   const item = found === undefined ? undefined : state.open(found.type, found).get(member);

@@ -1,11 +1,11 @@
-/** Of each byte. */
+/** The CRC of each byte value. */
 const TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
   let rest = byte;
   for (let bit = 0; bit < 8; bit++) rest = rest & 1 ? (rest >>> 1) ^ 0xedb88320 : rest >>> 1;
   return rest;
 });
 
-/** CRC-32, as zlib has it, of a latin1 string as UTF-8: an unsigned number of 32 bits. */
+/** Returns zlib's CRC-32 of the UTF-8 encoding of a latin1 string, as an unsigned 32-bit number. */
 export function crc32(text: string): number {
   let sum = -1;
   const take = (byte: number): void => {

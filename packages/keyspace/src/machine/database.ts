@@ -5,42 +5,44 @@ import type { KvItem } from './item.ts';
 import { type KvError, type KvResult, OK } from './result.ts';
 import type { KeyPage } from './state.ts';
 
-/** Keys and what they hold, as operations see them: what has expired by group time is not there. */
+/** The keys and values as operations see them. Data that has expired by group time does not exist. */
 export interface Database {
   /** Group time, in milliseconds. */
   readonly time: number;
-  /** Of the entry of the log that is applied; for a query the last one. */
+  /** The index of the log entry being applied; for a query, that of the last applied entry. */
   readonly index: number;
 
-  /** Looks at a collection; null if there is nothing at the key. Gives `WRONGTYPE` by itself. */
+  /** Calls `look` with the collection, or with null if the key is absent. Returns `WRONGTYPE` if the key holds another type. */
   read<Result = KvResult>(key: string, type: Type, look: (found: Content | null) => Result): Result | KvError;
 
   /**
-   * Changes a collection, which is empty if there is nothing at the key. One that is empty in the end is removed. `work` finds
-   * out all that can go wrong before it writes: one that gives an error has changed nothing. Gives `WRONGTYPE` by itself, and an
-   * error where a collection would be made at a key that is too long; of two keys, change the one that may be made first.
+   * Calls `work` to modify a collection, which starts empty if the key is absent and is removed if it ends up empty. `work` must do all its
+   * checks before it writes, because an error result means that nothing changed.
+   *
+   * Returns `WRONGTYPE` if the key holds another type, and an error if a new collection's key is too long. An operation on two keys must
+   * therefore first change the one that it may create.
    */
   change(key: string, type: Type, work: (draft: Draft) => KvResult): KvResult;
 
-  /** Looks at a string. Gives `WRONGTYPE` by itself. */
+  /** Calls `look` with the string at the key. Returns `WRONGTYPE` if the key holds a collection. */
   text(key: string, look: (found: KvItem | undefined) => KvResult): KvResult;
 
-  /** Puts a string in the place of whatever is there. `at` is the group time at which it expires, null for never. */
+  /** Stores a string, replacing any value at the key. `at` is the group time at which it expires, or null for never. */
   put(key: string, value: string, at: KvInteger | null): void;
 
-  /** False if there was nothing. */
+  /** Removes the key. Returns false if it did not exist. */
   remove(key: string): boolean;
 
-  /** Makes a key that is there expire at that group time, or never; with a time that has passed it is removed. */
+  /** Sets the expiry of an existing key to a group time, or to never. A time in the past removes the key. */
   expire(key: string, at: KvInteger | null): void;
 
   /**
-   * Gives what a key holds another name, its expiry included, in the place of whatever is there. Null if it is done, else the error;
-   * nothing is changed then.
+   * Renames a key, keeping its expiry and replacing any value at `to`. Returns null on success, or else an error, in which case nothing has
+   * changed.
    */
   rename(from: string, to: string): KvResult | null;
 
-  /** Puts the same at another key, with its expiry, in the place of whatever is there. Null if it is done, else the error, as above. */
+  /** Copies a key with its expiry, replacing any value at `to`. Returns null or an error, as `rename` does. */
   copy(from: string, to: string): KvResult | null;
 
   /** Returns the string at the key; undefined if the key is absent or holds a collection. */
@@ -61,19 +63,19 @@ export interface Database {
   /** Removes all keys. */
   clear(): void;
 
-  /** What a key holds; null for nothing. */
+  /** Returns the type of the value at the key; null if the key is absent. */
   typeOf(key: string): Type | 'string' | null;
 
-  /** Another database, that no command of clients names: for locks and queues. It has no strings. */
+  /** The database for locks and queues, which client commands cannot name. It holds no strings. */
   readonly system: Database;
 
   /**
-   * True if the entry may answer with so many values as well, which have so many bytes together. Asked before anything is made
-   * or removed; if not, the result is `TOO_MUCH`.
+   * Reserves room in the log entry's answer for `values` more values with a total of `bytes`. Call it before changing anything. If it
+   * returns false, the operation's result must be `TOO_MUCH`.
    */
   mayAnswer(values: number, bytes: number): boolean;
 
-  /** The same for entries of collections that are looked through without an answer that is as long. */
+  /** Like `mayAnswer`, for collection entries that are examined but not returned. */
   mayLook(entries: number): boolean;
 }
 

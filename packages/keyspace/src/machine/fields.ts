@@ -3,21 +3,24 @@ import { compact, type KvInteger } from './integer.ts';
 import { fieldBytes, type Latin1Reader, type Latin1Writer, varintBytes } from './latin1-bytes.ts';
 
 /**
- * How a value is written in an operation. What a decoder refuses, its writer does not write: a command in the log that cannot be
- * read would stop every node.
+ * Encodes one field of an operation. The writer must reject every value that the decoder would reject, because an undecodable command in
+ * the log would stop every node.
  */
 export interface Field<T> {
-  /** How many bytes it takes. @throws RangeError if it cannot be written. */
+  /**
+   * Returns the encoded size.
+   * @throws RangeError if the value cannot be encoded.
+   */
   bytes(value: T): number;
   write(writer: Latin1Writer, value: T): void;
   /** @throws DecodeError */
   read(reader: Latin1Reader): T;
 }
 
-/** What a field holds. */
+/** The type of a field's value. */
 export type ValueOf<F> = F extends Field<infer T> ? T : never;
 
-/** Keys, members and values: a latin1 string, with its length. */
+/** A length-prefixed latin1 string, used for keys, members and values. */
 export const text: Field<string> = {
   bytes: fieldBytes,
   write: (writer, value) => writer.field(value),
@@ -41,7 +44,7 @@ export const boolean: Field<boolean> = {
   },
 };
 
-/** From 0 to 2^32 - 1. */
+/** An integer from 0 to 2^32 - 1. */
 export const natural: Field<number> = {
   bytes(value) {
     if (!Number.isInteger(value) || value < 0 || value > 0xffff_ffff) throw unwritable(value);
@@ -51,7 +54,7 @@ export const natural: Field<number> = {
   read: (reader) => reader.varint(),
 };
 
-/** 64 bits with a sign. */
+/** A signed 64-bit integer. */
 export const integer: Field<KvInteger> = {
   bytes(value) {
     const exact = typeof value === 'bigint' || Number.isSafeInteger(value);
@@ -62,7 +65,7 @@ export const integer: Field<KvInteger> = {
   read: (reader) => compact(reader.i64()),
 };
 
-/** The index of an entry of the log: a revision, or a token. */
+/** A non-negative safe integer, such as a log index, a revision or a token. */
 export const position: Field<number> = {
   bytes(value) {
     if (!Number.isSafeInteger(value) || value < 0) throw unwritable(value);
@@ -76,7 +79,7 @@ export const position: Field<number> = {
   },
 };
 
-/** The same, and no less than that. */
+/** Restricts `field` to values of at least `least`. */
 export function atLeast<T extends KvInteger>(least: number, field: Field<T>): Field<T> {
   return {
     bytes(value) {
@@ -106,7 +109,7 @@ export const float: Field<number> = {
   },
 };
 
-/** When a value expires: in so many milliseconds, 1 or more; `keep` leaves it as it was; `never`. */
+/** An expiry: a TTL of 1 or more milliseconds, `keep` to retain the current expiry, or `never`. */
 export const expiry: Field<KvInteger | 'keep' | 'never'> = {
   bytes(value) {
     if (typeof value === 'string') return 1;
@@ -127,7 +130,7 @@ export const expiry: Field<KvInteger | 'keep' | 'never'> = {
   },
 };
 
-/** One of these words, by its place: others can come behind them. */
+/** One of `words`, encoded as its index, so new words may only be appended. */
 export function oneOf<const Word extends string>(words: readonly Word[]): Field<Word> {
   return {
     bytes(value) {
@@ -144,7 +147,7 @@ export function oneOf<const Word extends string>(words: readonly Word[]): Field<
   };
 }
 
-/** Which of these, at most 8, are so; a bit each. */
+/** Up to 8 boolean flags, encoded as one bit each. */
 export function flags<const Word extends string>(
   words: readonly Word[],
 ): Field<Readonly<Record<Word, boolean>>> {
@@ -162,7 +165,7 @@ export function flags<const Word extends string>(
   };
 }
 
-/** Null if it is left out. */
+/** A value that may be null. */
 export function optional<T>(field: Field<T>): Field<T | null> {
   return {
     bytes: (value) => (value === null ? 1 : 1 + field.bytes(value)),
@@ -178,7 +181,7 @@ export function optional<T>(field: Field<T>): Field<T | null> {
   };
 }
 
-/** Any number of them. */
+/** A list of any length. */
 export function list<T>(field: Field<T>): Field<readonly T[]> {
   return {
     bytes: (values) => values.reduce((sum, value) => sum + field.bytes(value), varintBytes(values.length)),
@@ -188,14 +191,14 @@ export function list<T>(field: Field<T>): Field<readonly T[]> {
     },
     read(reader) {
       const values: T[] = [];
-      // Grows as they come: what the bytes say of their number is not believed before.
+      // Do not preallocate: the encoded count is untrusted.
       for (let left = reader.varint(); left > 0; left--) values.push(field.read(reader));
       return values;
     },
   };
 }
 
-/** One after the other. */
+/** A fixed sequence of fields. */
 export function tuple<const Fields extends readonly Field<unknown>[]>(
   ...fields: Fields
 ): Field<{ readonly [At in keyof Fields]: ValueOf<Fields[At]> }> {

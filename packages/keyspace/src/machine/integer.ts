@@ -1,18 +1,18 @@
-/** An integer of 64 bits with a sign: a number where that is exact, else a bigint. */
+/** A signed 64-bit integer: a number if that is exact, and otherwise a bigint. */
 export type KvInteger = number | bigint;
 
 const MIN = -(2n ** 63n);
 const MAX = 2n ** 63n - 1n;
 
-/** Every number of so many characters, with or without a sign, is exact. */
+/** Any integer of up to this many characters, with or without a sign, is exact as a number. */
 const EXACT_LENGTH = 15;
-/** `-9223372036854775808`. */
+/** The length of `-9223372036854775808`. */
 const LONGEST = 20;
 
-/** The only way to write an integer: no leading zeros, no plus, no blanks, no minus zero. */
+/** The canonical form of an integer: no leading zeros, plus sign, spaces or negative zero. */
 const CANONICAL = /^(?:0|-?[1-9][0-9]*)$/;
 
-/** Reads an integer as Redis does, or gives null for what is not one or is out of range. */
+/** Parses an integer as Redis does. Returns null if the text is not an integer or is out of range. */
 export function parseInteger(text: string): KvInteger | null {
   if (text.length > LONGEST || !CANONICAL.test(text)) return null;
   if (text.length <= EXACT_LENGTH) return Number(text);
@@ -20,7 +20,7 @@ export function parseInteger(text: string): KvInteger | null {
   return inRange(value) ? compact(value) : null;
 }
 
-/** The sum, or null if it is beyond 64 bits. */
+/** Returns the sum, or null if it overflows 64 bits. */
 export function addIntegers(a: KvInteger, b: KvInteger): KvInteger | null {
   if (typeof a === 'number' && typeof b === 'number') {
     const sum = a + b;
@@ -30,12 +30,12 @@ export function addIntegers(a: KvInteger, b: KvInteger): KvInteger | null {
   return inRange(sum) ? compact(sum) : null;
 }
 
-/** True if the value has 64 bits or fewer, sign included. */
+/** Returns true if the value fits in a signed 64-bit integer. */
 export function inRange(value: bigint): boolean {
   return value >= MIN && value <= MAX;
 }
 
-/** A number where that is exact: one value has one form. */
+/** Converts to a number if that is exact, so that each value has one representation. */
 export function compact(value: bigint): KvInteger {
   const number = Number(value);
   return Number.isSafeInteger(number) ? number : value;

@@ -1,6 +1,6 @@
 import { DecodeError } from '@smalti/core';
 
-/** What is used of the `Buffer` that Node.js has, and hosts that are like it: nothing else is as fast with latin1. */
+/** The part of `Buffer` that this package needs from Node.js or a compatible host. No other API is as fast with latin1. */
 export interface HostBuffer extends Uint8Array {
   copy(to: Uint8Array, at: number, from: number, end: number): number;
   write(text: string, at: number, encoding: 'latin1'): number;
@@ -19,39 +19,39 @@ declare const Buffer: {
   from(memory: ArrayBufferLike, from: number, length: number): HostBuffer;
 };
 
-/** Memory of its own, with anything in it, for what stays: that of a short life shares its memory with others. */
+/** Allocates uninitialized, unpooled memory for long-lived data. */
 export function lastingBytes(length: number): HostBuffer {
   return Buffer.allocUnsafeSlow(length);
 }
 
-/** Memory with anything in it, for what has a short life: it may be a part of a larger piece. */
+/** Allocates uninitialized memory for short-lived data. It may be a slice of a shared pool. */
 export function passingBytes(length: number): HostBuffer {
   return Buffer.allocUnsafe(length);
 }
 
-/** Up to this length a text is written here: other code takes longer to call. */
+/** Strings up to this length are copied in a loop, which is faster than calling native code. */
 const SHORT_TEXT = 20;
 
-/** Writes a latin1 string there. */
+/** Writes a latin1 string at offset `at`. */
 export function writeText(bytes: HostBuffer, text: string, at: number): void {
   const { length } = text;
   if (length > SHORT_TEXT) bytes.write(text, at, 'latin1');
   else for (let i = 0; i < length; i++) bytes[at + i] = text.charCodeAt(i);
 }
 
-/** Bytes that a length takes: 1 up to 127, 2 up to 16,383, and so on. */
+/** Returns the size of a varint: 1 byte up to 127, 2 up to 16,383, and so on. */
 export function varintBytes(value: number): number {
   let bytes = 1;
   for (let rest = value; rest > 0x7f; rest = Math.floor(rest / 0x80)) bytes++;
   return bytes;
 }
 
-/** Bytes of a string with its length before it. */
+/** Returns the size of a length-prefixed string. */
 export function fieldBytes(text: string): number {
   return varintBytes(text.length) + text.length;
 }
 
-/** Writes numbers and latin1 strings into bytes whose number is known. */
+/** Writes numbers and latin1 strings into a buffer whose size is known in advance. */
 export class Latin1Writer {
   readonly #bytes: HostBuffer;
   #at = 0;
@@ -85,7 +85,7 @@ export class Latin1Writer {
     return this;
   }
 
-  /** The characters as bytes; their number is known otherwise. */
+  /** Writes a string without a length prefix. */
   raw(text: string): this {
     this.#at += this.#bytes.write(text, this.#at, 'latin1');
     return this;
@@ -95,7 +95,7 @@ export class Latin1Writer {
     return this.varint(text.length).raw(text);
   }
 
-  /** Bytes, with their number before them. */
+  /** Writes length-prefixed bytes. */
   part(bytes: Uint8Array): this {
     this.varint(bytes.length);
     this.#bytes.set(bytes, this.#at);
@@ -108,12 +108,12 @@ export class Latin1Writer {
   }
 }
 
-/** Where there is only one string to read, up to the end: nothing is made but that. */
+/** Decodes the bytes from `from` to the end as a latin1 string, without allocating a reader. */
 export function latin1Of(bytes: Uint8Array, from: number): string {
   return latin1Slice.call(bytes, from, bytes.length);
 }
 
-/** Takes any bytes, and not only those of a `Buffer`. */
+/** This method accepts any `Uint8Array`, not only a `Buffer`. */
 const { latin1Slice } = Buffer.prototype;
 
 /** Reads what {@link Latin1Writer} wrote. @throws DecodeError on anything else. */
@@ -136,7 +136,7 @@ export class Latin1Reader {
     return this.#bytes[this.#at++] ?? 0;
   }
 
-  /** At most 2^32 - 1, and written as short as can be. */
+  /** Reads a varint, which must be at most 2^32 - 1 and minimally encoded. */
   varint(): number {
     const start = this.#at;
     let value = 0;
@@ -180,14 +180,14 @@ export class Latin1Reader {
     return this.raw(this.varint());
   }
 
-  /** Bytes, with their number before them unless that is known; they are not copied. */
+  /** Reads `length` bytes, or length-prefixed bytes if no length is given. The bytes are not copied. */
   part(length = this.varint()): Uint8Array {
     this.#need(length);
     this.#at += length;
     return this.#bytes.subarray(this.#at - length, this.#at);
   }
 
-  /** Reads so many bytes as if there were no more. */
+  /** Calls `read` with the input limited to the next `length` bytes, all of which it must consume. */
   within<T>(length: number, read: (reader: this) => T): T {
     this.#need(length);
     const end = this.#end;
@@ -202,7 +202,7 @@ export class Latin1Reader {
     return this.raw(this.remaining);
   }
 
-  /** States that nothing is left. */
+  /** Throws if any bytes are left. */
   end(): void {
     if (this.remaining > 0) throw new DecodeError(`${this.remaining} bytes too many`, this.#at);
   }

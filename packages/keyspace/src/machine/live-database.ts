@@ -10,7 +10,7 @@ import { KEY_TOO_LONG, type KvError, type KvResult, OK, WRONG_TYPE } from './res
 import type { KeyPage, KvState } from './state.ts';
 import type { Turn } from './turn.ts';
 
-/** A state, as operations see it. */
+/** Presents a `KvState` to operations as a `Database`. */
 export class LiveDatabase implements Database {
   readonly #state: KvState;
   readonly #turn: Turn;
@@ -18,7 +18,7 @@ export class LiveDatabase implements Database {
   readonly system: Database;
   readonly watches = new KeyWatches();
 
-  /** @param system the state behind the system database; null for that itself. */
+  /** @param system the state of the system database; null if this is the system database. */
   constructor(state: KvState, turn: Turn, system: KvState | null) {
     this.#state = state;
     this.#turn = turn;

@@ -34,22 +34,21 @@ import type { KvCommand, KvCondition, KvQuery, KvStep } from './types.ts';
 const KV_VERSION = 4;
 
 /*
- * Millions of keys can expire at once; all removed in one go would hold the event loop for seconds, on all nodes. A
- * command removes more than the one expiry that it can add; the rest goes by ticks, which follow each other as long
- * as something is left.
+ * Millions of keys can expire at once, and removing them all in one go would block the event loop for seconds on every node. Each command
+ * removes more expired keys than the one expiry it can add. Ticks remove the rest, and repeat until none are left.
  */
 const REMOVED_BY_COMMAND = 8;
 const REMOVED_BY_TICK = 4_096;
 
-/** What the machine needs of the context of an entry. */
+/** The part of a log entry's context that the machine needs. */
 export interface KvContext {
   /** Group time, in milliseconds. */
   readonly time: number;
-  /** Where the entry is in the log; one behind the last if it is left out. */
+  /** The entry's position in the log. It defaults to the index after the last entry. */
   readonly at?: { readonly index: number };
 }
 
-/** The state machine of the key-value server: binary-safe keys and values, with Redis' meaning of each command. */
+/** The state machine of the key-value server. Keys and values are binary-safe, and commands have Redis semantics. */
 export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvResult> {
   readonly descriptor = Object.freeze({
     name: '@smalti/node-cluster',
@@ -65,7 +64,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   readonly freshResults = true;
   readonly #turn = new Turn();
   readonly #state = new KvState();
-  /** For locks and queues of work: no command names it. */
+  /** Holds locks and job queues. Client commands cannot name it. */
   readonly #system = new KvState();
   readonly #database = new LiveDatabase(this.#state, this.#turn, this.#system);
   /** Costs are computed on the same state with a turn of their own, so that they use up none of the entry's answer. */
@@ -77,12 +76,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return this.#state.time;
   }
 
-  /** How many keys there are. */
+  /** The number of keys. */
   get size(): number {
     return this.#state.size;
   }
 
-  /** Memory that the state takes, in bytes, about: the same on all replicas. */
+  /** The estimated memory of the state, in bytes. It is the same on all replicas. */
   get memory(): number {
     return this.#state.memory + this.#system.memory;
   }
@@ -92,12 +91,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return spentBytes(this.#database);
   }
 
-  /** How many of them expire. */
+  /** The number of keys that have an expiry. */
   get expiring(): number {
     return this.#state.expiring;
   }
 
-  /** What happens at keys, from the first look at this on. It is of this node alone, and no part of the state. */
+  /** The change feed, which starts on first access. It is local to this node and not part of the replicated state. */
   get changes(): Changes {
     return this.#state.follow(() => this.#turn.index, CHANGE_LIMITS);
   }
@@ -107,18 +106,17 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     this.#state.follow(() => this.#turn.index, RECENT_CHANGE_LIMITS);
   }
 
-  /** The same, where locks and queues of work are. */
+  /** The change feed of the system database, which holds locks and job queues. */
   get systemChanges(): Changes {
     return this.#system.follow(() => this.#turn.index, CHANGE_LIMITS);
   }
 
   /**
-   * Every command has an outcome: nothing that the codec lets through makes this throw.
-   *
+   * Applies a command. Failures are returned as error results, so no other command that the codec accepts makes this throw.
    * @throws RejectCommand if the command is newer than the version in force.
    */
   apply(command: KvCommand, context: KvContext): KvResult {
-    // A group tells the version that is in force. Who applies commands without one tells the time alone, and has the newest.
+    // A group passes the version in force. A standalone caller passes only the time, and gets the newest version.
     const { time, version = KV_VERSION }: KvContext & Partial<Pick<ApplyContext, 'version'>> = context;
     if (version < KV_VERSION && version < needsVersion(command)) {
       const needed = `needs version ${needsVersion(command)} of the state machine`;
@@ -131,7 +129,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const { conditions, steps, whole } = command;
     if (!conditions.every((each) => this.holds(each))) return NONE;
     const run = (step: KvStep): KvResult => this.#run(step, time, budget);
-    // One step by itself changes nothing if it fails.
+    // A single step needs no rollback, because a step that fails changes nothing.
     const undoable = whole && steps.length > 1 ? [this.#state, this.#system] : [];
     for (const each of undoable) each.begin();
     const answer = carryOut(steps, this.#state, this.#turn, run, whole);
@@ -171,7 +169,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return bytes;
   }
 
-  /** At most so many of what has expired are removed, of each database. */
+  /** Advances group time, and removes up to `most` expired keys and fields from each database. */
   #moveTo(time: number, most: number): void {
     this.#state.moveTo(time, most);
     this.#system.moveTo(time, most);
@@ -218,7 +216,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return new KvStream(listKeys(this.#database.capture(), matches, among));
   }
 
-  /** That the key goes on holding what it holds now, or that member of it: for a transaction. */
+  /** Returns a transaction condition that the key, or the given member, still holds its current value. */
   conditionOn(key: string, member?: string): KvCondition {
     return conditionOn(key, this.#state, member);
   }
@@ -228,37 +226,36 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return new KeyWatch(this.#database.watches, this);
   }
 
-  /** True if a transaction with that condition would be carried out now. */
+  /** Returns true if the transaction condition holds now. */
   holds(condition: KvCondition): boolean {
     return holds(condition, this.#state, this.#system);
   }
 
   /**
-   * Puts at most so many more keys into the order in which {@link scan} gives them. True if all are in it: until then there is
-   * nothing to scan.
+   * Adds up to `most` keys to the index that {@link scan} uses. Returns true once the index is complete; until then, scans return no keys.
    */
   prepareScan(most: number): boolean {
     return this.#state.prepareScan(most);
   }
 
   /**
-   * Looks at so many keys, or fewer if they are long. They are in the order of their hashes, from 0 to 2^32 - 1, which is the
-   * same on every node and stays whatever comes and goes: a key that is there all the time is given once between `from` 0 and
-   * `next` null.
+   * Examines `count` keys, or fewer if they are long. Keys are ordered by their hashes, from 0 to 2^32 - 1. That order is the same on every
+   * node and unaffected by other keys, so a key that exists throughout a scan, from `from` 0 until `next` is null, is returned exactly
+   * once.
    */
   scan(from: number, count: number): ScanPage {
     return this.#state.scan(from, count);
   }
 
   /**
-   * Lets it keep strings in so many bytes of the heap while a snapshot or a capture is held; none, unless this is called. With
-   * less it copies more memory then, which makes V8 collect its whole heap more often. What it holds is the same.
+   * Lets the machine use `bytes` of heap for strings that are overwritten while a snapshot or capture is held. The default is 0. With less
+   * heap it copies more blocks, which makes V8 run full collections more often. The setting does not affect the state.
    */
   allowHeap(bytes: number): void {
     this.#state.spareHeap = bytes;
   }
 
-  /** The state as it is now, held still, in O(1): what is applied later does not change it. */
+  /** Captures the current state in O(1). Later commands do not change the capture. */
   capture(): KvCapture {
     const { main, system, time } = this.#content();
     system.items.release();
@@ -273,7 +270,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return { main: this.#state.content(), system: this.#system.content(), time: this.#state.time };
   }
 
-  /** @throws RangeError if it is a version that is not known here. */
+  /** @throws RangeError if the version is unknown. */
   emptySnapshot(version: number): Snapshot {
     if (version < 1 || version > KV_VERSION) {
       throw new RangeError(`version ${version} of the items of ${this.signature} is not known here`);

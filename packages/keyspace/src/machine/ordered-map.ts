@@ -2,13 +2,13 @@ import type { PackedMap } from '../packed/index.ts';
 import { OrderedTree, orderBy, textOrder } from '../tree/index.ts';
 import type { KvInteger } from './integer.ts';
 
-/** Strings at keys, in the unsigned byte order of those. */
+/** A map from keys to strings, in the unsigned byte order of the keys. */
 export type OrderedMap = PackedMap;
 
-/** Something at latin1 strings, in the unsigned byte order of those. */
+/** A map with latin1 keys, in their unsigned byte order. */
 export type MapOf<Value> = OrderedTree<string, Value>;
 
-/** An empty one. */
+/** Creates an empty map. */
 export function mapOf<Value>(): MapOf<Value> {
   return new OrderedTree<string, Value>(textOrder);
 }
@@ -22,15 +22,15 @@ export interface Deadline {
 /** The keys that expire, the earliest first. */
 export type DeadlineSet = OrderedTree<Deadline, undefined>;
 
-/** An empty set. */
+/** Creates an empty set of deadlines. */
 export function deadlineSet(): DeadlineSet {
   return new OrderedTree<Deadline, undefined>(timeOrder);
 }
 
-/** Keys by a number of each: one, or several of the same number. */
+/** Maps a hash to the key, or the keys, that have that hash. */
 export type HashMap = OrderedTree<number, string | readonly string[]>;
 
-/** An empty map. */
+/** Creates an empty map of hashes. */
 export function hashMap(): HashMap {
   return new OrderedTree<number, string | readonly string[]>(hashOrder);
 }

@@ -19,7 +19,7 @@ const Kind = Object.freeze({
   jobs: 12,
 });
 
-/** Of results. */
+/** Encodes the results of commands and queries. */
 export const kvResults: Codec<KvResult> = {
   encode(result) {
     switch (result.kind) {
@@ -124,9 +124,9 @@ function decodeField<T>(reader: Latin1Reader, field: Field<T>): T {
   return value;
 }
 
-/** Up to the end, each with its length before it. */
+/** Encodes length-prefixed results, without a count: they extend to the end. */
 function encodeResults(results: readonly KvResult[]): Uint8Array {
-  // Most commands of a pipeline give `ok`: two bytes, for which nothing is made.
+  // Most commands of a pipeline return `ok`, whose two bytes are written without an allocation.
   const parts = results.map((each) => (each.kind === 'ok' ? null : kvResults.encode(each)));
   let length = 1;
   for (const each of parts) length += each === null ? 2 : varintBytes(each.length) + each.length;
@@ -148,7 +148,7 @@ function decodeResults(reader: Latin1Reader): KvResult[] {
   return results;
 }
 
-/** Texts, some of them null: each is led by a byte that says so. */
+/** Encodes nullable strings. Each starts with a byte that says whether it is present. */
 function encodeTexts(kind: number, texts: readonly (string | null)[]): Uint8Array {
   let length = 1 + varintBytes(texts.length);
   for (const text of texts) length += text === null ? 1 : 1 + fieldBytes(text);
@@ -162,7 +162,7 @@ function encodeTexts(kind: number, texts: readonly (string | null)[]): Uint8Arra
 
 function decodeTexts(reader: Latin1Reader): (string | null)[] {
   const texts: (string | null)[] = [];
-  // Grows as texts come: what the bytes say of their number is not believed before.
+  // Do not preallocate: the encoded count is untrusted.
   for (let left = reader.varint(); left > 0; left--) {
     texts.push(isThere(reader) ? reader.field() : null);
   }

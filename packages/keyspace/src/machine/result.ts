@@ -1,46 +1,46 @@
 import { MAX_COLLECTION_KEY_BYTES } from '../limits.ts';
 import type { KvInteger } from './integer.ts';
 
-/** What a command or a query gives. An error is a result like another: it left the state as it was. */
+/** The result of a command or query. An error is an ordinary result, and means that the state is unchanged. */
 export type KvResult =
   | { readonly kind: 'ok' }
   | { readonly kind: 'value'; readonly value: string | null }
   | { readonly kind: 'values'; readonly values: readonly (string | null)[] }
   | { readonly kind: 'integer'; readonly value: KvInteger }
-  /** The group time at which the key expires, and that of the answer. `at` is null if it never does. */
+  /** `at` is the group time at which the key expires, or null for never. `time` is the current group time. */
   | { readonly kind: 'expiry'; readonly at: KvInteger | null; readonly time: number }
-  /** Of the steps of a transaction. */
+  /** The results of a transaction's steps. */
   | { readonly kind: 'results'; readonly results: readonly KvResult[] }
-  /** Keys; `next` is what the next scan comes after, or null if there are no more. */
+  /** A page of keys. `next` is the `after` of the next scan, or null if there are no more keys. */
   | { readonly kind: 'page'; readonly keys: readonly string[]; readonly next: string | null }
   /**
-   * In the words of Redis, `ERR …`. Those about an expiry that is beyond 64 bits lack the end, ` in '…' command`: the
-   * same command of the machine has more than one name.
+   * An error in Redis's wording, `ERR …`. Errors about an expiry beyond 64 bits omit the suffix ` in '…' command`, because several Redis
+   * commands map to the same machine command.
    */
   | { readonly kind: 'error'; readonly message: string }
   /** Never NaN. */
   | { readonly kind: 'float'; readonly value: number }
-  /** Members of a sorted set, null for those that are not there; with the key, where several were named. */
+  /** Members of a sorted set, with null for absent ones. `key` is set if the command chose among several keys. */
   | { readonly kind: 'scored'; readonly key: string | null; readonly members: readonly (KvScored | null)[] }
-  /** Taken from a queue of work. */
+  /** Jobs taken from a queue. */
   | { readonly kind: 'jobs'; readonly jobs: readonly KvJob[] };
 
 /** A result that is an error. */
 export type KvError = Extract<KvResult, { readonly kind: 'error' }>;
 
-/** A member of a sorted set, and the value that is kept with it, if there is one. */
+/** A member of a sorted set, with its score and its optional value. */
 export interface KvScored {
   readonly member: string;
   readonly score: number;
   readonly value: string | null;
 }
 
-/** Work that was taken, for the first time or another. */
+/** A job that a worker has taken. */
 export interface KvJob {
   readonly id: string;
-  /** What says that it is still this one's: whoever takes it next has a greater one. */
+  /** The fencing token of this lease. The next worker to take the job gets a greater one. */
   readonly token: number;
-  /** From 1 on. */
+  /** The attempt number, starting at 1. */
   readonly attempt: number;
   readonly value: string;
 }
@@ -57,7 +57,7 @@ export const NO_FLOAT = error('ERR increment would produce NaN or Infinity');
 export const OVERFLOW = error('ERR increment or decrement would overflow');
 export const TOO_LATE = error('ERR invalid expire time');
 export const TOO_LONG = error('ERR string exceeds maximum allowed size (proto-max-bulk-len)');
-/** In the place of an answer that `mayAnswer` refuses. */
+/** Replaces an answer that `mayAnswer` refuses. */
 export const TOO_MUCH = error('ERR the answer would have more than 64 MiB of values: ask for less at a time');
 export const KEY_TOO_LONG = error(
   `ERR the key of a collection has at most ${MAX_COLLECTION_KEY_BYTES} bytes`,

@@ -1,29 +1,31 @@
 import { crc32 } from './crc32.ts';
 import { type HashMap, hashMap } from './ordered-map.ts';
 
-/** Keys that were looked at, and the hash of the first that was not; null if there are no more. */
+/** The examined keys, and the hash at which to continue; `next` is null if there are no more keys. */
 export interface ScanPage {
   readonly keys: readonly string[];
   readonly next: number | null;
 }
 
-/** Hashes are from 0 to this. */
+/** The largest hash; the smallest is 0. */
 export const MAX_HASH = 2 ** 32 - 1;
-/** V8 keeps numbers of 32 bits without a box only if they have a sign. */
+/** Hashes are shifted into the signed range, because V8 stores only signed 32-bit integers unboxed. */
 const MIDDLE = 2 ** 31;
 
 /**
- * The keys in the order of their hashes. A number that a client can hold says where a scan goes on in it, whatever has come
- * and gone since, and says the same on every node. It is made little by little, in the order of the keys: those up to the last
- * that it has taken in are told when they come and go, and later ones it comes to by itself.
+ * An index of the keys by hash. A numeric cursor identifies the same position on every node, regardless of which keys were added or removed
+ * in the meantime.
+ *
+ * The index is built incrementally, in key order. `add` and `remove` maintain the keys up to the last one indexed, and `grow` picks up the
+ * later ones.
  */
 export class ScanOrder {
-  /** Few hashes have more than one key. */
+  /** Hash collisions are rare. */
   readonly #places: HashMap = hashMap();
   #upTo: string | null = null;
   #whole = false;
 
-  /** True if all keys are in it. */
+  /** True once all keys are indexed. */
   get whole(): boolean {
     return this.#whole;
   }
@@ -33,7 +35,7 @@ export class ScanOrder {
     return this.#upTo;
   }
 
-  /** Takes in at most so many more of the keys that there are, which it is given in order from one on. */
+  /** Indexes up to `most` more keys. `keysFrom` must yield the existing keys in order, starting at the given one. */
   grow(keysFrom: (key: string | null) => Iterable<string>, most: number): void {
     let left = most;
     for (const key of keysFrom(this.#upTo)) {
@@ -46,12 +48,12 @@ export class ScanOrder {
     this.#whole = true;
   }
 
-  /** A key has come. */
+  /** Records that a key was added. */
   add(key: string): void {
     if (this.#reaches(key)) this.#put(key);
   }
 
-  /** A key has gone. */
+  /** Records that a key was removed. */
   remove(key: string): void {
     if (!this.#reaches(key)) return;
     const hash = hashOf(key);
@@ -61,7 +63,7 @@ export class ScanOrder {
     else this.#places.set(hash, rest.length === 1 ? only : rest);
   }
 
-  /** Looks at so many keys from that hash on, or fewer if they are long, and at all of a hash. */
+  /** Returns `count` keys starting at the hash `from`, or fewer if they are long. Keys with the same hash are never split. */
   page(from: number, count: number, maxBytes: number): ScanPage {
     const keys: string[] = [];
     let bytes = 0;
@@ -91,7 +93,7 @@ export class ScanOrder {
   }
 }
 
-/** It never changes: cursors go from a node to one with another program. */
+/** This function must never change, because clients pass cursors between nodes that run different releases. */
 function hashOf(key: string): number {
   return crc32(key) - MIDDLE;
 }

@@ -8,14 +8,14 @@ import { Latin1Reader, Latin1Writer, latin1Of } from './latin1-bytes.ts';
 import { deadlineSet } from './ordered-map.ts';
 import type { StateContent } from './state.ts';
 
-/** What the keys of items begin with: group time comes first, then strings in the order of their keys, then collections. */
+/** The first byte of an item's key. Group time comes first, then the strings in key order, then the collections. */
 const TIME = 0;
 const KEY = 1;
 
-/** The version that brought collections. */
+/** The machine version that introduced collections. */
 const WITH_COLLECTIONS = 3;
 
-/** What a snapshot is of. It belongs to the snapshot from now on. */
+/** The state in a snapshot. The snapshot takes ownership of it. */
 export interface KvContent {
   readonly main: StateContent;
   readonly system: StateContent;
@@ -24,26 +24,26 @@ export interface KvContent {
 }
 
 /**
- * The state as items: group time, unless it is 0, one item for each string, and of each collection one and one for each of its
- * entries. Those that have expired and are not removed yet are part of the state.
+ * The state as snapshot items: the group time unless it is 0, one item per string, and for each collection a head item and one item per
+ * entry. Expired data that is not removed yet is part of the state.
  */
 export class KvSnapshot implements Snapshot {
   readonly #version: number;
   #content: KvContent;
-  /** Where the last range ended, and how to go on from there: ranges mostly follow each other. */
+  /** These iterators resume where the last range ended, because ranges are usually read in sequence. */
   #strings: ItemReader | null = null;
   #collections: CollectionWalk | null = null;
   #last: string | null = null;
-  /** Of the database whose collections come. */
+  /** The loader for the database whose collections are being appended. */
   #collectionLoader: CollectionLoader | null = null;
 
-  /** @param content what it is of, or the version whose items are appended. */
+  /** @param content the state to expose, or, for an empty snapshot, the version of the items that will be appended. */
   constructor(content: KvContent | number) {
     this.#version = typeof content === 'number' ? content : WITH_COLLECTIONS;
     this.#content = typeof content === 'number' ? emptyContent() : content;
   }
 
-  /** @throws DecodeError if not all items have come. */
+  /** @throws DecodeError if the items are incomplete. */
   get content(): KvContent {
     const content = this.#settled();
     if (this.#collectionLoader?.lacksEntries) throw new DecodeError('a collection without entries', 0);
@@ -66,7 +66,7 @@ export class KvSnapshot implements Snapshot {
     return found;
   }
 
-  /** @throws DecodeError if they are no items of this machine, or not in order. */
+  /** @throws DecodeError if the items are invalid for this machine, or out of order. */
   append(items: readonly SnapshotItem[]): void {
     this.#strings = null;
     this.#collections = null;
@@ -78,7 +78,7 @@ export class KvSnapshot implements Snapshot {
       } else if (kind > KEY && this.#version >= WITH_COLLECTIONS) {
         this.#appendCollection(key, value);
       } else {
-        // Group time comes before all keys, and once.
+        // Group time appears once, before all keys.
         if (this.#last !== null || this.#content.time !== 0) throw disorder();
         this.#content = { ...this.#content, time: decodeTime(key, value) };
       }
@@ -94,12 +94,12 @@ export class KvSnapshot implements Snapshot {
     this.#content = emptyContent();
   }
 
-  /** How many items come before those of keys. */
+  /** The number of items that precede those of the keys. */
   get #before(): number {
     return this.#content.time === 0 ? 0 : 1;
   }
 
-  /** With all that was appended. */
+  /** Returns the content, including everything appended so far. */
   #settled(): KvContent {
     this.#collectionLoader?.settle();
     return this.#content;

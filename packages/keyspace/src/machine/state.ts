@@ -9,13 +9,13 @@ import { expiryOf, isLive, type KvItem, textOf } from './item.ts';
 import { type DeadlineSet, deadlineSet } from './ordered-map.ts';
 import { ScanOrder, type ScanPage } from './scan-order.ts';
 
-/** Keys in order, and where the next ones begin. */
+/** A page of keys in order, and the cursor for the next page. */
 export interface KeyPage {
   readonly keys: readonly string[];
   readonly next: string | null;
 }
 
-/** What a state holds. It belongs to whoever has it from now on. */
+/** The data of a state. The receiver takes ownership of it. */
 export interface StateContent {
   /** Strings. */
   readonly items: PackedMap;
@@ -23,30 +23,30 @@ export interface StateContent {
   readonly collections: Shelf;
 }
 
-/** Bytes of keys on one page, about: keys can be long. */
+/** The approximate limit on the bytes of keys in one page, because keys can be long. */
 const PAGE_BYTES = 1024 * 1024;
-/** How long the order of scans is kept after the last one, in milliseconds of group time. */
+/** How long the scan index is kept after the last scan, in milliseconds of group time. */
 const SCANS_KEPT_MS = 600_000;
 
 /**
- * A database: keys, the strings and collections at them, and when they expire. What has expired by group time is hidden at once, and removed little by little:
- * when it is removed is decided by the log alone, so all replicas hold the same.
+ * One database: its keys, their strings and collections, and their expiries. Data that has expired by group time is hidden at once and
+ * removed incrementally. Only the log determines when it is removed, so all replicas hold the same state.
  */
 export class KvState {
-  /** Bytes of the heap for strings that are overwritten while a copy of the state is held. */
+  /** The heap bytes available for strings that are overwritten while a copy of the state is held. */
   spareHeap = 0;
   #items = new PackedMap();
   #collections = new Shelf();
-  /** Told of what is done, once somebody on this node wants to know. */
+  /** The change feed; null until it is first requested on this node. */
   #changes: Changes | null = null;
   /** True once a snapshot was installed or the state was cleared. */
   #wasReplaced = false;
-  /** Of keys; when fields expire, the collections know. */
+  /** The expiries of keys. The collections track the expiries of hash fields. */
   #deadlines: DeadlineSet = deadlineSet();
   #time = 0;
-  /** What was there when something began that may not count. */
+  /** The state to restore if the current transaction is rolled back. */
   #before: StateContent | null = null;
-  /** While somebody scans: it costs time to make, and then at each key that comes or goes. */
+  /** The scan index exists only while clients scan, because it is costly to build and slows down adding and removing keys. */
   #scans: ScanOrder | null = null;
   #scannedAt = 0;
 
@@ -75,17 +75,17 @@ export class KvState {
     return this.#time;
   }
 
-  /** How many keys there are. */
+  /** The number of keys. */
   get size(): number {
     return this.#items.size + this.#collections.size - this.#expired;
   }
 
-  /** Memory that all of it takes, in bytes, about. */
+  /** The estimated memory of the database, in bytes. */
   get memory(): number {
     return this.#items.memory + this.#collections.memory;
   }
 
-  /** How many of them expire. */
+  /** The number of keys that have an expiry. */
   get expiring(): number {
     return this.#deadlines.size - this.#expired;
   }
@@ -95,7 +95,7 @@ export class KvState {
     return this.#deadlines.rankOf({ at: this.#time + 1, key: '' });
   }
 
-  /** Group time at which the first key or field expires, or null. It has passed while there are expired ones to remove. */
+  /** The group time at which the first key or field expires, or null. It is in the past while expired data awaits removal. */
   get deadline(): number | null {
     const key = this.#deadlines.minKey();
     const field = this.#collections.firstExpiring;
@@ -106,7 +106,7 @@ export class KvState {
     );
   }
 
-  /** Group time moves; at most so many of the keys and fields that have expired are removed, keys before fields. */
+  /** Advances group time, and removes up to `most` expired keys and fields, keys first. */
   moveTo(time: number, most: number): void {
     if (time > this.#time) this.#time = time;
     if (this.#scans !== null && this.#time > this.#scannedAt + SCANS_KEPT_MS) this.#scans = null;
@@ -125,20 +125,20 @@ export class KvState {
     return item !== undefined && isLive(item, this.#time) ? item : undefined;
   }
 
-  /** What is at the key, if that is no string. */
+  /** Returns the collection at the key; undefined if the key is absent or holds a string. */
   collection(key: string): Collection | undefined {
     const found = this.#collections.size === 0 ? undefined : this.#collections.get(key);
     return found !== undefined && isThere(found, this.#time) ? found : undefined;
   }
 
-  /** To look at a collection, or to change it; one that is made begins with null. */
+  /** Opens a collection for reading or writing. Pass null to create one. */
   open(type: Type, found: Collection | null): OpenCollection {
     const open = this.#collections.open(type, found, this.#time);
     if (this.#changes !== null) open.changed = [];
     return open;
   }
 
-  /** True if a string is there. */
+  /** Returns true if the key holds a string. */
   hasText(key: string): boolean {
     const at = this.#items.expiry(key);
     return at === null || (at !== undefined && at > this.#time);
@@ -148,12 +148,15 @@ export class KvState {
     return this.hasText(key) || this.collection(key) !== undefined;
   }
 
-  /** When the key expires, null for never; undefined if it is not there. */
+  /** Returns the key's expiry: null for never, undefined if the key is absent. */
   expiry(key: string): KvInteger | null | undefined {
     return this.hasText(key) ? this.#items.expiry(key) : this.collection(key)?.at;
   }
 
-  /** Puts a string there. @param at group time at which it expires; null for never. What expires now or before is not kept. */
+  /**
+   * Stores a string.
+   * @param at the group time at which it expires, or null for never. If that time has been reached, the key is removed.
+   */
   set(key: string, value: string, at: KvInteger | null): void {
     const item = at === null ? value : at > this.#time ? { value, at } : null;
     if (item === null) this.#remove(key);
@@ -161,26 +164,26 @@ export class KvState {
     this.#changes?.add(key, null, item, item === null ? null : 'string');
   }
 
-  /** Puts a collection there, of which another was there before, or none. */
+  /** Stores a collection, replacing any that was at the key. */
   put(key: string, collection: Collection): void {
     this.#keep(key, collection);
     this.#changes?.add(key, null, null);
   }
 
-  /** Puts a collection there that is at another key, too: what is written to one of them does not show in the other. */
+  /** Stores a collection that another key also holds. Writes to one of them do not affect the other. */
   copy(key: string, collection: Collection): void {
     this.#collections.share();
     this.put(key, collection);
   }
 
-  /** Keeps a collection as it is now that it was changed; it is removed if nothing is left. */
+  /** Stores a modified collection, or removes the key if the collection is empty. */
   close(key: string, open: OpenCollection, revision: number, at: KvInteger | null): void {
     // Expired data that is dropped here will not be removed by a tick, so watchers get a change of the whole key instead.
     const dropsExpired = open.isNew ? this.#isStored(key) : open.size === 0 && open.hasExpired;
     this.#keep(key, open.close(revision, at));
     if (this.#changes === null) return;
     if (open.changed === null || dropsExpired) this.#changes.add(key, null, null);
-    // Entries of lists have no names that stay.
+    // List elements have no stable names.
     else if (open.type === 'list') this.#changes.add(key, '', null, 'list');
     else for (const [member, item] of open.changed) this.#changes.add(key, member, item, open.type);
   }
@@ -190,7 +193,7 @@ export class KvState {
     return this.#items.expiry(key) !== undefined || this.#collections.get(key) !== undefined;
   }
 
-  /** Makes a key that is there expire at that time, or never. What has expired is not kept. */
+  /** Sets the expiry of an existing key, with null for never. If that time has been reached, the key is removed. */
   expire(key: string, at: KvInteger | null, revision: number): void {
     const item = this.get(key);
     const found = item === undefined ? this.collection(key) : undefined;
@@ -207,7 +210,7 @@ export class KvState {
     }
     const before = this.#collections.get(key);
     if (before === undefined) {
-      // There may be a string that has expired.
+      // The key may still hold an expired string.
       this.#remove(key);
       this.#scans?.add(key);
     } else if (before.at !== null) {
@@ -217,7 +220,7 @@ export class KvState {
     this.#collections.set(key, collection);
   }
 
-  /** False if the key was not there. */
+  /** Removes the key. Returns false if it did not exist. */
   delete(key: string): boolean {
     const keys = this.#items.size + this.#collections.size;
     const found = this.#remove(key);
@@ -235,7 +238,7 @@ export class KvState {
     this.#replaced();
   }
 
-  /** Looks at so many keys after that one, or fewer if they are long. */
+  /** Examines `count` keys after `after`, or fewer if they are long. */
   page(after: string | null, count: number): KeyPage {
     const keys: string[] = [];
     let looked = 0;
@@ -252,7 +255,7 @@ export class KvState {
     return { keys, next: null };
   }
 
-  /** Puts at most so many more keys into the order in which they are scanned. True if all are in it. */
+  /** Adds up to `most` keys to the scan index. Returns true once the index is complete. */
   prepareScan(most: number): boolean {
     this.#scans ??= new ScanOrder();
     this.#scannedAt = this.#time;
@@ -260,14 +263,14 @@ export class KvState {
     return this.#scans.whole;
   }
 
-  /** Looks at so many keys from that hash on, or fewer if they are long; none before all are in order. */
+  /** Examines `count` keys starting at the hash `from`, or fewer if they are long. Returns none until the index is complete. */
   scan(from: number, count: number): ScanPage {
     if (this.#scans?.whole !== true) return { keys: [], next: from };
     const { keys, next } = this.#scans.page(from, count, PAGE_BYTES);
     return { keys: keys.filter((key) => this.has(key)), next };
   }
 
-  /** A copy of the content, in O(1): later changes do not reach it. Writes are faster again once its strings are released. */
+  /** Returns a copy of the content in O(1), unaffected by later changes. Writes are slower until the copy's strings are released. */
   content(): StateContent {
     const [items, deadlines, collections] = [this.#items, this.#deadlines, this.#collections];
     return { items: items.clone(), deadlines: deadlines.clone(), collections: collections.clone() };
@@ -278,20 +281,20 @@ export class KvState {
     this.#collections.share();
   }
 
-  /** Puts another state in the place of this one, in O(1): later changes do not reach what it was given. */
+  /** Replaces the state in O(1). Later changes do not affect `content`. */
   replace(content: StateContent, time: number): void {
     this.#hold(content);
     this.#time = time;
     this.#replaced();
   }
 
-  /** What is done from now on counts, and is told, only if {@link end} says so. */
+  /** Begins a transaction. Its changes are kept and published only if {@link end} commits them. */
   begin(): void {
     this.#before = this.content();
     this.#changes?.hold();
   }
 
-  /** @param counts false to have all as it was when that began. */
+  /** @param counts true to commit, false to roll back to the state at `begin`. */
   end(counts: boolean): void {
     if (!counts && this.#before !== null) this.#hold(this.#before);
     this.#before?.items.release();
@@ -318,7 +321,7 @@ export class KvState {
     }
   }
 
-  /** All keys from that one on, in order, also those that have expired. */
+  /** Iterates over the keys in order, starting at `from`, including expired ones. */
   #keysFrom(from: string | null): Iterable<string> {
     const strings = this.#items.keys(from ?? '');
     return this.#collections.size === 0
@@ -337,7 +340,7 @@ export class KvState {
     if (at !== null) this.#deadlines.set({ at, key }, undefined);
   }
 
-  /** Removes what is at the key. False if nothing was, or if it had expired. */
+  /** Removes the value at the key. Returns false if the key was absent or had expired. */
   #remove(key: string): boolean {
     const before = this.#items.delete(key);
     const collection = before === undefined ? this.#takeCollection(key) : undefined;
@@ -348,7 +351,7 @@ export class KvState {
     return before == null || before > this.#time;
   }
 
-  /** Removes the collection at the key, and gives it. */
+  /** Removes the collection at the key, and returns it. */
   #takeCollection(key: string): Collection | undefined {
     const found = this.#collections.size === 0 ? undefined : this.#collections.get(key);
     if (found === undefined) return undefined;
@@ -358,7 +361,7 @@ export class KvState {
   }
 }
 
-/** Two iterations in order as one. */
+/** Merges two sorted iterators. */
 function* merged(a: Iterator<string>, b: Iterator<string>): IterableIterator<string> {
   let [first, second] = [a.next(), b.next()];
   while (first.done !== true || second.done !== true) {

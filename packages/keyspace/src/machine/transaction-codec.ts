@@ -6,11 +6,11 @@ import { fieldBytes, type Latin1Reader, Latin1Writer, varintBytes } from './lati
 import type { KvCondition, KvStep, KvTransaction } from './types.ts';
 
 /*
- * What it is; the number of conditions, and those; then steps up to the end, each with its length before it, and in the
- * bytes that it has as a command or a query by itself. So whatever comes to be a command can be a step.
+ * A transaction is encoded as its opcode, the number of conditions, the conditions, and then length-prefixed steps up to the end. A step
+ * has the same encoding as a standalone command or query, so any future command can be a step.
  */
 
-/** What a key has to hold. Other forms of conditions can come behind these. */
+/** The kinds of condition. New kinds may be appended. */
 const Form = Object.freeze({ absent: 0, lasting: 1, expiring: 2, revision: 3, entry: 4, token: 5 });
 
 export function encodeTransaction(
@@ -28,20 +28,20 @@ export function encodeTransaction(
   return writer.finish();
 }
 
-/** @param readStep reads one, with its length before it. */
+/** @param readStep reads one length-prefixed step. */
 export function decodeTransaction(
   reader: Latin1Reader,
   readStep: (reader: Latin1Reader) => KvStep,
 ): KvTransaction {
   const conditions: KvCondition[] = [];
-  // Grows as they come: what the bytes say of their number is not believed before.
+  // Do not preallocate: the encoded count is untrusted.
   for (let left = reader.varint(); left > 0; left--) conditions.push(readCondition(reader));
   const steps: KvStep[] = [];
   while (reader.remaining > 0) steps.push(readStep(reader));
   return { op: 'transaction', conditions, steps };
 }
 
-/** Bytes of a condition, in a transaction. */
+/** Returns the encoded size of a condition. */
 export function conditionBytes(condition: KvCondition): number {
   const key = 1 + fieldBytes(condition.key);
   if ('revision' in condition) return key + revision.bytes([condition.revision, condition.size]);

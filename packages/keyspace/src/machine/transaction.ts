@@ -8,10 +8,7 @@ const TOO_LONG = error(
   `ERR the transaction would answer with more than ${MAX_ANSWER_BYTES} bytes of values: ask for less at a time`,
 );
 
-/**
- * Carries out the steps, in order. A step that ends with an error has changed nothing, and the others are carried out; or, where all are
- * to be one whole, no more of them.
- */
+/** Runs the steps in order. A step that fails has changed nothing, and the remaining steps still run, unless `whole` is set. */
 export function carryOut(
   steps: readonly KvStep[],
   state: KvState,
@@ -21,7 +18,7 @@ export function carryOut(
 ): { readonly kind: 'results'; readonly results: readonly KvResult[] } {
   const results: KvResult[] = [];
   for (const step of steps) {
-    // Before it is carried out: what a step removes is told by its answer alone.
+    // Check before running the step, because its answer is the only record of a value that it removes.
     const result = turn.mayAnswer(answerBytes(step, state)) ? run(step) : TOO_LONG;
     results.push(result);
     if (whole && result.kind === 'error') break;
@@ -29,7 +26,7 @@ export function carryOut(
   return { kind: 'results', results };
 }
 
-/** Bytes of the values that the step will answer with; newer ones count by themselves. */
+/** Returns the bytes of the values that the step will return. Newer operations call `mayAnswer` themselves, and count as 0 here. */
 function answerBytes(step: KvStep, state: KvState): number {
   const lengthAt = (key: string): number => {
     const item = state.get(key);

@@ -1,14 +1,14 @@
 /**
- * Bytes of values that one entry of the log answers with, at most. A bound of its own, and part of what commands mean: a few
- * bytes can ask for a long value, again and again, and every replica keeps the answer for whoever asks for it once more.
+ * The maximum bytes of values in the answer to one log entry. The limit is fixed, and part of the commands' semantics: a short command can
+ * request a long value many times, and every replica retains the answer in case the command is retried.
  */
 export const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
-/** What a value counts for besides its bytes. */
+/** The overhead that is charged for each value. */
 const VALUE_BYTES = 16;
-/** Entries that may be looked through after the first time, together. */
+/** The total number of collection entries that may be examined after the first call of `mayLook`. */
 const MAX_LOOKS = 1_000_000;
 
-/** The entry of the log that is applied, or the query that is answered, and what it may still cost. */
+/** The log entry being applied, or the query being answered, and its remaining budget. */
 export class Turn {
   #index = 0;
   #bytes = 0;
@@ -17,7 +17,7 @@ export class Turn {
   #looks = 0;
   #looked = false;
 
-  /** Of the entry; for a query the last one. */
+  /** The index of the entry; for a query, that of the last applied entry. */
   get index(): number {
     return this.#index;
   }
@@ -35,7 +35,7 @@ export class Turn {
     this.#floor = Math.max(0, MAX_ANSWER_BYTES - bytes);
   }
 
-  /** False if the answer may not have so many bytes more. */
+  /** Reserves room in the answer. Returns false if the values do not fit. */
   mayAnswer(bytes: number, values = 0): boolean {
     const all = bytes + VALUE_BYTES * values;
     if (all > this.#bytes - (this.#bytes === MAX_ANSWER_BYTES ? 0 : this.#floor)) return false;
@@ -43,7 +43,7 @@ export class Turn {
     return true;
   }
 
-  /** False if so many entries more may not be looked through. The first time they may: any command by itself does that. */
+  /** Returns false if examining `entries` more would exceed the budget. The first call always succeeds, as a lone command must. */
   mayLook(entries: number): boolean {
     if (this.#looked && entries > this.#looks) return false;
     if (this.#looked) this.#looks -= entries;

@@ -5,43 +5,43 @@ import type { KvPlainCommand, KvQuery } from './operations.ts';
 export type { KvPlainCommand, KvQuery };
 
 /**
- * What changes the state. Keys and values are latin1 strings: one character a byte. Times are milliseconds from the
- * group time at which the command is applied, if nothing else is said. Each is atomic.
+ * An atomic change to the state. Keys and values are latin1 strings, with one character per byte. Unless stated otherwise, times are in
+ * milliseconds, relative to the group time at which the command is applied.
  */
 export type KvCommand = (KvPlainCommand | KvTransaction) & { readonly limits?: KvLimits };
 
 /**
- * Steps that are carried out together, in order, at one group time: queries see what commands before them have done. The
- * result has theirs; or it is null, and nothing was carried out, as one of the conditions did not hold. From version 2 on.
+ * Steps that run together, in order, at one group time. Queries see the effects of earlier steps. The result holds the steps' results, or
+ * is null if a condition did not hold, in which case no step ran. Requires version 2.
  */
 export interface KvTransaction {
   readonly op: 'transaction';
   readonly conditions: readonly KvCondition[];
   readonly steps: readonly KvStep[];
   /**
-   * If a step ends with an error, nothing is carried out, and the results end with it. Left out, the others are carried out, as Redis
-   * has it. From version 3 on.
+   * If set, a step that fails rolls the transaction back, and its error is the last result. Otherwise the remaining steps still run, as in
+   * Redis. Requires version 3.
    */
   readonly whole?: true;
 }
 
-/** One of a transaction. A scan is none: it can make every replica look at many keys, again and again, for a few bytes. */
+/** A step of a transaction. `scan` is excluded, because a few bytes could make every replica examine many keys repeatedly. */
 export type KvStep = KvPlainCommand | Exclude<KvQuery, { readonly op: 'scan' }>;
 
-/** That a key holds the same as when it was looked at. */
+/** A condition that a key has not changed since it was read. */
 export type KvCondition =
   | StringCondition
-  /** A collection that was not written since, and has as many entries: without a write they can only expire. From version 3 on. */
+  /** The collection has the same revision and size. Without a write, only expiry can change the size. Requires version 3. */
   | { readonly key: string; readonly revision: number; readonly size: number }
   /**
-   * A collection of whatever type that keeps this of a member: of a hash the value of the field, of a sorted set what its entries
-   * have; null if it is not there. From version 3 on.
+   * A member of a collection of any type has the stored text `held`: the field's value for a hash, or the encoded score and value for a
+   * sorted set. Null means that the member is absent. Requires version 3.
    */
   | { readonly key: string; readonly member: string; readonly held: string | null }
-  /** A lease, or a job, of the system database that still has that token. From version 3 on. */
+  /** A lease or job in the system database still has this fencing token. Requires version 3. */
   | { readonly key: string; readonly member: string; readonly token: number };
 
-/** The same string, which expires at the same time, or null for nothing. */
+/** The key holds the same string with the same expiry or, if `held` is null, is absent. */
 export interface StringCondition {
   readonly key: string;
   readonly held: KvItem | null;

@@ -5,65 +5,68 @@ import { expiryOf, type KvItem, LONG_TEXT, textOf } from '../machine/item.ts';
 import { type HostBuffer, lastingBytes, passingBytes, writeText } from '../machine/latin1-bytes.ts';
 import type { Era } from '../tree/index.ts';
 
-/** Entries of a block, at most. */
+/** The maximum number of entries in a block. */
 const MOST = 64;
-/** With so many bytes it is full as well, if it has more than one entry. */
+/** A block with more than one entry is also full at this many bytes. */
 const FULL_BYTES = 8 * 1024;
-/** Blocks with fewer entries are joined with the next one, unless that would make them nearly full. */
+/** A block with fewer entries is merged with the next one, unless the result would be nearly full. */
 const FEW = MOST / 4;
 const JOINED = (MOST * 3) / 4;
-/** A block may have room for so many more bytes than twice what is in it. */
+/** A block's capacity may exceed twice its used bytes by this much. */
 const SPARE_BYTES = 512;
 const HEADS = 2 * MOST + 1;
 const HEAD_BYTES = 4;
 /** The first byte of an item's key. */
 const KEY = 1;
 const KEY_TEXT = String.fromCharCode(KEY);
-/** Of a value, before its text. */
+/** The size of a value's header, without and with an expiry. */
 const LASTS_HEAD = 1;
 const EXPIRES_HEAD = 9;
-/** Heap bytes of a string that waits beside a block, besides its characters. */
+/** The heap overhead of one pending write. */
 const NEWER_BYTES = 80;
-/** Blocks copy their bytes after different numbers of strings: so many differences, of so many bytes each. */
+/** Blocks stagger their copies: each has one of `TURNS` thresholds, which are `TURN_BYTES` apart. */
 const TURNS = 8;
 const TURN_BYTES = 128;
 
-/** A string that has come to a key, and those that came before it. */
+/** A pending write to a shared block, linked to the earlier pending writes. */
 interface Newer {
   readonly at: number;
   readonly item: KvItem;
   readonly before: Newer | null;
-  /** Heap bytes of this string and those before it. */
+  /** The heap bytes of this write and the earlier ones. */
   readonly bytes: number;
-  /** A bit for the place of each, which two places share: most looks end here. */
+  /** A bitmask of the entries that have pending writes, with two entries per bit. Most lookups stop at this filter. */
   readonly places: number;
 }
 
 /**
- * Strings at keys that follow each other, in one piece of memory outside of the heap: one thing for the garbage collector, and
- * not a hundred. Each is there as it is in a snapshot, its key and then its value, in the unsigned byte order of the keys.
+ * A run of consecutive keys and their strings, packed into one off-heap buffer, so that the garbage collector sees one object instead of a
+ * hundred. Each entry has its snapshot encoding, key and then value, in the unsigned byte order of the keys.
  */
 export class Block {
   readonly era: Era;
   #size = 0;
   #bytes: HostBuffer;
   /**
-   * Where the key of each entry begins, and then its value; and in the end where another entry would begin. From
-   * {@link HEADS} on, with which bytes each key goes on after those that all begin with: mostly they say which is which.
+   * The offsets of each entry's key and value, followed by the end offset. From index {@link HEADS} on, the array holds the four bytes of
+   * each key that follow the common prefix, which usually decide a comparison.
    */
   #places: Uint32Array;
-  /** All keys begin with so many characters of the first. */
+  /** The length of the prefix that all keys share. */
   #shared = 0;
-  /** Of each entry its text, if that is long. */
+  /** The value of each entry whose value is too long for the buffer. */
   #long: (string | undefined)[] | null = null;
-  /** True while another block has the same bytes and places, which then stay as they are. */
+  /** True while another block shares the buffer and the offsets, which are then read-only. */
   #isShared = false;
-  /** Strings that have come to keys since then. */
+  /** The writes that are pending because the buffer is shared. */
   #newer: Newer | null = null;
-  /** Once they take so many bytes it gets bytes of its own. */
+  /** The block copies its buffer once the pending writes reach this many bytes. */
   #patience = 0;
 
-  /** @param room bytes that are expected. @param other has the same entries. */
+  /**
+   * @param room the expected size in bytes.
+   * @param other a block with the same entries, whose buffer is shared.
+   */
   constructor(era: Era, room = 0, other: Block | null = null) {
     this.era = era;
     this.#bytes = other === null ? lastingBytes(room) : other.#bytes;
@@ -71,12 +74,11 @@ export class Block {
   }
 
   /**
-   * The same entries, to be written in that era. All blocks are copied within a moment after a snapshot was taken: so this takes
-   * O(1), and bytes are copied only when the strings that have come take as much as a copy would.
-   *
-   * @param turn another number for each block: how many more strings that are depends on it, or it would be for all blocks within
-   * one moment again, and commands would wait.
-   * @param allowance bytes of the heap that they may take, about, if that is less.
+   * Returns a copy that is writable in `era`. Nearly all blocks are copied right after a snapshot, so this takes O(1): the buffer is copied
+   * only once the pending writes take as much memory as a copy would.
+   * @param turn a number that differs between blocks and staggers that threshold. Otherwise all blocks would again copy at the same moment,
+   * and stall commands.
+   * @param allowance an approximate cap on the heap bytes of the pending writes.
    */
   copy(era: Era, turn: number, allowance: number): Block {
     const copy = new Block(era, 0, this);
@@ -92,7 +94,7 @@ export class Block {
     return copy;
   }
 
-  /** Nobody reads the other blocks any more that have its bytes: from now on they are written in place. */
+  /** Takes ownership of the buffer, which no other block may read any more. From now on it is written in place. */
   own(): void {
     const newer = this.#newer;
     this.#isShared = false;
@@ -109,7 +111,7 @@ export class Block {
     return this.#from(this.#size);
   }
 
-  /** Bytes that it could have. */
+  /** The capacity in bytes. */
   get room(): number {
     return this.#bytes.length;
   }
@@ -118,7 +120,7 @@ export class Block {
     return this.#size === MOST || (this.#size > 1 && this.bytes >= FULL_BYTES);
   }
 
-  /** The place of a key; of one that is not there -1 less the place that it would have. */
+  /** Returns the index of the key or, if it is absent, -1 minus its insertion index. */
   find(key: string): number {
     const size = this.#size;
     if (size === 0) return -1;
@@ -130,7 +132,7 @@ export class Block {
     }
     const places = this.#places;
     const head = headOf(key, shared);
-    // Keys that come in order are after all others; and one that is no latin1 is not there.
+    // Keys inserted in order sort after all others, and a key that is not latin1 cannot exist.
     if (head > (places[HEADS + size - 1] as number) || head < 0) return -1 - size;
     let low = 0;
     let high = size;
@@ -157,7 +159,7 @@ export class Block {
     return at === null ? value : { value, at };
   }
 
-  /** Null if it never expires. */
+  /** Returns the entry's expiry; null if it never expires. */
   expiryAt(i: number): KvInteger | null {
     const newer = this.#newerAt(i);
     if (newer !== undefined) return expiryOf(newer);
@@ -165,14 +167,14 @@ export class Block {
     return this.#bytes[from] === LASTS ? null : compact(this.#bytes.readBigInt64LE(from + 1));
   }
 
-  /** How long the text is. */
+  /** Returns the length of the entry's value. */
   lengthAt(i: number): number {
     const newer = this.#newerAt(i);
     if (newer !== undefined) return textOf(newer).length;
     return this.#long?.[i]?.length ?? this.#from(i + 1) - this.#textFrom(i);
   }
 
-  /** Adds entries from one to another, which is not among them, as a snapshot has them: copies, which hold whatever is written. */
+  /** Appends the entries from `first` up to, but excluding, `last` as snapshot items. They are copies, unaffected by later writes. */
   addItems(first: number, last: number, found: SnapshotItem[]): void {
     const [start, stop] = [this.#from(first), this.#from(last)];
     const bytes = passingBytes(stop - start);
@@ -193,7 +195,7 @@ export class Block {
     }
   }
 
-  /** Puts a key before the one at that place. */
+  /** Inserts a key before the entry at index `i`. */
   insert(i: number, key: string, item: KvItem): void {
     this.#settle();
     const from = this.#open(i, 1 + key.length, valueBytes(item));
@@ -204,7 +206,7 @@ export class Block {
     this.#write(i, item);
   }
 
-  /** True if all keys here are before that one, which is the key of an item. */
+  /** Returns true if all keys in the block sort before `key`, which is the key of a snapshot item. */
   isBefore(key: Uint8Array): boolean {
     const last = this.#size - 1;
     if (last < 0) return true;
@@ -219,7 +221,7 @@ export class Block {
     return key.length > length;
   }
 
-  /** Adds an item of a snapshot, whose text is short, after all others. */
+  /** Appends a snapshot item that has a short value. */
   append(key: Uint8Array, value: Uint8Array): void {
     this.#settle();
     const size = this.#size;
@@ -231,7 +233,7 @@ export class Block {
     this.#long?.push(undefined);
   }
 
-  /** Puts another string at the key there. */
+  /** Replaces the value of the entry at index `i`. */
   replace(i: number, item: KvItem): void {
     if (this.#isShared) {
       if (this.#putsOff(item)) {
@@ -262,7 +264,7 @@ export class Block {
     this.#long?.splice(i, 1);
   }
 
-  /** Entries from one to another, which is not among them, as a block that may be written in that era. */
+  /** Returns the entries from `from` up to, but excluding, `to` as a block that is writable in `era`. */
   part(from: number, to: number, era: Era, room = 0): Block {
     this.#settle();
     const [start, end] = [this.#from(from), this.#from(to)];
@@ -279,12 +281,12 @@ export class Block {
     return this.#size < FEW && this.bytes < FULL_BYTES / 4;
   }
 
-  /** True if there is room for all of the next block, and for more. */
+  /** Returns true if the next block's entries fit into this one with room to spare. */
   takes(next: Block): boolean {
     return this.#size + next.#size <= JOINED && next.bytes <= FULL_BYTES / 2;
   }
 
-  /** All of this block and the next one, to be written in that era. */
+  /** Returns this block merged with the next one, writable in `era`. */
   joined(next: Block, era: Era): Block {
     const { bytes: start, size } = this;
     const all = this.part(0, size, era, next.bytes);
@@ -306,14 +308,14 @@ export class Block {
     return undefined;
   }
 
-  /** True if a string may come beside the bytes. Long ones may not, nor replace others: what is gone would take memory. */
+  /** Returns true if the write may stay pending. Long values are never deferred or shadowed, because dead ones would hold memory. */
   #putsOff(item: KvItem): boolean {
     return (
       (this.#newer?.bytes ?? 0) < this.#patience && this.#long === null && textOf(item).length < LONG_TEXT
     );
   }
 
-  /** Gives it bytes of its own, with all that has come. */
+  /** Gives a shared block its own buffer, and applies the pending writes. */
   #settle(): void {
     if (!this.#isShared) return;
     const newer = this.#newer;
@@ -330,13 +332,13 @@ export class Block {
     this.own();
   }
 
-  /** The earliest first. */
+  /** Applies pending writes, oldest first. */
   #replaceAll({ at, item, before }: Newer): void {
     if (before !== null) this.#replaceAll(before);
     this.replace(at, item);
   }
 
-  /** Where an entry begins, or, if there is none, would begin. */
+  /** Returns the offset of entry `i`, or the end offset if `i` equals the size. */
   #from(i: number): number {
     return this.#places[2 * i] as number;
   }
@@ -350,16 +352,16 @@ export class Block {
     return from + (this.#bytes[from] === LASTS ? LASTS_HEAD : EXPIRES_HEAD);
   }
 
-  /** How many characters the key has in common with the first ones of all keys. */
+  /** Returns how many characters of the common prefix the key matches. */
   #alike(key: string): number {
     const bytes = this.#bytes;
     const most = Math.min(key.length, this.#shared);
-    // The first key begins behind one byte.
+    // The first key starts at offset 1, after its kind byte.
     for (let i = 0; i < most; i++) if (key.charCodeAt(i) !== bytes[1 + i]) return i;
     return most;
   }
 
-  /** Less than 0 if that key is before the one there, more if it is after it. So many characters are known to be alike. */
+  /** Returns a negative number if `key` sorts before entry `i`, and a positive one if after. The first `known` characters are equal. */
   #compare(key: string, i: number, known: number): number {
     const bytes = this.#bytes;
     const from = this.#from(i) + 1;
@@ -372,7 +374,7 @@ export class Block {
     return key.length - length;
   }
 
-  /** How many characters two keys begin with alike; none if one is not there. */
+  /** Returns the length of the common prefix of two entries' keys; 0 if the block is empty. */
   #alikeAt(i: number, j: number): number {
     if (j < 0) return 0;
     const bytes = this.#bytes;
@@ -382,20 +384,20 @@ export class Block {
     return most;
   }
 
-  /** A key has come there: all of them may have less in common now. */
+  /** Updates the common prefix, which may have become shorter, after a key was inserted at `i`. */
   #came(i: number): void {
     const alike = this.#alikeAt(i, i === 0 ? this.#size - 1 : 0);
     if (alike < this.#shared || this.#size === 1) this.#share(alike);
     else this.#head(i);
   }
 
-  /** All keys begin with so many characters of the first. */
+  /** Sets the length of the common prefix, and recomputes the head of each key. */
   #share(length: number): void {
     this.#shared = length;
     for (let i = 0; i < this.#size; i++) this.#head(i);
   }
 
-  /** Notes how that key goes on. */
+  /** Stores the head of key `i`: its four bytes after the common prefix. */
   #head(i: number): void {
     const [bytes, end] = [this.#bytes, this.#valueFrom(i)];
     let head = 0;
@@ -404,7 +406,7 @@ export class Block {
     this.#places[HEADS + i] = head;
   }
 
-  /** Makes room for an entry at that place, and says where it begins. */
+  /** Makes room for an entry at index `i`, and returns its offset. */
   #open(i: number, keyBytes: number, valueLength: number): number {
     const places = this.#places;
     const from = this.#from(i);
@@ -417,11 +419,11 @@ export class Block {
     return from;
   }
 
-  /** Moves the bytes from there on towards the end, or back. */
+  /** Shifts the bytes from offset `from` onwards by `by`, which may be negative. */
   #move(from: number, by: number): void {
     const used = this.bytes;
     const need = used + by;
-    // Where much has gone there is no use for all of the room.
+    // Shrink the buffer if much of it has become unused.
     const most = by < 0 ? 2 * need + SPARE_BYTES : this.#bytes.length;
     if (need <= this.#bytes.length && this.#bytes.length <= most) {
       if (from < used) this.#bytes.copyWithin(from + by, from, used);
@@ -433,7 +435,7 @@ export class Block {
     this.#bytes = moved;
   }
 
-  /** The value, where there is room for it. */
+  /** Writes the value of entry `i`, for which room must have been made. */
   #write(i: number, item: KvItem): void {
     const [text, at] = [textOf(item), expiryOf(item)];
     const from = this.#valueFrom(i);
@@ -450,7 +452,7 @@ export class Block {
   }
 }
 
-/** Four characters of a key from that place on, as a number: zeros behind its end, and -1 if one is no latin1. */
+/** Packs four characters of the key into a number, padding with zeros. Returns -1 if one of them is not latin1. */
 function headOf(key: string, from: number): number {
   let head = 0;
   for (let i = from; i < from + HEAD_BYTES; i++) {
@@ -461,7 +463,7 @@ function headOf(key: string, from: number): number {
   return head >>> 0;
 }
 
-/** Bytes of a value within the block. */
+/** Returns the bytes that a value takes in the block's buffer. */
 function valueBytes(item: KvItem): number {
   const { length } = textOf(item);
   return (expiryOf(item) === null ? LASTS_HEAD : EXPIRES_HEAD) + (length < LONG_TEXT ? length : 0);
@@ -474,7 +476,7 @@ function followedBy(head: Uint8Array, text: string): Uint8Array {
   return bytes;
 }
 
-/** As `set`, which takes longer to call than a few bytes take to copy. */
+/** Like `Uint8Array.set`, but copies a few bytes in a loop, which is faster than the call. */
 function copyShort(from: Uint8Array, to: Uint8Array, at: number): void {
   const { length } = from;
   if (length > 64) to.set(from, at);

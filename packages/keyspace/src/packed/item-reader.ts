@@ -1,11 +1,11 @@
 import type { SnapshotItem } from '@smalti/core';
 import type { Block } from './block.ts';
 
-/** Gives what blocks hold as items of a snapshot, in order, while nobody writes them. */
+/** Reads the entries of blocks as snapshot items, in order. The blocks must not be written meanwhile. */
 export class ItemReader {
   readonly #blocks: Iterator<readonly [key: string, block: Block], undefined>;
   #block: Block | undefined;
-  /** How many items of the block are behind. */
+  /** The number of items already read from the current block. */
   #done = 0;
   #at: number;
 
@@ -21,12 +21,12 @@ export class ItemReader {
     this.#done = skip;
   }
 
-  /** How many items are behind. */
+  /** The number of items already read or skipped. */
   get at(): number {
     return this.#at;
   }
 
-  /** Adds at most so many more. */
+  /** Appends up to `most` items to `found`. */
   read(most: number, found: SnapshotItem[]): void {
     let left = most;
     while (left > 0 && this.#block !== undefined) {

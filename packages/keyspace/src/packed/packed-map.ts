@@ -7,7 +7,7 @@ import { Era, OrderedTree, textOrder } from '../tree/index.ts';
 import { Block } from './block.ts';
 import { ItemReader } from './item-reader.ts';
 
-/** A block, and which keys belong there: from one on, and up to another that does not, or all others. */
+/** A block and its key range: `from` is inclusive, and `to` is exclusive, or undefined for the last block. */
 interface Stretch {
   readonly block: Block;
   readonly from: string;
@@ -15,22 +15,23 @@ interface Stretch {
 }
 
 /**
- * Strings at keys, both latin1 (one character a byte), in the unsigned byte order of the keys. They are packed into blocks, and
- * each is made anew when it is asked for: ten million take little more memory than their characters, and no time of the garbage
- * collector. Copies take O(1), and share all blocks that neither of them has written since. When all but one
- * are released, that one writes them in place again.
+ * A map of latin1 strings (one character per byte), in the unsigned byte order of the keys. Entries are packed into blocks and decoded on
+ * each read, so ten million take little more memory than their characters, and cost no garbage collection time.
+ *
+ * Clones take O(1), and share every block that neither side has written since. When all but one are released, the remaining map writes its
+ * blocks in place again.
  */
 export class PackedMap {
-  /** By the key from which on keys belong there. The first is `''`, and always there. */
+  /** The blocks, by the lower bound of their key range. The first bound is `''`, and that block always exists. */
   #tree: OrderedTree<string, Block> | null;
-  /** How many maps may have some of them: this one, and all that are copies of it or that it is a copy of, until they are released. */
+  /** The number of unreleased maps that may share blocks: this one, and all that are related to it by cloning. */
   #sharers = { count: 1 };
   #era = new Era();
   #size = 0;
   #memory = 0;
-  /** Where a key was looked for last: the next one is often there, too. */
+  /** The block of the last lookup, which often holds the next key too. */
   #near: Stretch | null = null;
-  /** Grows whenever keys come or go, and blocks are copied. */
+  /** Incremented whenever a key is added or removed, or a block is copied. */
   #changes = 0;
 
   constructor(blocks?: OrderedTree<string, Block>) {
@@ -42,14 +43,14 @@ export class PackedMap {
     return this.#size;
   }
 
-  /** Bytes that all of it takes, about. */
+  /** The estimated memory of the map, in bytes. */
   get memory(): number {
     return this.#memory;
   }
 
-  /** A copy: what is written in one of them does not show in the other. */
+  /** Returns a copy-on-write clone. Writes to either map do not affect the other. */
   clone(): PackedMap {
-    // Blocks that this map has made are shared from now on.
+    // The blocks that this map has created are shared from now on.
     this.#era = new Era();
     const copy = new PackedMap(this.#blocks.clone());
     copy.#sharers = this.#sharers;
@@ -74,7 +75,7 @@ export class PackedMap {
     return at < 0 ? undefined : block.itemAt(at);
   }
 
-  /** When what is at the key expires, null for never; undefined if nothing is there. */
+  /** Returns the key's expiry: null for never, undefined if the key is absent. */
   expiry(key: string): KvInteger | null | undefined {
     const { block } = this.#stretchOf(key);
     const at = block.find(key);
@@ -82,9 +83,8 @@ export class PackedMap {
   }
 
   /**
-   * Gives what {@link expiry} gave before.
-   *
-   * @param spareHeap bytes of the heap in which strings may wait beside blocks that are shared, so that those are not copied.
+   * Stores the item, and returns the key's previous {@link expiry}.
+   * @param spareHeap the heap bytes available for pending writes, which avoid copying shared blocks.
    */
   set(key: string, item: KvItem, spareHeap = 0): KvInteger | null | undefined {
     const stretch = this.#toWrite(this.#stretchOf(key), spareHeap);
@@ -101,7 +101,7 @@ export class PackedMap {
     return before;
   }
 
-  /** Gives what {@link expiry} gave before. */
+  /** Removes the key, and returns its previous {@link expiry}. */
   delete(key: string): KvInteger | null | undefined {
     const found = this.#stretchOf(key);
     const at = found.block.find(key);
@@ -118,9 +118,8 @@ export class PackedMap {
   }
 
   /**
-   * Adds the item of a snapshot. False if its key is not after all others: then nothing has changed.
-   *
-   * @throws DecodeError if its value is none.
+   * Appends a snapshot item. Returns false, and changes nothing, if its key does not sort after all others.
+   * @throws DecodeError if its value is invalid.
    */
   append({ key, value }: SnapshotItem): boolean {
     const stretch = this.#toWrite(this.#lastStretch());
@@ -139,17 +138,17 @@ export class PackedMap {
     return true;
   }
 
-  /** From that key on, be it there or not. What is written meanwhile is fine: a key comes if it is there when its turn comes. */
+  /** Iterates from `from`, which need not exist. Concurrent writes are allowed: a key is yielded if it exists when it is reached. */
   entries(from = ''): IterableIterator<[key: string, item: KvItem]> {
     return this.#walk(from, (key, block, at) => [key, block.itemAt(at)]);
   }
 
-  /** The same without what is there. */
+  /** Like `entries`, without the values. */
   keys(from = ''): IterableIterator<string> {
     return this.#walk(from, (key) => key);
   }
 
-  /** Gives items of a snapshot, but for so many of the first. Nothing may be written meanwhile. */
+  /** Returns a reader of snapshot items that skips the first `skipped`. The map must not be written while the reader is in use. */
   reader(skipped = 0): ItemReader {
     return new ItemReader(this.#blocks.entries(), skipped);
   }
@@ -188,7 +187,7 @@ export class PackedMap {
       this.#near = { block: leaf.items[at - 1] as Block, from: leaf.keys[at - 1] as string, to };
       return this.#near;
     }
-    // A node of the tree may have lost its first keys: what belongs there then ends the node before.
+    // A leaf may have lost its first keys. The block for this key is then the last one in the previous leaf.
     const [from, block] = this.#blocks.entries(key, true).next().value as [string, Block];
     this.#near = { block, from, to };
     return this.#near;
@@ -211,7 +210,7 @@ export class PackedMap {
     return stretch;
   }
 
-  /** Another block in the place of one. */
+  /** Sets the block for a key range. */
   #put({ from, to }: Stretch, block: Block): Stretch {
     this.#blocks.set(from, block);
     this.#changes++;
@@ -219,7 +218,7 @@ export class PackedMap {
     return this.#near;
   }
 
-  /** A new block after one, for keys from that one on. */
+  /** Adds a block after the given one, for the keys starting at `from`. */
   #after({ block, to }: Stretch, from: string): Block {
     return this.#put({ block, from, to }, new Block(this.#era, block.bytes)).block;
   }
@@ -231,7 +230,7 @@ export class PackedMap {
     if (!block.isFull) {
       block.insert(at, key, item);
     } else if (at === block.size) {
-      // Keys that come in order leave full blocks behind.
+      // Start a new block instead of splitting, so that keys inserted in order leave full blocks.
       this.#after(stretch, key).insert(0, key, item);
     } else {
       const middle = block.size >> 1;
@@ -243,7 +242,7 @@ export class PackedMap {
     }
   }
 
-  /** A block that has lost a key goes, or is joined with the next, if little is left. */
+  /** After a removal, drops the block if it is empty, or merges it with the next one if it is small. */
   #tidy(stretch: Stretch): void {
     const { block, from, to } = stretch;
     if (!block.isSmall) return;
@@ -256,12 +255,12 @@ export class PackedMap {
     if (to === undefined || next === undefined || !block.takes(next)) return;
     this.#blocks.delete(to);
     this.#put(stretch, block.joined(next, this.#era));
-    // More keys belong there than before.
+    // The cached key range is stale, because the block's range has grown.
     this.#near = null;
   }
 }
 
-/** How many keys of the block are before that one. */
+/** Returns the number of keys in the block that sort before `key`. */
 function placeFrom(block: Block, key: string): number {
   const at = block.find(key);
   return at < 0 ? -1 - at : at;

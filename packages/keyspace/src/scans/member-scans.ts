@@ -2,21 +2,21 @@ import type { Type } from '../entries/types.ts';
 import type { KvMachine } from '../machine/machine.ts';
 import { ScanOrder, type ScanPage } from '../machine/scan-order.ts';
 
-/** Collections whose members are kept in the order of scans at a time. */
+/** The maximum number of collections that have a scan index at a time. */
 const MOST = 8;
-/** How long they are after the last call, in milliseconds of group time. */
+/** How long an index is kept after its last use, in milliseconds of group time. */
 const KEPT_MS = 600_000;
 
 /**
- * The members of a collection in the order of their hashes, as they were when a scan began, or later. Whoever goes on with a
- * scan can do so in any that was made since: it has all that have been there all the time.
+ * An index of a collection's members by hash, built when a scan began or later. A scan can continue on any index built since it began,
+ * because such an index contains every member that has existed throughout.
  */
 export class MemberScan {
   readonly #machine: KvMachine;
   readonly #key: string;
   readonly #type: Type;
   readonly #order = new ScanOrder();
-  /** Of the collection when this was begun. */
+  /** The collection's revision when this index was started. */
   readonly revision: number;
   usedAt = 0;
 
@@ -27,7 +27,7 @@ export class MemberScan {
     this.revision = revision;
   }
 
-  /** Takes in at most so many more members. True if all are in it. */
+  /** Indexes up to `most` more members. Returns true once the index is complete. */
   grow(most: number): boolean {
     if (this.#order.whole) return true;
     // One more member shows whether there are others.
@@ -36,7 +36,7 @@ export class MemberScan {
     return this.#order.whole;
   }
 
-  /** Members from that hash on, some of which may be gone; none before all are in order. */
+  /** Returns members starting at the hash `from`, some of which may have been removed. Returns none until the index is complete. */
   page(from: number, count: number, maxBytes: number): ScanPage {
     return this.#order.whole ? this.#order.page(from, count, maxBytes) : { keys: [], next: from };
   }
@@ -56,17 +56,17 @@ export class MemberScan {
   }
 }
 
-/** Scans of the collections of a machine. They are no part of its state, and go on at any other node as well. */
+/** The scan indexes of a machine's collections. They are not part of its state, and a scan can continue on any other node. */
 export class MemberScans {
   readonly #machine: KvMachine;
-  /** By key; the one that was used last is the last. */
+  /** The indexes by key, least recently used first. */
   readonly #scans = new Map<string, MemberScan>();
 
   constructor(machine: KvMachine) {
     this.#machine = machine;
   }
 
-  /** @param begins true for a scan that begins: it needs all members that are there now. */
+  /** @param begins true for a new scan, which needs all current members. */
   open(key: string, type: Type, begins: boolean): MemberScan {
     const condition = this.#machine.conditionOn(key);
     const revision = 'revision' in condition ? condition.revision : 0;
@@ -80,7 +80,7 @@ export class MemberScans {
     return scan;
   }
 
-  /** A scan of that key is over: the next one makes the order anew. */
+  /** Drops the key's index after a scan has ended. The next scan rebuilds it. */
   close(key: string): void {
     this.#scans.delete(key);
   }

@@ -1,4 +1,4 @@
-/** Chance that is the same on every replica: all of it comes from a seed of 32 bits, which the command has. */
+/** A deterministic random number generator. Its 32-bit seed comes from the command, so every replica draws the same numbers. */
 export class Draw {
   readonly #seed: number;
   #drawn = 0;
@@ -7,15 +7,15 @@ export class Draw {
     this.#seed = seed;
   }
 
-  /** A number from 0 up to below that one, each as likely as the others. */
+  /** Returns a uniformly distributed integer from 0 to `end - 1`. */
   below(end: number): number {
     return ((this.#next() >>> 11) * 2 ** 32 + this.#next()) % end;
   }
 
-  /** So many different ones of these numbers, in order; all, if there are no more. */
+  /** Returns `count` distinct integers below `end` in ascending order, or all of them if `count` is at least `end`. */
   several(count: number, end: number): readonly number[] {
     const chosen = new Set<number>();
-    // Floyd's way: each step adds one, and no number is drawn more often than it takes.
+    // Floyd's sampling algorithm: each step adds one number, with no retries.
     for (let last = Math.max(0, end - count); last < end; last++) {
       const drawn = count >= end ? last : this.below(last + 1);
       chosen.add(chosen.has(drawn) ? last : drawn);
@@ -23,7 +23,7 @@ export class Draw {
     return [...chosen].sort((a, b) => a - b);
   }
 
-  /** 32 bits: the last mix of MurmurHash3 over a seed that grows. */
+  /** Returns 32 random bits: the MurmurHash3 finalizer applied to the seed plus a counter. */
   #next(): number {
     let bits = (this.#seed + Math.imul(this.#drawn++, 0x9e37_79b9)) >>> 0;
     bits = Math.imul(bits ^ (bits >>> 16), 0x85eb_ca6b);

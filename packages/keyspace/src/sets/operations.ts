@@ -26,7 +26,7 @@ const sadd = operation({
   },
 });
 
-/** Removes members; the result counts those that were there. */
+/** Removes members. The result counts those that existed. */
 const srem = operation({
   op: 'srem',
   number: 91,
@@ -39,7 +39,7 @@ const srem = operation({
   },
 });
 
-/** Takes members by chance, which the seed decides: one, or so many. */
+/** Removes and returns `count` random members (default 1), as determined by `seed`. */
 const spop = operation({
   op: 'spop',
   number: 92,
@@ -61,7 +61,7 @@ const spop = operation({
   },
 });
 
-/** Moves a member from one set to another. The result is 1, or 0 if it was not there. */
+/** Moves a member from one set to another. The result is 1, or 0 if the member was not in the source. */
 const smove = operation({
   op: 'smove',
   number: 93,
@@ -70,7 +70,7 @@ const smove = operation({
   fields: { key: text, to: text, member: text },
   run(database, { key, to, member }) {
     const looked = database.read(key, 'set', (set) => (set?.get(member) === undefined ? NO : YES));
-    // Without the first set the other is not looked at, as by Redis.
+    // As in Redis, the destination is not checked if the source is absent.
     if (looked.kind === 'error' || database.typeOf(key) === null) return looked;
     const result = database.change(to, 'set', (set) => {
       if (looked === YES && set.get(member) === undefined) set.set(member, '');
@@ -86,7 +86,7 @@ const smove = operation({
   },
 });
 
-/** Puts what is made of several sets in the place of whatever is there. The result is its size. */
+/** Stores the intersection, union or difference of sets at `to`, replacing any value there. The result is its size. */
 const sstore = operation({
   op: 'sstore',
   number: 94,
@@ -108,7 +108,7 @@ const sstore = operation({
   },
 });
 
-/** What is made of several sets, in byte order: at most so many members, 0 for all. All of a set is the union of it alone. */
+/** Returns up to `limit` members (0 for all) of a combination of sets, in byte order. The union of one set lists that set. */
 const scombine = listQuery({
   op: 'scombine',
   number: 40,
@@ -132,7 +132,7 @@ const scombine = listQuery({
   },
 });
 
-/** Each of these members that is there, and null for the others. */
+/** Returns each of the members that exists, and null for each that does not. */
 const shas = listQuery({
   op: 'shas',
   number: 41,
@@ -147,7 +147,7 @@ const shas = listQuery({
   },
 });
 
-/** Members by chance: one, or so many different ones; with a number below 0 each time any of them. */
+/** Returns `count` distinct random members (default 1). A negative `count` allows repetitions. */
 const srandom = operation({
   op: 'srandom',
   number: 42,

@@ -3,15 +3,15 @@ import { type KvItem, textOf } from '../machine/item.ts';
 import type { KvScored } from '../machine/result.ts';
 
 const SCORE_BYTES = 8;
-/** Between the score and the value, if there is one. */
+/** Separates the score from the optional value. */
 const VALUE = '\x01';
 
-/** What a sorted set keeps of a member. */
+/** Encodes a member's score and value as a sorted set stores them. */
 export function kept(score: number, value: string | null): string {
   return scoreText(score) + (value === null ? '' : VALUE + value);
 }
 
-/** A member, as it was kept. */
+/** Decodes a member's stored score and value. */
 export function scored(member: string, item: KvItem): KvScored {
   const text = textOf(item);
   return {

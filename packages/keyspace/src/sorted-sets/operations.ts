@@ -29,7 +29,10 @@ import { type Found, findRange, type Range, range } from './range.ts';
 const NOT_A_NUMBER = error('ERR resulting score is not a number (NaN)');
 const direction = oneOf(['up', 'down']);
 
-/** When a score is set: only if the member is there or not, or if it becomes greater or less, which new members always may. */
+/**
+ * The conditions for setting a score: the member is absent (`nx`) or exists (`xx`), or the score rises (`gt`) or falls (`lt`). `gt` and
+ * `lt` never block new members.
+ */
 const when = flags(['nx', 'xx', 'gt', 'lt']);
 interface When {
   readonly nx: boolean;
@@ -39,8 +42,8 @@ interface When {
 }
 
 /**
- * Sets scores, and values that are kept with members; without a value the one before stays, and with `keep` the score. The result
- * counts the members that are new, with `changed` also those that have changed.
+ * Sets the scores and optional values of members. A null value keeps the previous value, and `keep` keeps the previous score. The result
+ * counts the new members and, with `changed`, also the updated ones.
  */
 const zadd = operation({
   op: 'zadd',
@@ -71,7 +74,7 @@ const zadd = operation({
   },
 });
 
-/** Adds to a score, which counts as 0 if the member is not there. The result is the new one, or null if it was not set. */
+/** Adds to a score, which counts as 0 if the member is absent. The result is the new score, or null if it was not set. */
 const zincrby = operation({
   op: 'zincrby',
   number: 101,
@@ -91,7 +94,7 @@ const zincrby = operation({
   },
 });
 
-/** Removes members; the result counts those that were there. */
+/** Removes members. The result counts those that existed. */
 const zrem = operation({
   op: 'zrem',
   number: 102,
@@ -131,7 +134,7 @@ const zremrange = operation({
   },
 });
 
-/** Takes so many members with the least or the greatest scores from the first of these sorted sets that is there. */
+/** Pops `count` members with the lowest or highest scores from the first of the sorted sets that exists. */
 const zpop = operation({
   op: 'zpop',
   number: 104,
@@ -156,7 +159,7 @@ const zpop = operation({
   },
 });
 
-/** What several sorted sets are made into: see `Combined`. */
+/** The fields that describe a combination of sorted sets: see `Combined`. */
 const combined = {
   how: oneOf(['inter', 'union', 'diff']),
   keys: list(text),
@@ -164,7 +167,7 @@ const combined = {
   aggregate: oneOf(['sum', 'min', 'max']),
 };
 
-/** Puts what is made of several sorted sets in the place of whatever is there. The result is its size. */
+/** Stores a combination of sorted sets at `to`, replacing any value there. The result is its size. */
 const zstore = operation({
   op: 'zstore',
   number: 105,
@@ -186,7 +189,7 @@ const zstore = operation({
   },
 });
 
-/** Puts a range of members, which is that of `zrange`, in the place of whatever is there. The result is its size. */
+/** Stores the members that `zrange` would return at `to`, replacing any value there. The result is their number. */
 const zstorerange = operation({
   op: 'zstorerange',
   number: 106,
@@ -216,7 +219,7 @@ const zstorerange = operation({
   },
 });
 
-/** Scores and values of members, null for those that are not there. */
+/** Returns the scores and values of members, with null for absent ones. */
 const zget = listQuery({
   op: 'zget',
   number: 50,
@@ -228,8 +231,8 @@ const zget = listQuery({
 });
 
 /**
- * Members of a range, from the lowest score up or from the highest down: without the first `offset` ones, and at most `count`, all if
- * that is null.
+ * Returns the members of a range in ascending or descending order. It skips `offset` members, and returns at most `count`, or all if that
+ * is null.
  */
 const zrange = listQuery({
   op: 'zrange',
@@ -247,7 +250,7 @@ const zrange = listQuery({
   },
 });
 
-/** What is made of several sorted sets, from the lowest score up: at most so many members, 0 for all. */
+/** Returns up to `limit` members (0 for all) of a combination of sorted sets, lowest score first. */
 const zcombine = operation({
   op: 'zcombine',
   number: 54,
@@ -271,7 +274,7 @@ const zcombine = operation({
   },
 });
 
-/** Members by chance: so many different ones; with a number below 0 each time any of them. */
+/** Returns `count` distinct random members. A negative `count` allows repetitions. */
 const zrandom = operation({
   op: 'zrandom',
   number: 55,
@@ -308,7 +311,7 @@ const zcount = operation({
   },
 });
 
-/** How many members come before that one, from the lowest score up or from the highest down. Null if it is not there. */
+/** Returns the member's rank in ascending or descending order of score; null if the member is absent. */
 const zrank = operation({
   op: 'zrank',
   number: 53,
@@ -324,7 +327,7 @@ const zrank = operation({
   },
 });
 
-/** What is known of a member; null if it is not there. */
+/** Returns the member's score and value; null if the member is absent. */
 function lookUp(set: Content, member: string): KvScored | null {
   const item = set.get(member);
   return item === undefined ? null : scored(member, item);
@@ -365,7 +368,7 @@ function* membersOf(set: Content, { order, from, end }: Found, down: boolean): I
   }
 }
 
-/** What is known of each member, unless the entry may not answer with that. */
+/** Returns the score and value of each member, or `TOO_MUCH` if they exceed the log entry's answer limit. */
 function answerWith(
   database: Database,
   key: string | null,

@@ -4,18 +4,18 @@ import { type Field, flags, float, integer, oneOf, optional, text, tuple } from 
 import type { KvInteger } from '../machine/integer.ts';
 import { type Span, spanOf } from '../span.ts';
 
-/** Which ends of a range do not belong to it. */
+/** Says which bounds of a range are exclusive. */
 export interface Open {
   readonly min: boolean;
   readonly max: boolean;
 }
 
-/** Members of a sorted set that follow each other. */
+/** A range of consecutive members of a sorted set. */
 export type Range =
-  /** By their place, both ends included; below 0 it counts from the end. From the highest if they are asked for downwards. */
+  /** By rank, inclusive. Negative ranks count from the end. In descending order, rank 0 is the highest score. */
   | { readonly by: 'rank'; readonly from: KvInteger; readonly to: KvInteger }
   | { readonly by: 'score'; readonly min: number; readonly max: number; readonly open: Open }
-  /** By the members themselves; null for no bound. */
+  /** By the byte order of the members; null means unbounded. */
   | { readonly by: 'lex'; readonly min: string | null; readonly max: string | null; readonly open: Open };
 
 const by = oneOf(['rank', 'score', 'lex']);
@@ -51,12 +51,12 @@ export const range: Field<Range> = {
   },
 };
 
-/** A range in a sorted set: ranks among its members by score, or for `lex` among its members in byte order. */
+/** A resolved range: a span of ranks in the score index or, for `lex`, in the byte order of the members. */
 export interface Found extends Span {
   readonly order: Entries;
 }
 
-/** @param down if ranks count from the highest. */
+/** @param down true if ranks count from the highest score. */
 export function findRange(set: Content, range: Range, down = false): Found {
   const { size } = set;
   switch (range.by) {
@@ -82,7 +82,7 @@ export function findRange(set: Content, range: Range, down = false): Found {
   }
 }
 
-/** The least string that comes behind all which begin with that order of a score. */
+/** Returns the smallest string that sorts after all strings that start with this encoded score. */
 function behind(order: string): string {
   let at = order.length - 1;
   while (order.charCodeAt(at) === 0xff) at--;

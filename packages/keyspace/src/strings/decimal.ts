@@ -1,8 +1,8 @@
-/** Digits behind the point that are kept, as Redis keeps them. */
+/** The number of decimal places that are kept, as in Redis. */
 const PLACES = 17;
 const MAX_LENGTH = 400;
 const MAX_EXPONENT = 308;
-/** From here on a sum is infinite; in units of the last place. */
+/** A sum of at least this many units of the last decimal place counts as infinite. */
 const INFINITE = 10n ** BigInt(MAX_EXPONENT + 1 + PLACES);
 
 const DECIMAL = /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,4}))?$/i;
@@ -14,7 +14,7 @@ interface Decimal {
   readonly exponent: number;
 }
 
-/** Null for a text that is no number. */
+/** Parses a decimal number. Returns null if the text is not one. */
 export function parseDecimal(text: string): Decimal | 'infinite' | null {
   if (INFINITY.test(text)) return 'infinite';
   const found = text.length > MAX_LENGTH ? null : DECIMAL.exec(text);
@@ -28,8 +28,8 @@ export function parseDecimal(text: string): Decimal | 'infinite' | null {
 }
 
 /**
- * The exact sum with 17 digits behind the point, the last one rounded to the nearest, or to the even one; without an exponent and
- * without zeros at the end. Null if it is infinite, as the sum of what {@link parseDecimal} gives.
+ * Adds two results of {@link parseDecimal} exactly, and rounds half to even at 17 decimal places. The text has no exponent and no trailing
+ * zeros. Returns null if the sum is infinite.
  */
 export function addDecimals(a: Decimal | 'infinite', b: Decimal | 'infinite'): string | null {
   if (a === 'infinite' || b === 'infinite') return null;

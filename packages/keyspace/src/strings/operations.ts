@@ -31,7 +31,7 @@ import { appendText, overwriteText } from './splice-text.ts';
 
 /** From this length on, the cost of `append` includes copying the string. */
 const LONG_STRING_BYTES = 1_000_000;
-/** Of a value that is copied, so many bytes count as an entry that is looked at. */
+/** Copying this many bytes of a value counts as examining one collection entry. */
 const COPIED_BYTES = 1024;
 
 /** Stores each string, in order, without an expiry. */
@@ -141,7 +141,7 @@ const strlen = operation({
     database.text(key, (item) => ({ kind: 'integer', value: textOrNull(item)?.length ?? 0 })),
 });
 
-/** Adds to the decimal number at the key, which counts as 0 if it is not there. Keeps its expiry. */
+/** Adds to the decimal number at the key, which counts as 0 if it is absent. Keeps the expiry. */
 const incrbyfloat = operation({
   op: 'incrbyfloat',
   number: 64,
@@ -160,7 +160,7 @@ const incrbyfloat = operation({
   },
 });
 
-/** Writes over a part of the value, behind zeros if it is too short. Keeps its expiry. The result is the length. */
+/** Overwrites part of the value, padding with zero bytes if it is too short. Keeps the expiry. The result is the new length. */
 const setrange = operation({
   op: 'setrange',
   number: 65,
@@ -192,7 +192,7 @@ const setrange = operation({
   },
 });
 
-/** Gives what a key holds another name. With `nx` only if that is free: the result is 1 then, else 0. */
+/** Renames a key. With `nx`, it does so only if `to` is absent, and the result is 1 if it did and 0 otherwise. */
 const rename = operation({
   op: 'rename',
   number: 66,
@@ -206,8 +206,8 @@ const rename = operation({
 });
 
 /**
- * The value, whose key expires from then on in so many milliseconds, or at that group time if there is one; `keep` changes nothing. One that has
- * passed removes the key.
+ * Returns the value and sets its expiry: to the group time `at` if given, and otherwise to `expiry`, where `keep` changes nothing. A time
+ * in the past removes the key.
  */
 const getex = operation({
   op: 'getex',
@@ -227,7 +227,7 @@ const getex = operation({
   },
 });
 
-/** Sets each key, if none of them is there: the result is 1 then, else 0. */
+/** Sets all the keys if none of them exists. The result is 1 if they were set, and 0 otherwise. */
 const msetnx = operation({
   op: 'msetnx',
   number: 68,
@@ -241,7 +241,7 @@ const msetnx = operation({
   },
 });
 
-/** As `set`, with an expiry at that group time; a key whose time has passed is not there then. */
+/** Like `set`, with an expiry at the group time `at`. A time in the past leaves the key absent. */
 const setat = operation({
   op: 'setat',
   number: 69,
@@ -263,7 +263,7 @@ const setat = operation({
   },
 });
 
-/** Puts the same at another key, its expiry included. With `nx` only if that is free. The result is 1, or 0 if nothing was done. */
+/** Copies a key with its expiry; with `nx` only if `to` is absent. The result is 1, or 0 if nothing was copied. */
 const copy = operation({
   op: 'copy',
   number: 74,
@@ -281,7 +281,7 @@ const copy = operation({
   },
 });
 
-/** What a key holds: `string`, or a type of collections; null for nothing. */
+/** Returns the type of the key: `string` or a collection type, or null if the key is absent. */
 const type = operation({
   op: 'type',
   number: 23,
@@ -290,7 +290,7 @@ const type = operation({
   run: (database, { key }) => ({ kind: 'value', value: database.typeOf(key) }),
 });
 
-/** A part of the value, both ends included; those below 0 count from the end. */
+/** Returns an inclusive range of the value. Negative offsets count from the end. */
 const getrange = operation({
   op: 'getrange',
   number: 24,
@@ -300,7 +300,7 @@ const getrange = operation({
     return database.text(key, (item) => {
       const value = item === undefined ? '' : textOf(item);
       if (from < 0 && to < 0 && from > to) return { kind: 'value', value: '' };
-      // As Redis has it, an end that is before the value is its first byte.
+      // As in Redis, an offset before the start of the value means its first byte.
       const [first, last] = [from, to].map((each) => {
         return Math.max(0, Number(each) < 0 ? Number(each) + value.length : Number(each));
       });
@@ -310,7 +310,7 @@ const getrange = operation({
   },
 });
 
-/** How many entries a collection has. */
+/** Returns the number of entries in a collection. */
 const size = operation({
   op: 'size',
   number: 25,

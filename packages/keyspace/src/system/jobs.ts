@@ -34,7 +34,7 @@ import {
 } from './kept-job.ts';
 import { newToken } from './token.ts';
 
-/** Of a queue, in bytes: its jobs are at keys that have one more. */
+/** The maximum length of a queue's name. The keys of its jobs add a one-byte prefix. */
 export const MAX_QUEUE_NAME_BYTES = MAX_COLLECTION_KEY_BYTES - 1;
 
 const NAME_TOO_LONG = error(`ERR the name of a queue has at most ${MAX_QUEUE_NAME_BYTES} bytes`);
@@ -233,7 +233,7 @@ const jobs = operation({
   },
 });
 
-/** What can be handed out now, and what was taken too often for that. */
+/** Returns the due jobs that can be leased now, and the ids of those that have used up their attempts. */
 function dueJobs(
   database: Database,
   jobs: Draft,

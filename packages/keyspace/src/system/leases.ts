@@ -6,27 +6,27 @@ import { operation } from '../machine/operation.ts';
 import { error, type KvScored, NO, NONE, TOO_LATE, TOO_MUCH, YES } from '../machine/result.ts';
 import { newToken, TOKEN_BYTES, tokenIn, tokenText } from './token.ts';
 
-/** Of a lock, in bytes: its holders are at a key that has one more. */
+/** The maximum length of a lock's name. The key of its holders adds a one-byte prefix. */
 export const MAX_LOCK_NAME_BYTES = MAX_COLLECTION_KEY_BYTES - 1;
 
 const NAME_TOO_LONG = error(`ERR the name of a lock has at most ${MAX_LOCK_NAME_BYTES} bytes`);
 
-/** Where the holders of a lock are in the system database: a hash, whose fields expire. Each keeps a token, and a note. */
+/** Returns the key of a lock's holders in the system database: a hash with expiring fields, each holding a token and a note. */
 export function leaseKey(name: string): string {
   return `l${name}`;
 }
 
 /**
- * Lets a holder have one of the permits of a lock for so many milliseconds. Whoever has one keeps it, and its token, for as long from
- * now on. The result is the token; the time at which the first of the others ends, if all permits are taken; or null, where only
- * whoever is a holder was to have one, and is none any more.
+ * Grants `holder` one of the lock's permits for `ttl` milliseconds. A current holder renews its lease and keeps its fencing token. The
+ * result is the token; or, if all permits are taken, the time at which the first lease ends; or null if `when` is `held` and the holder has
+ * lost its permit.
  */
 export const acquire = operation({
   op: 'acquire',
   number: 110,
   since: 3,
   priority: ({ when }) => (when === 'held' ? 'renewal' : 'normal'),
-  // It needs no room while memory is full: who cannot renew a lock does its work for nothing.
+  // This is not marked `grows`, so it works while memory is full: a holder that could not renew its lock would lose its work.
   step: false,
   fields: {
     name: text,
@@ -52,7 +52,7 @@ export const acquire = operation({
   },
 });
 
-/** A holder gives its permit back. The result is 1, or 0 if it had none. */
+/** Releases the holder's permit. The result is 1, or 0 if it had none. */
 export const release = operation({
   op: 'release',
   number: 111,
@@ -65,7 +65,7 @@ export const release = operation({
   },
 });
 
-/** Who holds a lock: as members of a sorted set, with tokens as scores, and notes as values. */
+/** Returns a lock's holders in the form of sorted set members, with tokens as scores and notes as values. */
 const holders = operation({
   op: 'holders',
   number: 60,

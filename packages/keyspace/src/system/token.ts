@@ -2,17 +2,17 @@ import type { Database } from '../machine/database.ts';
 import { textOf } from '../machine/item.ts';
 import { OK } from '../machine/result.ts';
 
-/** Where the last token is: a hash of one field, at a key that no lock and no queue has. */
+/** The last token is stored in a hash with one field, at a key that no lock or queue uses. */
 const LAST_KEY = 't';
 const LAST_FIELD = '';
 
-/** Group time gives no higher ones, which it would from 2112 on: tokens count on from there, and stay exact. */
+/** Caps the tokens derived from group time, which reaches this in 2112. After that, tokens increment by one and stay exact. */
 const HIGHEST_OF_TIME = 2 ** 52;
 
-/** What is kept of a lease, or of a job, begins with its token, which takes so many characters. */
+/** The record of a lease or job starts with its token, which takes this many characters. */
 export const TOKEN_BYTES = 8;
 
-/** Eight characters for a token, which is from 0 to 2^53 - 1. */
+/** Encodes a token, from 0 to 2^53 - 1, as eight characters. */
 export function tokenText(token: number): string {
   let text = '';
   for (let at = 0, rest = token; at < TOKEN_BYTES; at++, rest = Math.floor(rest / 256))
@@ -20,7 +20,7 @@ export function tokenText(token: number): string {
   return text;
 }
 
-/** The token that a text begins with. */
+/** Decodes the token at the start of a record. */
 export function tokenIn(text: string): number {
   let token = 0;
   for (let at = TOKEN_BYTES - 1; at >= 0; at--) token = token * 256 + text.charCodeAt(at);
@@ -28,9 +28,9 @@ export function tokenIn(text: string): number {
 }
 
 /**
- * A token that is greater than all before it. It is group time in microseconds, or one more than the last, and no place in the log:
- * a group that begins anew with an older backup gives places a second time, and what has seen greater tokens would refuse the new
- * ones. Time has gone on meanwhile.
+ * Returns a fencing token greater than all earlier ones: the group time in microseconds, or the last token plus one. It is not a log index,
+ * because a group restored from an older backup reuses indexes, and a resource that has seen greater tokens would reject the new ones. Time
+ * keeps advancing across a restore.
  */
 export function newToken(system: Database): number {
   let token = 0;

@@ -1,5 +1,5 @@
 /**
- * A time in which whoever has a tree may write its nodes in place. It ends when the tree is shared: nodes of another era
- * belong to others too, and are copied by the first write that reaches them. Trees within a tree have the era of that one.
+ * A copy-on-write generation, during which a tree's owner may write its nodes in place. It ends when the tree is shared: nodes of another
+ * era are copied by the first write that reaches them. Nested trees use the era of the outer tree.
  */
 export class Era {}

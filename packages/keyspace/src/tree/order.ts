@@ -1,14 +1,14 @@
-/** An order of keys. It is asked once for each node on the way to a key, and not for each key of it. */
+/** An ordering of keys. A lookup calls it once per node on the path, rather than once per comparison. */
 export interface Order<K> {
-  /** How many of the first `size` keys, which are in order, are not after `key`. */
+  /** Returns how many of the first `size` keys, which are sorted, are less than or equal to `key`. */
   upTo(keys: readonly K[], size: number, key: K): number;
   isBefore(a: K, b: K): boolean;
   same(a: K, b: K): boolean;
 }
 
-/** Latin1 strings in the unsigned order of their bytes: for such strings that is the order of `<`. */
+/** Orders latin1 strings by their unsigned bytes, which for such strings is the order of `<`. */
 export const textOrder: Order<string> = {
-  // Its own search: V8 makes `<` of what it has seen there, and here it sees nothing but strings.
+  // A separate copy of the search, so that V8 sees only strings here and can specialize `<` for them.
   upTo(keys, size, key) {
     let low = 0;
     let high = size;
@@ -23,7 +23,7 @@ export const textOrder: Order<string> = {
   same: (a, b) => a === b,
 };
 
-/** The order in which `isBefore` is true of keys that are not the same. */
+/** Builds an ordering from a strict less-than function. */
 export function orderBy<K>(isBefore: (a: K, b: K) => boolean): Order<K> {
   return {
     upTo(keys, size, key) {

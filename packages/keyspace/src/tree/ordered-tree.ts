@@ -3,32 +3,30 @@ import type { Order } from './order.ts';
 import { MOST, TreeNode } from './tree-node.ts';
 import { Walk } from './walk.ts';
 
-/** Nodes with fewer items are joined with one beside them when something is removed. */
+/** After a removal, a node with fewer items is merged with a sibling. */
 const LEAST = MOST / 4;
-/** What is joined is cut again beyond this, so that nodes are not joined and cut in turns. */
+/** A merged node larger than this is split again, so that nodes do not alternate between merging and splitting. */
 const JOINED = (MOST * 3) / 4;
-/** Inner nodes, also new ones at the end, have two children, or a leaf could have none beside it. */
+/** Every inner node, even a new rightmost one, has at least two children, so that each leaf has a sibling. */
 const CHILDREN = 2;
 
 type Leaf<K, V> = TreeNode<K, V>;
 type Inner<K, V> = TreeNode<K, Inner<K, V> | Leaf<K, V>>;
 type Node<K, V> = Inner<K, V> | Leaf<K, V>;
 
-/** The place in each node on the way to the key that was written last, by height: whoever changes counts goes there again. */
+/** The child index at each level on the path to the last written key. Updating the counts follows this path again. */
 const way = new Int32Array(32);
 
-/**
- * Keys in order, each with a value: a B+ tree. Copies take O(1), and share all nodes that neither of them has written since.
- */
+/** An ordered map, implemented as a B+ tree. Clones take O(1), and share every node that neither side has written since. */
 export class OrderedTree<K, V> {
   readonly #order: Order<K>;
   #era: Era;
   #root: Node<K, V>;
-  /** How many levels of nodes are above the leaves. */
+  /** The number of levels above the leaves. */
   #height = 0;
   #changes = 0;
 
-  /** @param era in which it may be written: see {@link of}. */
+  /** @param era the copy-on-write generation in which the tree may be written: see {@link of}. */
   constructor(order: Order<K>, era: Era = new Era()) {
     this.#order = order;
     this.#era = era;
@@ -39,7 +37,7 @@ export class OrderedTree<K, V> {
     return this.#root.count;
   }
 
-  /** For whoever checks or measures it: nobody may change a node. */
+  /** The root, exposed for tests and measurements. Callers must not modify any node. */
   get root(): TreeNode<K, unknown> {
     return this.#root;
   }
@@ -48,18 +46,18 @@ export class OrderedTree<K, V> {
     return this.#height;
   }
 
-  /** Grows whenever keys come or go, and nodes are copied: what was seen of nodes before holds no more. */
+  /** Incremented whenever a key is added or removed, or a node is copied. A change invalidates cached positions. */
   get changes(): number {
     return this.#changes;
   }
 
   /**
-   * The same tree in that era: this one if it is of it, or else a copy, in O(1). What is written in one of them does not
-   * show in the other. Whoever keeps trees in a tree copies that alone, and asks for the others as it comes to write them.
+   * Returns this tree if it belongs to `era`, and otherwise an O(1) copy that does. Writes to either tree do not affect the other. With
+   * nested trees, clone only the outer one, and call this on an inner tree before writing to it.
    */
   of(era: Era): OrderedTree<K, V> {
     if (this.#era === era) return this;
-    // Nodes that this tree has made are shared from now on.
+    // The nodes that this tree has created are shared from now on.
     this.#era = new Era();
     const copy = new OrderedTree<K, V>(this.#order, era);
     copy.#root = this.#root;
@@ -67,7 +65,7 @@ export class OrderedTree<K, V> {
     return copy;
   }
 
-  /** A copy in an era of its own. */
+  /** Returns a copy in a new era. */
   clone(): OrderedTree<K, V> {
     return this.of(new Era());
   }
@@ -81,7 +79,7 @@ export class OrderedTree<K, V> {
     return at >= 0 && this.#order.same(node.keys[at] as K, key) ? (node as Leaf<K, V>).items[at] : undefined;
   }
 
-  /** Gives the value that was there before. */
+  /** Stores the value, and returns the previous one. */
   set(key: K, value: V): V | undefined {
     const leaf = this.#leafToWrite(key);
     const at = this.#order.upTo(leaf.keys, leaf.size, key);
@@ -99,7 +97,7 @@ export class OrderedTree<K, V> {
     return undefined;
   }
 
-  /** As {@link set}, of a key after all others, without a search. False if it is none: then nothing has changed. */
+  /** Like {@link set}, without a search. Returns false, and changes nothing, if the key does not sort after all others. */
   append(key: K, value: V): boolean {
     const leaf = this.#leafToWrite(undefined);
     if (leaf.size > 0 && !this.#order.isBefore(leaf.keys[leaf.size - 1] as K, key)) return false;
@@ -112,7 +110,7 @@ export class OrderedTree<K, V> {
     return true;
   }
 
-  /** Gives the value that was there. */
+  /** Removes the key, and returns its value. */
   delete(key: K): V | undefined {
     const leaf = this.#leafToWrite(key);
     const at = this.#order.upTo(leaf.keys, leaf.size, key) - 1;
@@ -129,7 +127,7 @@ export class OrderedTree<K, V> {
     return before;
   }
 
-  /** The key with so many before it, and its value. */
+  /** Returns the key and value at the zero-based `index`. */
   at(index: number): [key: K, value: V] | undefined {
     if (!(index >= 0 && index < this.size)) return undefined;
     let left = index;
@@ -143,7 +141,7 @@ export class OrderedTree<K, V> {
     return [node.keys[left] as K, (node as Leaf<K, V>).items[left] as V];
   }
 
-  /** How many keys are before that one, which need not be there. */
+  /** Returns the number of keys that sort before `key`, which need not exist. */
   rankOf(key: K): number {
     let rank = 0;
     let node = this.#root;
@@ -165,8 +163,8 @@ export class OrderedTree<K, V> {
   }
 
   /**
-   * From that key on, be it there or not, or from the first one; or backwards, to the first one. What is written meanwhile is
-   * fine: each key comes once and in order, if it is there when its turn comes.
+   * Iterates forwards or backwards from `from`, which need not exist, or over the whole tree. Concurrent writes are allowed: each key is
+   * yielded once and in order, if it exists when it is reached.
    */
   entries(from?: K, backwards = false): IterableIterator<[key: K, value: V]> {
     return new Walk(this, from, backwards);
@@ -177,10 +175,9 @@ export class OrderedTree<K, V> {
   }
 
   /**
-   * Where a walk goes on: between two keys, right before or after that one, which need not be there. Without a key before the
-   * first or, backwards, after the last one.
-   *
-   * @param past what is at the key itself lies behind.
+   * Returns the position at which a walk continues: just before or after `key`, which need not exist. Without a key, the position is before
+   * the first key or, backwards, after the last.
+   * @param past true to exclude `key` itself from the walk.
    */
   seek(key: K | undefined, back: boolean, past: boolean): Place<K, V> {
     let edge: K | undefined;
@@ -188,7 +185,7 @@ export class OrderedTree<K, V> {
     for (let level = this.#height; level > 0; level--) {
       let place = back ? node.size - 1 : 0;
       if (key !== undefined) place = this.#childAt(node, key);
-      // What is before a node's first key is in the node before.
+      // The keys that sort before a node's first key are in the previous node.
       if (back && past && place > 0 && this.#order.same(node.keys[place] as K, key as K)) place--;
       const next = back ? place : place + 1;
       if (next > 0 && next < node.size) edge = node.keys[next];
@@ -201,12 +198,12 @@ export class OrderedTree<K, V> {
     return { leaf, at: isThere && back === past ? at - 1 : at, edge };
   }
 
-  /** The place of the child that has the key, if it is there. */
+  /** Returns the index of the child whose range contains the key. */
   #childAt({ keys, size }: Node<K, V>, key: K): number {
     return Math.max(0, this.#order.upTo(keys, size, key) - 1);
   }
 
-  /** The leaf of the key, or the last one, after everything on the way to it was copied that others have, too. */
+  /** Returns the key's leaf, or the last leaf, after copying all shared nodes on the path to it. */
   #leafToWrite(key: K | undefined): Leaf<K, V> {
     if (this.#root.era !== this.#era) this.#root = this.#copied(this.#root);
     let node = this.#root;
@@ -231,7 +228,7 @@ export class OrderedTree<K, V> {
     return (node as Leaf<K, V>).copy(this.#era);
   }
 
-  /** So many keys have come to the leaf that was written, or gone. */
+  /** Adds `more`, which may be negative, to the counts on the path to the last written leaf. */
   #count(more: number): void {
     this.#changes++;
     let node = this.#root;
@@ -242,7 +239,7 @@ export class OrderedTree<K, V> {
     }
   }
 
-  /** Cuts what is full on the way to the key, from above, so that there is always room for one more child. */
+  /** Splits the full nodes on the path to the key, top down, so that each parent has room for one more child. */
   #makeRoom(key: K): void {
     if (this.#root.size === MOST) {
       const above = new TreeNode<K, Node<K, V>>(this.#era, this.size);
@@ -257,7 +254,7 @@ export class OrderedTree<K, V> {
       const child = node.items[place] as Node<K, V>;
       isLast &&= place === node.size - 1;
       if (child.size === MOST) {
-        // Keys that come in order leave full nodes behind.
+        // Split unevenly, so that keys inserted in order leave full nodes.
         const isNewest = isLast && this.#order.upTo(child.keys, MOST, key) === MOST;
         this.#cut(node, place, isNewest ? MOST - (level === 1 ? 1 : CHILDREN) : MOST / 2, level === 1);
         place = this.#childAt(node, key);
@@ -274,7 +271,7 @@ export class OrderedTree<K, V> {
     parent.insert(place + 1, rest.keys[0] as K, rest);
   }
 
-  /** Joins what has too few items, from below, on the way to the leaf that was written. */
+  /** Merges underfull nodes, bottom up, on the path to the last written leaf. */
   #mend(node: Inner<K, V>, level: number): void {
     const place = way[level] as number;
     const child = node.items[place] as Node<K, V>;
@@ -282,7 +279,7 @@ export class OrderedTree<K, V> {
     if (child.size >= LEAST) return;
     const first = Math.max(0, place - 1);
     const [one, next] = [this.#childToWrite(node, first), node.items[first + 1] as Node<K, V>];
-    // What a leaf has first is a key, and may be after the edge of the leaf.
+    // A leaf's first key is a real key, and may be greater than the leaf's lower bound in its parent.
     const low = (level === 1 ? next : node).keys[level === 1 ? 0 : first + 1] as K;
     (one as Leaf<K, V>).join(next as Leaf<K, V>, low);
     node.remove(first + 1);
@@ -290,12 +287,12 @@ export class OrderedTree<K, V> {
   }
 }
 
-/** A place between two keys of a leaf. */
+/** A position between two keys of a leaf. */
 export interface Place<K, V> {
   readonly leaf: TreeNode<K, V>;
-  /** How many keys of the leaf are before it. */
+  /** The number of keys in the leaf before this position. */
   readonly at: number;
-  /** Where the leaf after it begins, or backwards this one; undefined if there is none. */
+  /** The lower bound of the next leaf or, backwards, of this leaf; undefined at the end of the tree. */
   readonly edge: K | undefined;
 }
 

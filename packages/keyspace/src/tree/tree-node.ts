@@ -1,19 +1,19 @@
 import type { Era } from './era.ts';
 
-/** Keys of a node, and children, at most. */
+/** The maximum number of keys or children in a node. */
 export const MOST = 64;
-/** Arrays get room for so many more at a time: V8 would give them room for half as many as there are, and 16. */
+/** Arrays grow by this many slots at a time. V8 would grow them by half their length plus 16. */
 const STEP = 8;
 
 /**
- * A node. Of a leaf, items are the values of its keys. Of others, they are nodes, and each key says from where on keys are
- * in that node; the first key says nothing, as the first node has all that is before the second.
+ * A node of the tree. In a leaf, the items are the keys' values. In an inner node, the items are children, and each key is the lower bound
+ * of its child. The first key is ignored there, because the first child holds everything before the second key.
  */
 export class TreeNode<K, T> {
   readonly era: Era;
-  /** How many keys are in the leaves below, or in this one. */
+  /** The number of keys in this subtree. */
   count: number;
-  /** How many items there are. The arrays are longer: what is behind them is room. */
+  /** The number of items. The arrays may be longer: the rest is spare capacity. */
   size: number;
   keys: K[];
   items: T[];
@@ -52,10 +52,10 @@ export class TreeNode<K, T> {
     this.#drop(last);
   }
 
-  /** Moves the items from that one on into a node of their own. Counts are the caller's matter. */
+  /** Moves the items starting at `from` into a new node. The caller must update the counts. */
   cut(from: number): TreeNode<K, T> {
     const { size } = this;
-    // Who cuts off the last ones has keys that come in order, and fills the new node.
+    // Splitting off only the last items means that keys arrive in order and will fill the new node.
     const room = size - from <= 2 ? MOST : size - from + STEP;
     const keys = part(this.keys, from, size, room);
     const items = part(this.items, from, size, room);
@@ -63,7 +63,7 @@ export class TreeNode<K, T> {
     return new TreeNode(this.era, 0, size - from, keys, items);
   }
 
-  /** Takes over all of the next node, whose items are not before `low`. */
+  /** Appends all items of the next node, whose lower bound is `low`. */
   join(next: TreeNode<K, T>, low: K): void {
     const { size } = this;
     const all = size + next.size;
@@ -77,7 +77,7 @@ export class TreeNode<K, T> {
     this.count += next.count;
   }
 
-  /** Keeps the first ones only, and lets go of the others. */
+  /** Truncates the node to `size` items, and clears the references to the others. */
   #drop(size: number): void {
     const { keys, items } = this;
     for (let i = size; i < this.size; i++) {
@@ -94,7 +94,7 @@ export class TreeNode<K, T> {
   }
 }
 
-/** An array with that room: `slice` has none, and arrays that grow by themselves have much. */
+/** Copies a range into an array of length `room`. `slice` leaves no spare capacity, and automatic growth leaves too much. */
 function part<T>(from: readonly T[], start: number, end: number, room: number): T[] {
   const to = new Array<T>(room);
   for (let i = start; i < end; i++) to[i - start] = from[i] as T;

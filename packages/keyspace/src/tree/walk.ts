@@ -1,10 +1,10 @@
 import type { OrderedTree, Place } from './ordered-tree.ts';
 
-/** Goes through the keys of a tree, in their order or backwards. */
+/** Iterates over the keys of a tree, forwards or backwards. */
 export class Walk<K, V> implements IterableIterator<[key: K, value: V]> {
   readonly #tree: OrderedTree<K, V>;
   readonly #back: boolean;
-  /** The key that was given last, or where to begin. */
+  /** The last key returned, or the key to start at. */
   #key: K | undefined;
   #isGiven = false;
   #place: Place<K, V> | null = null;
@@ -36,13 +36,13 @@ export class Walk<K, V> implements IterableIterator<[key: K, value: V]> {
     return this;
   }
 
-  /** Where there is one more key. */
+  /** Returns the position of the next key, or null at the end. */
   #nextPlace(): Place<K, V> | null {
     let place = this.#place;
     if (place === null || this.#changes !== this.#tree.changes) place = this.#seek(this.#key, this.#isGiven);
     while (this.#at === (this.#back ? 0 : place.leaf.size)) {
       if (place.edge === undefined) return null;
-      // Nothing before the edge is in the leaf that begins there.
+      // The leaf that starts at the edge holds no keys before it, so a backward walk must seek past the edge.
       place = this.#seek(place.edge, this.#back);
     }
     return place;
