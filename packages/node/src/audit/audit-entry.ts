@@ -1,13 +1,13 @@
-/** Something that was ordered and concerns a whole cluster, and what has come of it. Texts are of outside: they are shown escaped. */
+/** An admin operation that affects the whole cluster, and its outcome. The texts are untrusted, so escape them for display. */
 export interface AuditEntry {
-  /** By the clock of the node, in milliseconds since 1970. */
+  /** The node's wall-clock time, in milliseconds since 1970. */
   readonly time: number;
-  /** The node that took the order. */
+  /** The node that received the request. */
   readonly node: string;
   readonly order: 'members' | 'transfer' | 'skip' | 'restore' | 'recover';
-  /** The order in words, such as `remove n3`. */
+  /** A description of the operation, such as `remove n3`. */
   readonly detail: string;
-  /** Who has ordered it. */
+  /** Identifies the requester. */
   readonly by: string;
   /** `done`, or the error. */
   readonly outcome: string;
@@ -21,16 +21,16 @@ const ORDERS: readonly unknown[] = [
   'recover',
 ] satisfies AuditEntry['order'][];
 
-/** A text is cut there: a reason of a skip has 1,024 bytes at most. */
+/** Texts are truncated to this length, which fits the reason of a skip (at most 1,024 bytes). */
 const MOST_CHARACTERS = 1_200;
 
-/** The entry with texts of a bounded length. */
+/** Returns the entry with its texts truncated. */
 export function bounded({ time, node, order, detail, by, outcome }: AuditEntry): AuditEntry {
   const [what, who, end] = [detail, by, outcome].map((text) => text.slice(0, MOST_CHARACTERS));
   return { time, node, order, detail: what ?? '', by: who ?? '', outcome: end ?? '' };
 }
 
-/** Reads a line of a file. Null if that is none: somebody may have written in it. */
+/** Parses a line of the audit file. Returns null if the line is invalid, since the file may have been edited. */
 export function entryOf(line: string): AuditEntry | null {
   let value: Partial<Record<keyof AuditEntry, unknown>> | null;
   try {

@@ -5,26 +5,26 @@ import { retryFileCall } from '@smalti/platform-node';
 import { syncFolder } from '../service/index.ts';
 import { type AuditEntry, bounded, entryOf } from './audit-entry.ts';
 
-/** Where it is kept in the directory of a node: an entry a line, as JSON, the oldest first. */
+/** The audit file in a node's directory. It has one JSON entry per line, oldest first. */
 export const AUDIT_FILE = 'audit.jsonl';
 
-/** So many are kept; beyond them the oldest go. */
+/** The maximum number of entries. Beyond it, the oldest are dropped. */
 const MOST = 500;
-/** No file of so many entries is larger, in bytes. */
+/** A file with that many entries cannot exceed this size, in bytes. */
 const LARGEST_FILE = 16 * 1024 * 1024;
-/** How soon it is tried again to write it, and how long that may hold up whoever closes it, in milliseconds. */
+/** The delay before a failed write is retried, and the longest that `close` waits for a write. */
 const RETRY_MS = 60_000;
 const CLOSE_MS = 1_000;
 
-/** What an audit needs of its node. */
+/** The dependencies of an audit log. */
 export interface AuditParts {
   readonly clock: Pick<Clock, 'wallNow' | 'setTimer'>;
   readonly logger: Logger;
 }
 
 /**
- * What was ordered on a node, in memory and in a file that outlasts it. The file is written beside everything else: nobody waits
- * for it, and a disk that is full costs no more than what comes before it has room again and the node ends.
+ * The admin operations of a node, kept in memory and in a file. The file is written in the background, so no caller waits for it. A full
+ * disk loses entries only if the node stops before space is freed.
  */
 export class AuditLog {
   readonly #file: string;
@@ -45,12 +45,12 @@ export class AuditLog {
     this.#entries = entries;
   }
 
-  /** Of the node that has this directory. Never rejects: without its file it begins anew. */
+  /** Opens the audit log in a node's directory. Never rejects: if the file cannot be read, the log starts empty. */
   static async open(directory: string, node: string, parts: AuditParts): Promise<AuditLog> {
     return new AuditLog(directory, node, parts, await readAudit(directory));
   }
 
-  /** The newest last. */
+  /** The entries, oldest first. */
   get entries(): readonly AuditEntry[] {
     return this.#entries;
   }
@@ -66,10 +66,10 @@ export class AuditLog {
     return entry;
   }
 
-  /** Waits for the disk, but not for long. Never rejects. */
+  /** Waits up to `CLOSE_MS` for pending writes. Never rejects. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    // What had no room may have it now.
+    // Retry a failed write: the disk may have space now.
     if (!this.#isSaved) this.#save();
     const saving = this.#saving;
     if (saving === null) return;
@@ -82,7 +82,7 @@ export class AuditLog {
     });
   }
 
-  /** What comes while it is being written is written together, after that. */
+  /** Entries that arrive during a write are batched into the next one. */
   #save(): void {
     this.#saving ??= this.#write();
   }
@@ -102,7 +102,7 @@ export class AuditLog {
     }
   }
 
-  /** After a crash there is the old one or the new one. */
+  /** Replaces the file atomically, so a crash leaves either the old or the new content. */
   async #replace(text: string): Promise<void> {
     const file = await open(`${this.#file}.new`, 'w', 0o600);
     try {
@@ -129,7 +129,7 @@ export class AuditLog {
   }
 }
 
-/** What was ordered on the node of a directory, as far as its file can be read. Changes nothing. */
+/** Returns the readable entries of the audit file in a node's directory, without modifying anything. */
 export async function readAudit(directory: string): Promise<readonly AuditEntry[]> {
   const file = join(directory, AUDIT_FILE);
   try {

@@ -4,7 +4,7 @@ import { nodeClock } from '@smalti/platform-node';
 import type { AuditEntry } from './audit-entry.ts';
 import { AuditLog } from './audit-log.ts';
 
-/** Says in a directory that was made before its node starts how that came about. */
+/** Records in the audit log how a directory was created, before its node first starts. */
 export async function auditMade(
   directory: string,
   node: string,
@@ -19,7 +19,7 @@ function userName(): string {
   try {
     return userInfo().username;
   } catch {
-    // As in a container whose user has no name.
+    // The user may have no name, for example in a container.
     return `user ${process.getuid?.() ?? 'unknown'}`;
   }
 }

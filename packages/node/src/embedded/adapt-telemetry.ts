@@ -15,8 +15,8 @@ const OF_GROUPS = allMetrics.filter((metric) => metric.isOfGroup);
 const OF_NODE = allMetrics.filter((metric) => !metric.isOfGroup);
 
 /**
- * The port to metrics for a node that a program makes with `createNode`: OpenTelemetry gets what it gets of `openSmalti`, but for what only
- * servers and their state machine have. What is of a group has its id as the attribute `group`.
+ * Adapts an OpenTelemetry meter for a node that a program creates with `createNode`. It receives the same metrics as with `openSmalti`,
+ * except those of the servers and their state machine. The metrics of a group carry its id in the attribute `group`.
  *
  * @param meter a `Meter` of `@opentelemetry/api`.
  *
@@ -34,7 +34,7 @@ export function adaptMeter(meter: OpenTelemetryMeter): GroupMeter {
 }
 
 /**
- * Makes a span of each call of a program that is done by `ofProgram`, with what became of it.
+ * Adapts an OpenTelemetry tracer. Each call that the program wraps in `ofProgram` gets a span that records its outcome.
  *
  * @param tracer a `Tracer` of `@opentelemetry/api`.
  * @param node the name of the node.
@@ -55,13 +55,13 @@ export function adaptTracer(tracer: OpenTelemetryTracer, node: string): Pick<KvT
   return new CommandTracer(tracer, null, node);
 }
 
-/** Adds up what the parts of a node tell, and looks at its groups, when somebody collects metrics. */
+/** Aggregates the measurements of a node's components, and reads the status of its groups whenever metrics are collected. */
 class ReportedNode extends Recorder implements GroupMeter {
   readonly #groups = new Map<MeasuredGroup, NodeMetrics>();
 
   constructor(meter: OpenTelemetryMeter) {
     super(keptDistributions);
-    // For as long as there is that meter: nothing is told while there is no group.
+    // The callback stays registered for the meter's lifetime, and reports nothing while there is no group.
     reportMetrics(meter, () => this.#look());
   }
 

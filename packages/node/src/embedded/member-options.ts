@@ -17,7 +17,7 @@ export function memberSettings(options: MemberOptions): MemberSettings {
     id,
     listen,
     peers: joins ? {} : peers,
-    // A process that names no other is a group of one.
+    // A process without peers is a group of one.
     bootstrap: !joins && Object.keys(peers).length === 1 && common.cluster === null,
     data: source.require('data', 'name the data directory of this process'),
     keyFile: 'the option key',
@@ -63,7 +63,7 @@ function namesOf(given: string | undefined, own: string, named: readonly string[
   return { id, peers };
 }
 
-/** An address as an id: the same for all who name it. */
+/** Derives an id from an address, so that every process computes the same id. */
 function idOf(address: string): string {
   return address
     .replaceAll(/[^A-Za-z0-9._-]+/g, '-')

@@ -6,14 +6,13 @@ import type { MemberOptions } from './generated/options.ts';
 import { keysOf, memberSettings } from './member-options.ts';
 import { StartLogger, waitForGroup } from './wait-for-group.ts';
 
-/** A node whose group is there. */
+/** A node that has joined its group. */
 export type Member = KvNode & { readonly group: KvGroup; readonly calls: TypedCalls };
 
 /**
- * Has this process be a member of a group, opens the servers that it is to have, and waits until the group can be read and written.
- * A new group needs more than half of its processes for that.
- *
- * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open then.
+ * Makes this process a member of a group, opens the requested servers, and waits until the group can be read and written. A new group needs
+ * a majority of its processes for that.
+ * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open after a failure.
  */
 export async function openMember(options: MemberOptions, parts: NodeParts = {}): Promise<Member> {
   const [settings, { keys, comments = [], doubt }] = [memberSettings(options), keysOf(options)];

@@ -9,32 +9,31 @@ import { VERSION } from '../version.ts';
 import type { ServerOptions } from './generated/options.ts';
 import { optionSettings } from './member-options.ts';
 
-/** A group that a program holds, and the machine that it has joined it with. */
+/** A group that a program has joined, and the machine that it joined with. */
 export interface HeldGroup {
   readonly group: KvGroup;
   readonly machine: KvMachine;
 }
 
-/** The servers of a program, and who is told what they do. */
+/** The options of a program's servers, and their logger. */
 export interface LoggedServers extends ServerOptions {
   readonly logger?: LoggerLike;
 }
 
-/** Servers on the process of a program. */
+/** The servers that are running in a program's process. */
 export interface OpenServers {
-  /** Where Redis clients are served, with the port that was free if any was asked for; null for nowhere. */
+  /** The Redis address, with the actual port if port 0 was requested; null if Redis is not served. */
   readonly redis: string | null;
-  /** The same of HTTP. */
+  /** The HTTP address, with the actual port; null if HTTP is not served. */
   readonly http: string | null;
-  /** Answers what is under way, and ends all connections. To be called before the group is closed. */
+  /** Answers the requests in flight, and closes all connections. Call it before closing the group. */
   close(): Promise<void>;
 }
 
 /**
- * Opens servers on this process, for clients of a group that it holds: the Redis protocol and HTTP, as nodes of the reference
- * cluster have them. Backups need the checkpoints of such a node, and are refused.
- *
- * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. Nothing is left open then.
+ * Opens the Redis and HTTP servers of a standalone node in this process, for a group that the program has joined itself. Backup requests
+ * are refused, because they need the checkpoints of a standalone node.
+ * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. Nothing is left open after a failure.
  */
 export async function openServers(
   held: HeldGroup,
@@ -61,7 +60,7 @@ export async function openServers(
   }
 }
 
-/** What the servers of a node stand on, of a group that was opened by somebody else. */
+/** Implements `KvService` for a group that the program opened itself. */
 class HeldService implements KvService {
   readonly group: KvGroup;
   readonly machine: KvMachine;
@@ -80,7 +79,7 @@ class HeldService implements KvService {
     void tellAll(group.events({ signal: this.#over.signal }), [this.metrics]);
   }
 
-  /** The servers have ended, and the group may go on. */
+  /** Stops following the group's events after the servers have closed. The group may keep running. */
   forget(): void {
     this.#over.abort();
   }

@@ -2,12 +2,12 @@ import type { LogFields, Logger } from '@smalti/core';
 import { stderrLogger } from '@smalti/platform-node';
 import type { KvGroup } from '../service/index.ts';
 
-/** How often a process that waits for its group says why, in milliseconds. */
+/** How often a process that waits for its group logs the reason. */
 const TELL_MS = 5_000;
-/** What is usual while processes are started one after the other. */
+/** Warning codes that are expected while processes start one after another. */
 const USUAL: ReadonlySet<unknown> = new Set(['LINK_LOST', 'UNKNOWN_GROUP']);
 
-/** Warnings and errors on stderr, but for what is usual until the group is there. */
+/** Logs warnings and errors to stderr, but suppresses the expected warnings until the group is online. */
 export class StartLogger implements Logger {
   #isStarting = true;
 
@@ -32,13 +32,13 @@ export class StartLogger implements Logger {
   }
 }
 
-/** What is waited for, and why it is not there, as far as that is known. */
+/** The group to wait for, and the known reason why it is not online. */
 interface Awaited {
   readonly group: Pick<KvGroup, 'when'>;
   readonly waitsFor: string;
 }
 
-/** Resolves when the group can be read and written here; says meanwhile, now and then, what it waits for. */
+/** Resolves when the group can be read and written on this node. Until then, it periodically logs what it is waiting for. */
 export async function waitForGroup(
   member: Awaited,
   logger: Logger,

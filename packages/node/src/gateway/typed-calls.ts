@@ -17,7 +17,7 @@ const MAX_FLUSH_MS = 10_000;
 const MAX_IDLE_CHECKS = 25;
 const FLUSH_CHECK_MS = 100;
 
-/** The way of the typed API into a group: one queue in call order, and a second one in which lease renewals overtake it. */
+/** Routes the typed API's calls to a group: through one queue in call order, and a second one in which lease renewals overtake it. */
 export class TypedCalls {
   readonly #group: KvGroup;
   readonly #clock: Pick<Clock, 'now' | 'setTimer'>;

@@ -2,21 +2,20 @@ import nodeModule from 'node:module';
 import { setFlagsFromString } from 'node:v8';
 import type { Heap } from './heap.ts';
 
-/** By so many percent a small heap may grow until V8 collects all of it again: the most that V8 allows by itself. */
+/** The percentage by which a small heap may grow before the next full collection. This is the most that V8 would choose itself. */
 const GROWTH_PERCENT = 300;
-/** V8 decides. */
+/** Leaves the decision to V8. */
 const NONE = 0;
-/** A heap is small up to this share of its limit, and up to so many bytes. */
+/** A heap counts as small up to the lower of this share of its limit and this many bytes. */
 const SMALL_SHARE = 1 / 32;
 const SMALL_BYTES = 128 * 1024 * 1024;
 const OPTION = /^--heap[-_]growing[-_]percent/;
 
 /**
- * Gives a small heap room. V8 measures the room by how fast the heap itself grows, but counts buffers against it too. Most of a
- * node's state is in buffers, so it would get 8 MiB, and collect all of its heap twice a second while it cuts or serves a
- * checkpoint. For a process that is a node and nothing else.
- *
- * @param options of Node.js, that the process was started with: if they name a growth, that stays.
+ * Lets a small heap grow further between full collections. V8 derives that headroom from the growth of the heap itself, but charges buffers
+ * against it too. Most of a node's state is in buffers, so it would get only 8 MiB, and run a full collection twice a second while it
+ * writes or serves a checkpoint. Use this only in a process that runs nothing but a node.
+ * @param options the Node.js options of the process. If they set a growth percentage, it is left unchanged.
  */
 export function paceCollector(
   heap: Pick<Heap, 'lasting' | 'limit' | 'collected'>,
@@ -35,7 +34,7 @@ export function paceCollector(
 }
 
 function tellV8(percent: number): void {
-  // Compiled code that is kept under other options than those of a start is refused by the next one.
+  // Flush first: the next start would reject a compile cache that was written under different V8 flags.
   nodeModule.flushCompileCache();
   setFlagsFromString(`--heap-growing-percent=${percent}`);
 }

@@ -1,17 +1,17 @@
 import type { Heap } from './heap.ts';
 
 /**
- * How much of the heap is really needed. V8 knows that only when it has collected all of it, which is seldom; since then the
- * state has grown or shrunk by so much as it says itself.
+ * Estimates the live heap. V8 knows it only after a full collection, which is rare, so the meter adds the change in the state's own size
+ * estimate since then.
  */
 export class HeapMeter {
   readonly #heap: Pick<Heap, 'used' | 'lasting'>;
   readonly #state: { readonly memory: number };
   #needed: number;
-  /** What the state took then. */
+  /** The size of the state at the last measurement. */
   #stateThen: number;
 
-  /** @param state says how much memory it takes. */
+  /** @param state provides an estimate of its own memory. */
   constructor(heap: Pick<Heap, 'used' | 'lasting'>, state: { readonly memory: number }) {
     this.#heap = heap;
     this.#state = state;
@@ -19,17 +19,17 @@ export class HeapMeter {
     this.#stateThen = state.memory;
   }
 
-  /** In bytes, about. */
+  /** The estimated live heap, in bytes. */
   get needed(): number {
     return Math.max(0, this.#needed + this.#state.memory - this.#stateThen);
   }
 
-  /** V8 has collected everything: all that has lasted is needed. */
+  /** Call this after a full collection, when everything that survived is live. */
   collected(): void {
     this.#is(this.#heap.lasting);
   }
 
-  /** Called now and then: no more is needed than there is. */
+  /** Call this periodically: it caps the estimate at the heap that is actually in use. */
   look(): void {
     const { used } = this.#heap;
     if (used < this.needed) this.#is(used);

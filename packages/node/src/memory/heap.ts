@@ -2,31 +2,34 @@ import { totalmem } from 'node:os';
 import { constants, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 
-/** The heap of a process that a node runs in. */
+/** The heap of the process that a node runs in. */
 export interface Heap {
-  /** Bytes in use; what nobody needs any more is among them until V8 has collected it. */
+  /** Bytes in use, including garbage that V8 has not collected yet. */
   readonly used: number;
-  /** Of those, the ones that have lasted: what is new is mostly soon of no use. */
+  /** Bytes in use outside the young generation, which holds mostly short-lived objects. */
   readonly lasting: number;
-  /** So many there may be: with more the process ends. */
+  /** The heap limit in bytes. The process crashes beyond it. */
   readonly limit: number;
-  /** Bytes that the whole process may have, on this machine or in this container. */
+  /** Bytes available to the whole process, on this machine or in this container. */
   readonly machine: number;
   /** Bytes that the process has in physical memory. The allocator often keeps freed memory, so this need not fall. */
   readonly resident: number;
   /** Bytes that the heap and the buffers and strings outside it occupy. This falls when garbage is collected. */
   readonly allocated: number;
-  /** Calls after each time that V8 has collected all of it. @returns what stops that. */
+  /**
+   * Calls `look` after each full collection.
+   * @returns a function that unsubscribes.
+   */
   collected(look: () => void): () => void;
-  /** Has V8 collect all of it soon, while the program goes on: a process that has little to do is not collected for minutes. */
+  /** Prompts V8 to run a full collection soon, in the background. An idle process may otherwise go minutes without one. */
   collect(): void;
 }
 
-/** What is the same for all programs. */
+/** The heap spaces that are the same for every program, and are not counted. */
 const COMMON = /^(read_only|shared)/;
 
 const MIB = 1024 * 1024;
-/** So much memory outside of its heap makes V8 begin to mark what is needed: 64 MiB more than when it last did. */
+/** V8 starts marking when external memory has grown by 64 MiB since it last did. This allocation exceeds that. */
 const PRESSING_BYTES = 72 * MIB;
 
 const MACHINE_BYTES = machineMemory(totalmem(), process.constrainedMemory?.() ?? 0);
@@ -37,7 +40,7 @@ export const processHeap: Heap = {
     return usedIn((space) => !COMMON.test(space));
   },
   get lasting() {
-    // What is large is there for longer than it is new.
+    // Large objects count even while they are new, because they tend to live longer.
     return usedIn((space) => !COMMON.test(space) && space !== 'new_space');
   },
   limit: lastingLimit(
@@ -63,7 +66,7 @@ export const processHeap: Heap = {
     return () => observer.disconnect();
   },
   collect: () => {
-    // Memory outside of the heap that nobody has touched costs nothing, and makes V8 look what it can let go of.
+    // Untouched external memory costs nothing, but its allocation triggers a collection.
     new ArrayBuffer(PRESSING_BYTES);
   },
 };
@@ -98,7 +101,7 @@ function optionsOf({ env, execArgv }: NodeJS.Process): string[] {
   return [...(env.NODE_OPTIONS ?? '').split(/\s+/), ...execArgv];
 }
 
-/** @param container what a container may have: 0, or more than there is, if that is not bounded. */
+/** @param container the container's memory limit. Without a limit, it is 0 or more than `total`. */
 function machineMemory(total: number, container: number): number {
   return container > 0 ? Math.min(total, container) : total;
 }

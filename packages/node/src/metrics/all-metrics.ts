@@ -4,7 +4,7 @@ import type { HistogramMetric, Metric, NumberMetric, Reading, Unit } from './met
 import type { Sample } from './recorder.ts';
 import type { Sources } from './sources.ts';
 
-/** Of what a network and a disk take, in seconds: from what a good disk needs for a sync, to the deadline of a call. */
+/** Bucket bounds for network and disk latency, in seconds: from the fsync of a fast disk up to the deadline of a call. */
 const CALL_BOUNDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 const SYNC_BOUNDS = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5,
@@ -29,7 +29,7 @@ const counter = number('counter', false);
 const gaugeOfGroup = number('gauge', true);
 const counterOfGroup = number('counter', true);
 
-/** A gauge of what the group's status tells; nothing while there is no group. */
+/** Declares a gauge that is read from the group's status. It has no value while there is no group. */
 function ofStatus(
   name: string,
   unit: Unit,
@@ -40,7 +40,7 @@ function ofStatus(
   return gaugeOfGroup(name, unit, help, ({ status }) => (status === null ? null : read(status)), labels);
 }
 
-/** A histogram of times that parts of the node tell their meter under that name. */
+/** Declares a histogram of the durations that the node's components report to their meter under the name `told`. */
 function histogram(
   name: string,
   help: string,
@@ -81,14 +81,14 @@ const HISTOGRAMS = [
   ),
 ] as const;
 
-/** The bounds of the distributions that are kept, by what parts of the node call them. */
+/** The bucket bounds of each recorded distribution, by the name that the node's components report it under. */
 export const keptDistributions: ReadonlyMap<string, readonly number[]> = new Map(
   HISTOGRAMS.map(({ told, bounds }) => [told, bounds]),
 );
 
 const [commandDuration, readDuration, syncDuration, checkpointDuration] = HISTOGRAMS;
 
-/** The metrics of a node, by what they are about. */
+/** The metrics of a node, grouped by topic. */
 export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
   'The node and its group': [
     gaugeOfGroup(
@@ -396,7 +396,7 @@ function seconds(ms: number | null | undefined): number | null {
   return ms == null ? null : ms / 1_000;
 }
 
-/** Of each other member, what is known of it. Two incarnations of one id are the same to whoever looks: the later one counts. */
+/** Returns a sample for each other member that has a value. Two incarnations of one id share a label, and the later one wins. */
 function others({ id, members }: Status, of: (member: Status['members'][number]) => number | null): Sample[] {
   const found = new Map<string, number>();
   for (const member of members) {

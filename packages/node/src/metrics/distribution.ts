@@ -1,10 +1,10 @@
-/** How many observations were of which size: what a histogram is made of. Nothing is kept of each. */
+/** The bucket counts and sums of a histogram. Individual observations are not kept. */
 export class Distribution {
-  /** The upper bounds of the buckets, rising. What is larger than the last one has a bucket of its own. */
+  /** The upper bounds of the buckets, ascending. An extra bucket holds the values above the last bound. */
   readonly bounds: readonly number[];
-  /** How many there are in each bucket. */
+  /** The number of observations in each bucket. */
   readonly counts: number[];
-  /** The sum of those in each bucket. */
+  /** The sum of the observations in each bucket. */
   readonly sums: number[];
 
   constructor(bounds: readonly number[]) {

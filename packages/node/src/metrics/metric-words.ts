@@ -1,16 +1,16 @@
 import { METRICS } from './all-metrics.ts';
 import { type Metric, prometheusName } from './metric.ts';
 
-/** A metric, as its reference tells of it. */
+/** A metric as the reference page describes it. */
 export interface MetricWords {
-  /** As Prometheus knows it. */
+  /** The Prometheus name. */
   readonly name: string;
   readonly kind: Metric['kind'];
-  /** What it tells, and what its labels and buckets are. */
+  /** Describes the metric, its labels and its buckets. */
   readonly text: string;
 }
 
-/** All metrics, by what they are about. */
+/** Returns the descriptions of all metrics, grouped by topic. */
 export function metricWords(): Readonly<Record<string, readonly MetricWords[]>> {
   const words = Object.entries(METRICS).map(([title, metrics]) => [title, metrics.map(wordsOf)]);
   return Object.fromEntries(words);

@@ -2,21 +2,21 @@ import type { Distribution } from './distribution.ts';
 import type { Sample } from './recorder.ts';
 import type { Sources } from './sources.ts';
 
-/** By UCUM, as OpenTelemetry writes units; what is counted stands in braces, and what is neither has none. */
+/** A UCUM unit, as in OpenTelemetry. Counted things are written in braces, and a dimensionless value has an empty unit. */
 export type Unit = 's' | 'By' | '' | `{${string}}`;
 
 interface Described {
-  /** As OpenTelemetry has it; `prometheusName` gives the other. */
+  /** The OpenTelemetry name. `prometheusName` derives the Prometheus name from it. */
   readonly name: string;
   readonly unit: Unit;
   readonly help: string;
-  /** What each label says. Their values are of lists that are closed, or members of the group. */
+  /** A description of each label. Label values come from a fixed list, or are members of the group. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** Of a node with several groups there is one of each. All else is of the whole node. */
+  /** True if a node reports the metric once per group, and false if once for the whole node. */
   readonly isOfGroup: boolean;
 }
 
-/** What is read: a sample without labels is a number, and nothing is null. */
+/** The value of a metric: a number for one sample without labels, null for no value, or a list of samples. */
 export type Reading = number | null | readonly Sample[];
 
 /** A counter, which only grows, or a gauge. */
@@ -27,12 +27,12 @@ export interface NumberMetric extends Described {
 
 export interface HistogramMetric extends Described {
   readonly kind: 'histogram';
-  /** The upper bounds of its buckets, rising. */
+  /** The upper bounds of the buckets, ascending. */
   readonly bounds: readonly number[];
   read(from: Sources): Distribution;
 }
 
-/** All that is to be said of a metric: what Prometheus and OpenTelemetry get, and the page of the manual, follow from it. */
+/** The definition of a metric. The Prometheus and OpenTelemetry exports and the reference page are derived from it. */
 export type Metric = NumberMetric | HistogramMetric;
 
 /** Returns the name at `/metrics`, and in the OpenTelemetry Collector. The Prometheus exporter for Node.js omits the unit. */
@@ -41,17 +41,17 @@ export function prometheusName({ name, unit, kind }: Pick<Metric, 'name' | 'unit
   return `${name.replaceAll('.', '_')}${suffix}${kind === 'counter' ? '_total' : ''}`;
 }
 
-/** The samples of a reading. */
+/** Converts a reading to samples. */
 export function samplesOf(reading: Reading): readonly Sample[] {
   if (reading === null) return [];
   return typeof reading === 'number' ? [{ value: reading }] : reading;
 }
 
-/** A metric, and what was read of it. */
+/** A metric and its current values. */
 export interface Measured {
   readonly metric: Metric;
-  /** Of a counter or a gauge. */
+  /** The samples of a counter or a gauge. */
   readonly samples: readonly Sample[];
-  /** Of a histogram. */
+  /** The distribution of a histogram. */
   readonly distribution: Distribution | null;
 }

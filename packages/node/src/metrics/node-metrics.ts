@@ -7,7 +7,7 @@ import { prometheusText } from './prometheus-text.ts';
 import { Recorder } from './recorder.ts';
 import type { MeasuredNode, Sources } from './sources.ts';
 
-/** Reads metrics from where they come. */
+/** Reads the metrics from their sources. */
 export function measure(metrics: readonly Metric[], from: Sources): readonly Measured[] {
   return metrics.map((metric) =>
     metric.kind === 'histogram'
@@ -16,7 +16,7 @@ export function measure(metrics: readonly Metric[], from: Sources): readonly Mea
   );
 }
 
-/** What can be measured of a node. Parts of it tell what they do as they do it; all else is looked at when somebody asks. */
+/** The metrics of a node. Components report events as they happen, and everything else is read when the metrics are collected. */
 export class NodeMetrics implements KvMetrics {
   readonly #service: MeasuredNode;
   readonly #recorder: Recorder;
@@ -31,7 +31,7 @@ export class NodeMetrics implements KvMetrics {
     this.#recorder.gauge('checkpoint.agreed_at', now());
   }
 
-  /** The name of the node: a label of each of its metrics. */
+  /** The node's id, which labels each of its metrics. */
   get node(): string {
     return this.#service.node.id;
   }
@@ -40,7 +40,7 @@ export class NodeMetrics implements KvMetrics {
     return this.#recorder;
   }
 
-  /** Something has happened in the group. */
+  /** Counts a group event. */
   heard(event: GroupEvent): void {
     const { meter } = this;
     if (event.type === 'role' && event.role === 'candidate') meter.count('elections');
@@ -51,7 +51,7 @@ export class NodeMetrics implements KvMetrics {
     }
   }
 
-  /** Everything, or some of it, as it is now. */
+  /** Reads the current values of the given metrics; by default, of all. */
   read(metrics: readonly Metric[] = allMetrics): readonly Measured[] {
     const service = this.#service;
     const status = service.group?.status() ?? null;

@@ -2,17 +2,17 @@ import type { Metric as PrometheusMetric, Registry } from 'prom-client';
 import type { Distribution } from './distribution.ts';
 import { type Measured, prometheusName } from './metric.ts';
 
-/** A line, as the registry puts it: with the name of the metric, unless it has one of its own. */
+/** One line of output, in the registry's format. It uses the metric's name unless `metricName` is set. */
 interface Value {
   readonly value: number;
   readonly labels: Readonly<Record<string, string | number>>;
   readonly metricName?: string;
 }
 
-/** Those of the process: each node in it tells the same. */
+/** The process metrics, which all nodes in the process share. */
 let ofProcess: Promise<Registry> | null = null;
 
-/** What was measured of a node and of its process, in the text format of Prometheus. The library is loaded when somebody asks first. */
+/** Formats the metrics of a node and its process in the Prometheus text format. `prom-client` is loaded on first use. */
 export async function prometheusText(node: string, measured: readonly Measured[]): Promise<string> {
   const { Registry } = await import('prom-client');
   const registry = new Registry();
@@ -32,7 +32,7 @@ async function processRegistry(): Promise<Registry> {
   return registry;
 }
 
-/** The library's own metrics take observations one by one, and these are added up already. A registry asks for no more than this. */
+/** Wraps aggregated values in the minimal object that a registry needs. The library's own metrics take only single observations. */
 function told({ metric }: Measured, values: readonly Value[]): PrometheusMetric {
   const { kind: type, help } = metric;
   const name = prometheusName(metric);
@@ -44,7 +44,7 @@ function valuesOf({ metric, samples, distribution }: Measured): readonly Value[]
   return samples.map(({ value, labels = {} }) => ({ value, labels }));
 }
 
-/** Buckets hold all that is no larger than their bounds. */
+/** Prometheus buckets are cumulative: each counts all observations up to its bound. */
 function linesOf(name: string, { bounds, counts, count, sum }: Distribution): Value[] {
   let below = 0;
   const buckets = counts.map((each, at) => {

@@ -8,12 +8,12 @@ interface Counted {
   value: number;
 }
 
-/** Of one name, so many sets of labels are told apart; what comes with others is not counted. */
+/** The maximum number of label sets per name. Counts with further label sets are dropped. */
 const MOST_SERIES = 200;
 
 /**
- * Adds up what the parts of a node tell their meter, for whoever looks. Times come in milliseconds, and are kept in seconds.
- * What nobody has described is added up, too: it takes no more than its name.
+ * Aggregates the measurements that a node's components report. Durations arrive in milliseconds, and are stored in seconds. Names that no
+ * metric uses are aggregated too, which costs little more than the name.
  */
 export class Recorder implements Meter {
   readonly #counts = new Map<string, Map<string, Counted>>();
@@ -22,8 +22,8 @@ export class Recorder implements Meter {
   readonly #heard: ((name: string, value: number, times: number) => void) | null;
 
   /**
-   * @param bounds of the distributions that are kept, in seconds, by what the meter is told of.
-   * @param heard is told each observation, too.
+   * @param bounds the bucket bounds of each recorded distribution, in seconds, by its reported name.
+   * @param heard is also called with each observation.
    */
   constructor(
     bounds: ReadonlyMap<string, readonly number[]>,
@@ -55,17 +55,17 @@ export class Recorder implements Meter {
     this.#heard?.(name, value, times);
   }
 
-  /** What was counted under a name, by its labels. */
+  /** Returns the counts under a name, one for each label set. */
   samples(name: string): readonly Sample[] {
     return [...(this.#counts.get(name)?.values() ?? [])].map(({ value, labels }) => ({ value, labels }));
   }
 
-  /** The same as one number. */
+  /** Returns the sum of the counts under a name. */
   total(name: string): number {
     return this.samples(name).reduce((sum, { value }) => sum + value, 0);
   }
 
-  /** What a gauge was set to; null if it was not. */
+  /** Returns the last value of a gauge; null if it was never set. */
   level(name: string): number | null {
     return this.#gauges.get(name) ?? null;
   }
@@ -79,7 +79,7 @@ export class Recorder implements Meter {
 
 const NONE: Labels = Object.freeze({});
 
-/** A value, and what it is of. */
+/** A value and its labels. */
 export interface Sample {
   readonly value: number;
   readonly labels?: Readonly<Record<string, string>>;

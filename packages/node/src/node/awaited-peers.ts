@@ -1,9 +1,9 @@
 import type { Refusal } from '@smalti/core';
 import type { GroupStatus } from '@smalti/raft';
 
-/** How long a node waits for those who have not answered before it lets others be started, in milliseconds. */
+/** How long a node waits for silent peers before it reports ready so that they can be started. */
 const PATIENCE_MS = 5_000;
-/** What a member of a group refuses somebody with, and not a stranger, or nobody. */
+/** The refusal codes that only a member of a group produces, as opposed to an unrelated server or a dead address. */
 const OF_MEMBERS: ReadonlySet<Refusal['code']> = new Set<Refusal['code']>([
   'UNKNOWN_GROUP',
   'BAD_PROOF',
@@ -13,7 +13,7 @@ const OF_MEMBERS: ReadonlySet<Refusal['code']> = new Set<Refusal['code']>([
   'ALREADY_BONDED',
 ]);
 
-/** The last refusal of that kind. Whoever was refused once and came in later keeps nobody waiting. */
+/** Returns the last refusal whose code `matters`. Refusals of peers that have connected since are ignored. */
 export function refusalIn(
   { refusals, bonds }: Pick<GroupStatus, 'refusals' | 'bonds'>,
   matters: (code: Refusal['code']) => boolean = () => true,
@@ -26,11 +26,10 @@ export function refusalIn(
 }
 
 /**
- * Why a blank node passes for ready: it is to found a group with others of whom some have not answered at all, and may be
- * started, or found by name, only once this one is ready. Null in every other state: who belongs to a group, or has met
- * or was refused by one, is ready when it is online.
- *
- * @param waitedMs since it was started.
+ * Returns why an uninitialized node counts as ready: it is waiting to bootstrap with peers that have never answered, and those may be
+ * started, or become resolvable by name, only once this node is ready. Returns null in every other state: a node that belongs to a group,
+ * has reached one or was refused by one is ready only when it is online.
+ * @param waitedMs the time since the node started.
  */
 export function awaitedPeers(status: GroupStatus, waitedMs: number): string | null {
   const { founding } = status;

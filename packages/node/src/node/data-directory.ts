@@ -4,8 +4,7 @@ import { SmaltiError } from '@smalti/core';
 import { syncFolder } from '../service/index.ts';
 
 /**
- * Looks whether a directory can be used, or made, and changes nothing. Whose it is, its store finds out.
- *
+ * Checks that a directory can be used or created, without changing anything. The log store checks which node owns it.
  * @throws SmaltiError `STORAGE_ACCESS` naming the directory and what to do.
  */
 export async function checkDirectory(directory: string, setting = '--data'): Promise<void> {
@@ -17,7 +16,7 @@ export async function checkDirectory(directory: string, setting = '--data'): Pro
   } catch (error) {
     if (error instanceof SmaltiError) throw error;
     const { code } = error as NodeJS.ErrnoException;
-    // A file where a folder should be makes what is below it neither there nor missing.
+    // `ENOTDIR` means that a file stands in place of one of the parent directories.
     if (code === 'ENOENT' || code === 'ENOTDIR') return await checkParent(path, setting);
     throw denied(
       setting,
@@ -29,17 +28,16 @@ export async function checkDirectory(directory: string, setting = '--data'): Pro
 }
 
 /**
- * Makes the directory, durably, if it is not there; its content is for its owner alone.
- *
- * @throws SmaltiError `STORAGE_ACCESS`; `STORAGE_FULL` if there is no room for it now.
+ * Creates the directory durably if it is missing, accessible only to its owner.
+ * @throws SmaltiError `STORAGE_ACCESS`; `STORAGE_FULL` if the disk is full.
  */
 export async function makeDirectory(directory: string, setting = '--data'): Promise<void> {
   const path = resolve(directory);
   try {
-    // One by one: where a file system takes no folders, such as /proc, `recursive` tries for ever.
+    // Create each level separately: `recursive` retries forever on a file system that allows no directories, such as /proc.
     for (const each of await missingIn(path)) {
       await makeOne(each);
-      // Whoever opens it finds it there, and does not ask whether a loss of power would leave it.
+      // Sync now, because later code that finds the directory assumes that it survives a power loss.
       await syncFolder(dirname(each));
     }
   } catch (error) {
@@ -51,7 +49,7 @@ export async function makeDirectory(directory: string, setting = '--data'): Prom
   }
 }
 
-/** The folders of a path that are not there yet, the uppermost first. */
+/** Returns the missing directories of a path, outermost first. */
 async function missingIn(path: string): Promise<string[]> {
   const missing: string[] = [];
   for (let at = path; at !== dirname(at) && !(await isThere(at)); at = dirname(at)) missing.unshift(at);
@@ -66,12 +64,12 @@ async function makeOne(path: string): Promise<void> {
   try {
     await mkdir(path, { mode: 0o700 });
   } catch (error) {
-    // Another process can have been faster.
+    // Another process may have created it first.
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || !(await isThere(path))) throw error;
   }
 }
 
-/** What is not there yet can be made if the nearest folder above it can be written. */
+/** A missing directory can be created if its nearest existing ancestor is writable. */
 async function checkParent(path: string, setting: string): Promise<void> {
   for (let above = dirname(path); ; above = dirname(above)) {
     try {

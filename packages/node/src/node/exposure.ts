@@ -1,14 +1,14 @@
 import { type Access, isLoopback } from '../service/index.ts';
 import { type SettingsOrigin, settingName } from '../settings/index.ts';
 
-/** A port that clients use: the flag that names it, what was given, and the address that it is bound to. */
+/** A client port: the flag that sets it, the value that was given, and the address that it is bound to. */
 export interface ClientPort {
   readonly flag: string;
   readonly given: string;
   readonly boundTo: string;
 }
 
-/** Which ports serve whoever can reach them, be it from other machines, and what to do; null if none does. */
+/** Returns a warning, with advice, if other machines can use any of the ports without a password; otherwise null. */
 export function exposureOf(
   ports: readonly ClientPort[],
   access: Access,

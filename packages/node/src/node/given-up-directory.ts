@@ -3,20 +3,19 @@ import { join, resolve } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { syncFolder } from '../service/index.ts';
 
-/** As long as this file is there, no node starts in the directory. */
+/** No node starts in a directory that contains this file. */
 export const GIVEN_UP = 'given-up';
 
-/** What was made of a directory whose cluster was given up. */
+/** The cluster that was recovered from an abandoned directory. */
 export interface Successor {
   /** The new cluster. */
   readonly cluster: string;
-  /** Where its first node is. */
+  /** The data directory of its first node. */
   readonly data: string;
 }
 
 /**
- * Says in a directory, durably, that another cluster goes on in its place. All else in it stays as it is.
- *
+ * Durably marks a directory as superseded by another cluster. Its other contents are unchanged.
  * @throws SmaltiError `STORAGE_ACCESS`.
  */
 export async function giveUp(directory: string, { cluster, data }: Successor): Promise<void> {
@@ -37,7 +36,7 @@ export async function giveUp(directory: string, { cluster, data }: Successor): P
   }
 }
 
-/** What was made of that directory; null if it was not given up. */
+/** Returns the cluster that superseded the directory; null if the directory was not abandoned. */
 export async function successorOf(directory: string): Promise<Successor | null> {
   let text: string;
   try {
@@ -49,15 +48,14 @@ export async function successorOf(directory: string): Promise<Successor | null> 
     const { cluster, data } = JSON.parse(text);
     return { cluster: String(cluster), data: String(data) };
   } catch {
-    // That it is there is what counts.
+    // The file's existence is what matters, even if its content is invalid.
     return { cluster: 'unknown', data: 'unknown' };
   }
 }
 
 /**
- * Refuses a directory whose cluster was given up: with another old member its node could make it go on beside the new one.
- * Called before a node does anything in it.
- *
+ * Refuses a directory whose cluster was abandoned: together with another old member, its node could revive the old cluster alongside the
+ * new one. Call this before the node touches the directory.
  * @throws SmaltiError `STORAGE_FOREIGN` saying what to do.
  */
 export async function refuseGivenUp(directory: string, setting = '--data'): Promise<void> {

@@ -6,8 +6,9 @@ import type { Plugins } from './parts.ts';
 import { strategies } from './strategies.ts';
 
 /**
- * Parts of 16 KiB on average, and values of up to 32 KiB beside others. Each part costs whoever cuts, fetches, stores and reads it
- * about as much as some kibibytes do, and a state of small values has millions of them else. A changed value costs its part.
+ * Chunks average 16 KiB, and values of up to 32 KiB share a chunk with others. Writing, fetching, storing and reading a chunk has a fixed
+ * cost equal to a few KiB of data, and with smaller chunks a state of small values would have millions of them. Changing a value rewrites
+ * its chunk.
  */
 const FORMAT: CheckpointFormat = {
   version: CHECKPOINT_VERSION,
@@ -16,7 +17,7 @@ const FORMAT: CheckpointFormat = {
   maxBytes: 32 * 1024,
 };
 
-/** How a node joins its group, or founds it. */
+/** Returns the options with which a node joins or bootstraps its group. */
 export function joinOptions(
   settings: AllSettings,
   keys: readonly Uint8Array[],
@@ -26,7 +27,7 @@ export function joinOptions(
   plugins: Plugins,
 ): JoinOptions<KvCommand, KvQuery, KvResult> {
   const { id: self, bootstrap, join, preference, cluster, group, timing, limits } = settings;
-  // Who founds a group and names nobody is its only member.
+  // A node that bootstraps without peers is the group's only member.
   const alone = bootstrap && Object.keys(settings.peers).length === 0;
   return {
     keys,

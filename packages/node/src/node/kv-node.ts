@@ -36,32 +36,32 @@ import { WatchedLeases } from './watched-leases.ts';
 import { type InRoom, whenRoom } from './when-room.ts';
 import { whyWaiting } from './why-waiting.ts';
 
-/** How long another node may take to lead before this one stops, in milliseconds. */
+/** How long a stopping leader waits for another node to take over. */
 const HAND_OVER_MS = 2_000;
-/** How long what is under way may take to be answered then, in milliseconds. */
+/** How long requests in flight then have to complete. */
 const DRAIN_MS = 1_000;
-/** Who has a node hand over when it stops. */
+/** The requester that is recorded when a stopping node transfers leadership. */
 const ITSELF = 'the node itself, which stops';
-/** How long a command waits for the log to be open, in milliseconds: as long as one waits for a leader. */
+/** How long a command waits for the log to open, which is as long as it would wait for a leader. */
 const OPENING_MS = 10_000;
 
-/** What a node tells while it runs. */
+/** Callbacks for the lifecycle of a node. */
 export interface NodeEvents {
   /** Called once, before the log is read. */
   starting?(node: KvNode): void;
-  /** It became, or is no longer, online. */
+  /** Called when the node goes online or offline. */
   online(node: KvNode, online: boolean): void;
-  /** So many bytes of its log are read, while it starts. */
+  /** Reports how many bytes of the log have been read during startup. */
   reading?(done: number, all: number): void;
 }
 
-/** Objects of `@opentelemetry/api`. */
+/** Objects from `@opentelemetry/api`. */
 export interface Telemetry {
   readonly meter?: OpenTelemetryMeter | null | undefined;
   readonly tracer?: OpenTelemetryTracer | null | undefined;
 }
 
-/** A member of a group of the key-value server, with its servers, if it has any: all of a node but its process. */
+/** A member of a key-value group, with its optional servers. This is a whole node except for the process around it. */
 export class KvNode implements KvService {
   node: KvService['node'];
   readonly machine = new KvMachine();
@@ -78,20 +78,20 @@ export class KvNode implements KvService {
   rehearsal: KvRehearsal | null = null;
   tracer: KvTracer | null = null;
   audit: AuditLog | null = null;
-  /** Resolves when the node stopped because of a final fault; never if it is closed before. */
+  /** Resolves when the node stops because of a fatal error. It never resolves if the node is closed first. */
   failed: Promise<SmaltiError> = new Promise(() => {});
-  /** Resolves when the group has removed this node: it serves nothing any more, and can be closed. */
+  /** Resolves when the group has removed this node, which then serves nothing and can be closed. */
   removed: Promise<SmaltiError> = new Promise(() => {});
   readonly #parts: NodeParts & Plugins;
   #online: OnlineTracker | null = null;
   #servers: NodeServers | null = null;
   #transport: WsTransport | null = null;
-  /** Since its log is open. */
+  /** Returns the time since the log was opened. */
   #aliveMs = (): number => 0;
-  /** Ends what is made last first. */
+  /** Cleanup functions, which run in reverse order of creation. */
   readonly #closers: (() => Promise<void>)[] = [];
   #closed: Promise<void> | null = null;
-  /** Those who wait for the log to be open. */
+  /** The callers that wait for the log to open. */
   readonly #early = new Set<() => void>();
 
   protected constructor({ id, listen, resp, http, timing }: MemberSettings, parts: NodeParts) {
@@ -121,17 +121,16 @@ export class KvNode implements KvService {
     return this.group === null ? null : awaitedPeers(this.group.status(), this.#aliveMs());
   }
 
-  /** Why it is not online, as far as it knows. */
+  /** The reason why the node is not online, as far as it is known. */
   get waitsFor(): string {
     return whyWaiting(this.group?.status() ?? null);
   }
 
   /**
-   * Starts a node. The ports are taken before anything in the directory is touched. Resolves when its log is open;
-   * it may still wait for others.
-   *
-   * @param signal ends the wait for room on a full disk.
-   * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`, `STORAGE_*`, `ABORTED`. Nothing is left running then.
+   * Starts a node. The ports are bound before anything in the directory is touched. Resolves when the log is open; the node may still be
+   * waiting for its peers.
+   * @param signal aborts the wait for space on a full disk.
+   * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`, `STORAGE_*`, `ABORTED`. Nothing is left running after a failure.
    */
   static async start(
     settings: MemberSettings,
@@ -166,7 +165,7 @@ export class KvNode implements KvService {
   }
 
   /**
-   * Flushes the typed API's writes, lets another node lead, answers what clients ask until they are let go, leaves the group, and lets go of everything.
+   * Flushes the typed API's writes, transfers leadership, drains client connections, closes the group, and releases all resources.
    * Idempotent.
    */
   close(): Promise<void> {
@@ -186,17 +185,17 @@ export class KvNode implements KvService {
     if (failures.length > 0) throw failures[0];
   }
 
-  /** True if it has files that it reads again while it runs. */
+  /** True if the node has files that it reloads while running. */
   get hasLiveFiles(): boolean {
     return this.#servers?.hasLiveFiles ?? false;
   }
 
-  /** Reads them now; it does so by itself, too, some seconds after they have changed. Never rejects. */
+  /** Reloads those files now. The node also does so a few seconds after they change. Never rejects. */
   async readFilesAgain(): Promise<void> {
     await this.#servers?.readFilesAgain();
   }
 
-  /** Tells OpenTelemetry the metrics of this node, until it closes, and has commands traced. */
+  /** Reports this node's metrics to OpenTelemetry until it closes, and enables the tracing of commands. */
   reportTo({ meter, tracer }: Telemetry): void {
     if (meter != null) {
       const attributes = { node: this.node.id };
@@ -206,15 +205,15 @@ export class KvNode implements KvService {
     if (tracer != null) this.tracer = new CommandTracer(tracer, openTelemetryApi(), this.node.id);
   }
 
-  /** Keeps it from all other nodes until it is called with false, to see what becomes of them and of it. */
+  /** Simulates a network partition: isolates this node from all others until it is called with false. */
   cutOff(isCutOff: boolean): void {
     this.#transport?.cutOff(isCutOff);
   }
 
-  /** While clients are still served: what they ask is given to the next leader. */
+  /** This runs while clients are still served, so their requests are forwarded to the next leader. */
   async #handOver(): Promise<void> {
     if (this.group?.status().role !== 'leader') return;
-    // Where nobody else can lead, nobody waits for it either.
+    // If no other node can lead, the transfer fails without waiting.
     const options = { timeoutMs: HAND_OVER_MS, by: ITSELF };
     await this.group.members.transfer(undefined, options).catch(() => {});
   }
@@ -258,14 +257,14 @@ export class KvNode implements KvService {
     this.#closers.pop();
     const audit = await AuditLog.open(settings.data, settings.id, platform);
     this.audit = audit;
-    // After the node, of which orders that were under way then end.
+    // The audit log closes after the node, whose shutdown settles the admin operations in flight.
     this.#closers.push(() => audit.close());
     this.#closers.push(() => node.close());
     this.failed = node.failed;
     this.memory = this.#watchMemory(settings, platform);
     const ordered = (order: Order): void => this.#ordered(order);
     try {
-      // Again: only now nobody else can have the directory.
+      // Check again, because only now is the directory locked against other processes.
       await refuseGivenUp(settings.data, dataName);
       const group = await room(() =>
         node.join(
@@ -274,13 +273,13 @@ export class KvNode implements KvService {
       );
       this.#serveGroup(group, checkpoints, platform, events);
     } catch (error) {
-      // Whoever opened it still has it, since there is no group to close it.
+      // There is no group to close the checkpoint store, so close it here.
       await new Promise<void>((resolve) => checkpoints.close(() => resolve()));
       throw error;
     }
   }
 
-  /** Servers end after the node does: it tells who still waits what became of it. */
+  /** The servers close after the node, so that waiting clients still receive the outcome of their commands. */
   async #serve(settings: MemberSettings, logger: Logger): Promise<NodeServers> {
     const servers = await NodeServers.open(this, settings, logger, this.#parts.loadProtocols);
     this.#closers.push(() => servers.close());
@@ -290,7 +289,7 @@ export class KvNode implements KvService {
   }
 
   #ordered({ error, ...order }: Order): void {
-    // A node that stops where nobody else can lead is no news.
+    // A failed transfer at shutdown, as when no other node can lead, is not worth recording.
     if (order.by === ITSELF && error !== null) return;
     const outcome = error === null ? 'done' : `${error.code} ${error.message}`;
     const entry = this.audit?.record({ ...order, outcome });

@@ -2,7 +2,7 @@ import { readFile, stat } from 'node:fs/promises';
 import type { Logger } from '@smalti/core';
 import { UsageError } from '../settings/index.ts';
 
-/** How often the files are looked at, in milliseconds. */
+/** How often the files are polled. */
 const LOOK_MS = 2_000;
 const MAX_BYTES = 1024 * 1024;
 
@@ -15,15 +15,15 @@ export interface NamedFile {
 interface Watched {
   readonly files: readonly NamedFile[];
   readonly take: (contents: readonly Buffer[]) => void;
-  /** What was taken, or refused, last. */
+  /** The contents that were last accepted or rejected. */
   known: readonly Buffer[];
-  /** What was there when it was last looked: files that are being written are not taken. */
+  /** The contents at the last poll. Files that are still changing are not loaded. */
   seen: readonly Buffer[];
-  /** It has been said that they cannot be read. */
+  /** True once a warning has been logged that the files are unreadable. */
   isMissing: boolean;
 }
 
-/** Files that are read again when they have changed, without a restart. What is wrong with the new ones changes nothing. */
+/** Reloads files when they change, without a restart. If the new contents are invalid, the previous ones stay in force. */
 export class LiveFiles {
   readonly #logger: Logger;
   readonly #watched: Watched[] = [];
@@ -35,18 +35,17 @@ export class LiveFiles {
   }
 
   /**
-   * Reads files, hands their contents on, and does so again whenever they change.
-   *
-   * @param take throws an error that says what is wrong with them.
-   * @throws UsageError if they cannot be read, and what `take` throws.
+   * Reads the files and passes their contents to `take`, now and whenever they change.
+   * @param take throws a descriptive error if the contents are invalid.
+   * @throws UsageError if the files cannot be read, and any error that `take` throws.
    */
   async add(files: readonly NamedFile[], take: (contents: readonly Buffer[]) => void): Promise<void> {
     const known = await readAll(files);
     take(known);
-    // A pipe of a shell gives what it has once.
+    // A shell pipe can be read only once.
     if (!(await areFiles(files))) return;
     this.#watched.push({ files, take, known, seen: known, isMissing: false });
-    // Not by notices of the system: files that are mounted, as in Kubernetes, change behind a link.
+    // Poll instead of watching: mounted files, as in Kubernetes, change behind a symbolic link.
     this.#timer ??= setInterval(() => void this.look(false), LOOK_MS).unref();
   }
 
@@ -54,9 +53,12 @@ export class LiveFiles {
     return this.#watched.length === 0;
   }
 
-  /** @param isWhole they are known to be written: what has changed is taken at once. Never rejects. */
+  /**
+   * Checks the files for changes. Never rejects.
+   * @param isWhole true if the files are known to be completely written, so that changes are loaded at once.
+   */
   async look(isWhole: boolean): Promise<void> {
-    // A disk that hangs is not asked again and again.
+    // Do not pile up reads on a disk that hangs.
     if (this.#looking !== null && !isWhole) return;
     await this.#looking;
     this.#looking = this.#lookAtAll(isWhole);
@@ -89,7 +91,7 @@ export class LiveFiles {
   }
 }
 
-/** A file is not there, or may not be read. */
+/** A file is missing or not readable. */
 class Unreadable extends UsageError {}
 
 async function areFiles(files: readonly NamedFile[]): Promise<boolean> {

@@ -2,17 +2,15 @@ import { lstat } from 'node:fs/promises';
 import { type DiskLock, SmaltiError } from '@smalti/core';
 import { openDisk } from '@smalti/platform-node';
 
-/** The lock of a node's directory, and the file that says who holds it. Its log store takes it too. */
+/** The name of the lock on a node's directory, and of the file that identifies its holder. The log store takes this lock too. */
 export const NODE_LOCK = 'lock';
 
-/** Lets others have a directory. */
+/** Releases the lock on a directory. */
 export type Release = () => Promise<void>;
 
 /**
- * Takes the lock of that name in a directory, and makes the directory if it is not there. Held until it is released, or
- * this process ends.
- *
- * @param user who else can hold it, for the message.
+ * Takes the named lock in a directory, creating the directory if necessary. The lock is held until it is released or this process exits.
+ * @param user describes the other possible holders, for the error message.
  * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_ACCESS`.
  */
 export async function lockDirectory(directory: string, name: string, user: string): Promise<Release> {
@@ -30,8 +28,7 @@ export async function lockDirectory(directory: string, name: string, user: strin
 }
 
 /**
- * What is in a directory, but for the files that are locked, which are always empty. Nothing if it is not there.
- *
+ * Lists a directory, except for the locked files, which are always empty. A missing directory gives an empty list.
  * @throws SmaltiError `STORAGE_ACCESS`.
  */
 export async function contentOf(directory: string, setting = '--data'): Promise<readonly string[]> {

@@ -7,14 +7,14 @@ import type { LoadProtocols, ProtocolServer, ServedSettings } from './protocols.
 
 const NOTHING = Buffer.alloc(0);
 
-/** The servers of a node, and who may use them. What they speak is loaded only where it is served. */
+/** The servers of a node, and their access control. A protocol's code is loaded only if that protocol is served. */
 export class NodeServers {
-  /** Where they listen, with the ports that they were given; null for what is not served. */
+  /** The listening addresses, with their actual ports; null for a protocol that is not served. */
   resp: string | null = null;
   http: string | null = null;
-  /** Also for the port at which other nodes come. */
+  /** The TLS configuration, which the port for peers uses too. */
   tls: NodeTls | null = null;
-  /** Which ports serve whoever can reach them, and what to do; null if none does. */
+  /** A warning, with advice, if other machines can use a port without a password; otherwise null. */
   exposed: string | null = null;
   readonly #files: LiveFiles;
   readonly #servers: ProtocolServer[] = [];
@@ -28,7 +28,7 @@ export class NodeServers {
     this.#files = new LiveFiles(logger);
   }
 
-  /** @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. Nothing is left open then. */
+  /** @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. Nothing is left open after a failure. */
   static async open(
     service: KvService,
     settings: ServedSettings,
@@ -45,23 +45,23 @@ export class NodeServers {
     }
   }
 
-  /** What they have to do. */
+  /** The connection and request counts of the servers. */
   get traffic(): KvTraffic {
     const { redis, http } = this.#serverOf;
     return { redis: redis?.counts ?? null, http: http?.counts ?? null };
   }
 
-  /** True if there are files that are read again while they run. */
+  /** True if any files are reloaded while the servers run. */
   get hasLiveFiles(): boolean {
     return !this.#files.isEmpty;
   }
 
-  /** Reads them now; that happens by itself, too, some seconds after they have changed. Never rejects. */
+  /** Reloads those files now. This also happens automatically, a few seconds after they change. Never rejects. */
   async readFilesAgain(): Promise<void> {
     await this.#files.look(true);
   }
 
-  /** Answers what clients ask until they are let go, for so long at most, and takes no new ones. */
+  /** Stops accepting clients, and serves the connected ones until they are disconnected, for at most `mostMs`. */
   async drain(mostMs: number): Promise<void> {
     await Promise.all(this.#servers.map((server) => server.drain(mostMs)));
   }

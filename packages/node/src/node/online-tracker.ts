@@ -3,9 +3,9 @@ import type { Group } from '@smalti/raft';
 
 type Awaited = Pick<Group<never, never, never>, 'when'>;
 
-/** Follows whether a group is online on this node. Ends by itself when the group closes. */
+/** Tracks whether a group is online on this node. It stops when the group closes. */
 export class OnlineTracker {
-  /** Resolves when this node is no member of the group any more, with what is said about it; else never. */
+  /** Resolves with the `REMOVED` error when this node is removed from the group; otherwise it never resolves. */
   readonly removed: Promise<SmaltiError>;
   #online = false;
 
@@ -34,7 +34,7 @@ export class OnlineTracker {
       }
     } catch (error) {
       this.#online = false;
-      // Else the group was closed, or the node has stopped, which is told elsewhere.
+      // Any other error means that the group closed or the node stopped, which is reported elsewhere.
       if (error instanceof SmaltiError && error.code === 'REMOVED') removed(error);
     }
   }

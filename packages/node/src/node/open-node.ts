@@ -22,9 +22,8 @@ import { strategies } from './strategies.ts';
 import type { InRoom } from './when-room.ts';
 
 /**
- * Others are known by the key of the group, so that no certificate has to name them, and none stops a group when it expires. A
- * node without one reaches those that have theirs already.
- *
+ * Opens the transport between nodes. Peers are authenticated by the group key, so certificates need not name them, and an expired
+ * certificate cannot stop a group. A node without a certificate can still reach peers that already have one.
  * @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, naming the flag.
  */
 export async function openTransport(
@@ -57,17 +56,16 @@ export async function openTransport(
 /** A node, and the checkpoints of its group. */
 export interface OpenNode {
   readonly node: SmaltiNode;
-  /** The group that is joined closes them. */
+  /** The group closes this store once it is joined. */
   readonly checkpoints: SnapshotStore;
   /** The group id to join with, if the log is stored under one that the keys do not give. */
   readonly group: GroupId | null;
 }
 
 /**
- * Opens the directory, and makes the node that lives in it. The node closes the transport.
- *
- * @param room does what needs room on the disk.
- * @param progress told how many bytes of the log are read, and how many there are.
+ * Opens the data directory, and creates its node. The node closes the transport.
+ * @param room runs work that needs disk space, and retries it while the disk is full.
+ * @param progress is called with the bytes of the log read so far, and the total.
  * @throws SmaltiError `STORAGE_*`, `ABORTED`.
  */
 export async function openNode(
@@ -115,22 +113,22 @@ export async function openNode(
   }
 }
 
-/** What says which group's log a directory may hold. */
+/** The settings that determine which group's log a directory may hold. */
 export interface GroupNaming extends SettingsOrigin {
   readonly data: string;
   readonly network: string;
   readonly keyFile: string;
   readonly keyComments?: readonly Uint8Array[];
-  /** The group's id, where the key that it was born with is not accepted any more; else null. */
+  /** The group id, if the key that the group was bootstrapped with is no longer accepted; otherwise null. */
   readonly group: GroupId | null;
 }
 
-/** The ids under which a node looks for its log, and a look at those that a directory has, for its store. */
+/** The group ids under which a node looks for its log, and a check that the log store applies to the ids in a directory. */
 export interface GroupsNamed {
   readonly named: readonly GroupId[];
   /** The last ids in `named`. They find an existing log, and never name a new one. */
   readonly fromComments: readonly GroupId[];
-  /** @throws SmaltiError `STORAGE_FOREIGN` if the directory has the logs of others alone. */
+  /** @throws SmaltiError `STORAGE_FOREIGN` if the directory holds only the logs of other groups. */
   accept(groups: readonly GroupId[]): void;
 }
 
@@ -166,7 +164,7 @@ export function groupsNamed(
   return { named, fromComments, accept };
 }
 
-/** The ids that a group of this server has by its keys, in their order. */
+/** Returns the group id that each key derives, in the order of the keys. */
 export function groupsOf(
   network: NetworkId,
   keys: readonly Uint8Array[],

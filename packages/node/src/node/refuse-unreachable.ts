@@ -4,9 +4,8 @@ import { type MemberSettings, settingName, UsageError } from '../settings/index.
 import { contentOf } from './locked-directory.ts';
 
 /**
- * Refuses a new node that the others could not dial: the group would depend on the nodes that it dials itself. One that has been
- * a member like that goes on, with a warning.
- *
+ * Refuses a new node that its peers could not dial, because the group would depend on the connections that it opens itself. A node that is
+ * already a member continues with a warning.
  * @throws UsageError saying what to do.
  */
 export async function refuseUnreachable(settings: MemberSettings, logger: Logger): Promise<void> {

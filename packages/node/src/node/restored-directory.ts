@@ -5,22 +5,19 @@ import { retryFileCall } from '@smalti/platform-node';
 import { syncFolder } from '../service/index.ts';
 import { contentOf, lockDirectory, NODE_LOCK, type Release } from './locked-directory.ts';
 
-/*
- * Directories that are made before a node starts in them: by `smalti restore` and `smalti recover`.
- */
+/* `smalti restore` and `smalti recover` build a data directory before a node starts in it. */
 
-/** Where checkpoints are in the directory of a node. */
+/** The folder for checkpoints in a node's directory. */
 export const CHECKPOINTS = 'checkpoints';
-/** As long as this folder is there, the directory is not restored yet. The log is made in it. */
+/** The restore is unfinished while this folder exists. The log is built inside it. */
 const UNFINISHED = 'restore-unfinished';
-/** What makes a directory that of a node. */
+/** The file that marks a directory as a node's. */
 const IDENTITY = 'identity';
-/** Who can use a directory into which a backup is to be restored. */
+/** Describes the possible users of a restore's target directory, for the error message. */
 const USER = 'a node, or another restore,';
 
 /**
- * Refuses a directory that was not made to the end. Called before a node does anything in it.
- *
+ * Refuses a directory whose restore did not finish. Call this before the node touches the directory.
  * @throws SmaltiError `STORAGE_CORRUPT` saying what to do.
  */
 export async function refuseUnfinished(data: string, setting = '--data'): Promise<void> {
@@ -32,13 +29,12 @@ export async function refuseUnfinished(data: string, setting = '--data'): Promis
 }
 
 /**
- * Refuses a directory that is in use, or in which there is anything but what is left of a restore.
- *
+ * Refuses a directory that is in use, or that contains anything but the leftovers of a restore.
  * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_FOREIGN`.
  */
 export async function refuseUsed(data: string): Promise<void> {
   const found = await contentOf(data);
-  // Whose directory it is, is no matter while somebody works in it; and one that has no lock is left as it is.
+  // Report a directory in use before checking its content. Do not create a lock file in a directory that has none.
   if (found.includes(NODE_LOCK)) await (await lockDirectory(data, NODE_LOCK, USER))();
   await refuseContent(data);
 }
@@ -51,23 +47,22 @@ async function refuseContent(data: string): Promise<void> {
   throw new SmaltiError('STORAGE_FOREIGN', `--data ${resolve(data)}: ${text}`, { details: { data } });
 }
 
-/** A directory in the making, which nobody else can use. */
+/** A directory that is being built, and is locked against other processes. */
 export interface Unfinished {
-  /** The folder for the log. Checkpoints go where they stay. */
+  /** The temporary folder for the log. Checkpoints are written to their final location. */
   readonly log: string;
   readonly release: Release;
 }
 
 /**
- * Begins to make a directory, which is empty or has what is left of an earlier attempt. No node starts in it until
+ * Starts building a directory, which must be empty or hold the leftovers of an earlier attempt. No node starts in it until
  * {@link finishRestore}.
- *
  * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_FOREIGN`, `STORAGE_ACCESS`.
  */
 export async function beginRestore(data: string): Promise<Unfinished> {
   const release = await lockDirectory(data, NODE_LOCK, USER);
   try {
-    // Again: somebody may have made it theirs since.
+    // Check again under the lock: another process may have used the directory in the meantime.
     await refuseContent(data);
     const log = join(data, UNFINISHED);
     await mkdir(log, { recursive: true, mode: 0o700 });
@@ -82,11 +77,11 @@ export async function beginRestore(data: string): Promise<Unfinished> {
   }
 }
 
-/** Makes it the directory of a node. All that is in it is on disk, and closed, but for its lock, which is still held. */
+/** Turns the directory into a node's. Its contents must be durable and closed, and its lock must still be held. */
 export async function finishRestore(data: string): Promise<void> {
   const log = join(data, UNFINISHED);
   const names = (await contentOf(log)).filter((name) => name !== NODE_LOCK);
-  // The identity comes last: without it there is no log, whatever else there is.
+  // Move the identity last: without it, the other files do not count as a log.
   for (const name of names.filter((each) => each !== IDENTITY))
     await retryFileCall(() => rename(join(log, name), join(data, name)));
   await syncFolder(data);

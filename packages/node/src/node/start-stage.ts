@@ -1,6 +1,6 @@
 import type { GroupStatus } from '@smalti/raft';
 
-/** How far a node is with what takes long before it is online. */
+/** The progress of a slow startup stage, before the node is online. */
 export interface StartStage {
   readonly what: 'reading the log' | 'fetching what is missing' | 'applying the log';
   readonly unit: 'bytes' | 'entries';
@@ -8,7 +8,7 @@ export interface StartStage {
   readonly all: number;
 }
 
-/** Null if it waits for others, or nobody can say how long it takes. */
+/** Returns the current stage; null if the node is waiting for peers, or the total is unknown. */
 export function startStage({
   sync,
   applied,

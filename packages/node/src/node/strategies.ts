@@ -3,10 +3,7 @@ import type { JoinOptions } from '@smalti/raft';
 import type { SyncChoice } from '../settings/index.ts';
 import type { Plugins } from './parts.ts';
 
-/**
- * How nodes of this server catch up. Part of the group's identity: all nodes have the same; what they try first is each
- * node's own.
- */
+/** Returns the node's sync strategies. The set is part of the group id, so all nodes share it, but each may prefer another strategy. */
 export function strategies(
   plugins: Plugins,
   choice: SyncChoice = 'auto',

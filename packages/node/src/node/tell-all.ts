@@ -1,6 +1,6 @@
 import type { GroupEvent } from '@smalti/raft';
 
-/** Tells all of them what happens in a group, until it ends: each reader of events by itself would cost the group as much. */
+/** Passes each group event to all listeners until the group ends. They share one subscription, because each has a cost for the group. */
 export async function tellAll(
   events: AsyncIterable<GroupEvent>,
   listeners: readonly { heard(event: GroupEvent): void }[],

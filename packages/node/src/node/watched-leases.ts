@@ -10,13 +10,13 @@ import type {
 } from '@smalti/core';
 import type { KvLease } from '../service/index.ts';
 
-/** Until when, in milliseconds of the monotonic clock. */
+/** A lease and its end, in milliseconds of the monotonic clock. */
 interface Held {
   readonly root: PartName | null;
   until: number;
 }
 
-/** A store of checkpoints that tells what is kept for whoever asked for that: a store itself has no word on it. */
+/** Wraps a checkpoint store to track its leases, which the store itself does not expose. */
 export class WatchedLeases implements SnapshotStore {
   readonly descriptor;
   readonly durable: boolean;
@@ -31,7 +31,7 @@ export class WatchedLeases implements SnapshotStore {
     this.#clock = clock;
   }
 
-  /** Those that have not ended, in the order in which they were taken. */
+  /** The active leases, in the order in which they were taken. */
   get leases(): readonly KvLease[] {
     const now = this.#forgetEnded();
     return [...this.#held].map(({ root, until }) => ({ root, leftMs: until - now }));
@@ -87,7 +87,7 @@ export class WatchedLeases implements SnapshotStore {
     this.#store.close(done);
   }
 
-  /** They end by themselves, without a word. */
+  /** Leases expire without notification, so drop the expired ones here. Returns the current time. */
   #forgetEnded(): number {
     const now = this.#clock.now();
     for (const held of this.#held) if (held.until <= now) this.#held.delete(held);

@@ -1,15 +1,14 @@
 import { type Clock, type Logger, SmaltiError } from '@smalti/core';
 
-/** How often a full disk is asked again, in milliseconds. */
+/** How often work is retried on a full disk. */
 const AGAIN_MS = 1_000;
 
-/** Does what needs room on the disk, when there is some. */
+/** Runs work that needs disk space, waiting until there is some. */
 export type InRoom = <T>(work: () => Promise<T>) => Promise<T>;
 
 /**
- * Does what needs room on the disk, again and again until there is some. Of use for what leaves nothing behind when it fails.
- *
- * @throws what `work` does, but for `STORAGE_FULL`; `ABORTED` by the signal, while it waits.
+ * Runs `work`, and retries it while the disk is full. `work` must leave nothing behind when it fails.
+ * @throws any error of `work` other than `STORAGE_FULL`, and `ABORTED` if the signal aborts during a wait.
  */
 export async function whenRoom<T>(
   work: () => Promise<T>,
@@ -30,7 +29,7 @@ export async function whenRoom<T>(
   }
 }
 
-/** Ends early by the signal. */
+/** Waits for the next retry, or until the signal aborts. */
 function pause(clock: Pick<Clock, 'setTimer'>, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {

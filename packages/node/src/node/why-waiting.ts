@@ -1,7 +1,7 @@
 import type { GroupStatus } from '@smalti/raft';
 import { refusalIn } from './awaited-peers.ts';
 
-/** Why a node is not online, as far as it knows, in words for whoever waits for it. */
+/** Returns a human-readable reason why a node is not online, as far as it is known. */
 export function whyWaiting(status: GroupStatus | null): string {
   if (status === null) return 'it opens its log';
   const { leader, applied, committed, trouble, role } = status;
@@ -10,7 +10,7 @@ export function whyWaiting(status: GroupStatus | null): string {
     if (trouble !== null) return `${progress}; ${trouble}`;
     return applied.index < committed.index ? progress : `${progress}, and waits for more`;
   }
-  // What a member lacks it knows better than whoever does not answer it.
+  // For a member, its own diagnosis is more useful than a peer's refusal.
   if (role !== 'blank' && trouble !== null) return trouble;
   const refusal = refusalIn(status);
   if (refusal !== null) return `${refusal.address}: ${refusal.code} ${refusal.detail}`;

@@ -14,16 +14,16 @@ import { RecentEvents } from './recent-events.ts';
 import { PING, RoundTrips } from './round-trips.ts';
 import { type ClusterView, type MemberView, type NodeReport, REPORT } from './view.ts';
 
-/** How old a view may be, in milliseconds: all who look share one. */
+/** How long a view is cached. All viewers share it. */
 const EVERY_MS = 950;
-/** How long others may take to answer. One that is paused keeps nobody waiting for longer. */
+/** How long peers may take to answer, so that a paused one cannot delay the view. */
 const TIMEOUT_MS = 300;
 const QUESTION = Buffer.from(REPORT);
 const NOTHING = new Uint8Array(0);
 
 type Status = ReturnType<KvGroup['status']>;
 
-/** The parts that are there once there is a group. */
+/** The parts that exist once there is a group. */
 interface Served {
   readonly group: KvGroup;
   readonly events: RecentEvents;
@@ -31,8 +31,7 @@ interface Served {
 }
 
 /**
- * What one node knows of the whole cluster: each member tells of itself when it is asked, over the bonds that there are. While nobody
- * looks, nobody is asked.
+ * One node's view of the whole cluster. It requests a report from each member over the existing bonds, and only while there is a viewer.
  */
 export class ClusterOverview implements KvOverview {
   readonly #service: KvService;
@@ -46,7 +45,7 @@ export class ClusterOverview implements KvOverview {
     this.#now = now;
   }
 
-  /** The group is there: from now on others are told how this node is. */
+  /** Starts answering the status requests of peers, once the group exists. */
   serve(group: KvGroup): void {
     const events = new RecentEvents(group.status().id, () => group.status().sync?.totals.bySource ?? {});
     this.#served = { group, events, roundTrips: new RoundTrips(group, this.#now) };
@@ -58,12 +57,12 @@ export class ClusterOverview implements KvOverview {
     });
   }
 
-  /** Something has happened in the group. */
+  /** Records a group event. */
   heard(event: GroupEvent): void {
     this.#served?.events.heard(event);
   }
 
-  /** Somebody has ordered something on this node. */
+  /** Records an admin operation that this node received. */
   ordered(entry: AuditEntry): void {
     this.#served?.events.tell(orderInWords(entry));
   }
@@ -77,7 +76,7 @@ export class ClusterOverview implements KvOverview {
     return this.#view.text;
   }
 
-  /** Made once for all who ask at about the same time. */
+  /** Returns this node's report, which is cached briefly for concurrent requests. */
   #report(): NodeReport | null {
     const now = this.#now();
     if (this.#served === null) return null;
@@ -141,7 +140,7 @@ function clusterView(service: KvService, status: Status, reports: Reports): Clus
   };
 }
 
-/** Null for what this program does not understand: the other is of another release, or has a bug. */
+/** Parses a report. Returns null if it is not understood, because the peer runs another release or has a bug. */
 function read(answer: Uint8Array): NodeReport | null {
   try {
     const report = JSON.parse(Buffer.from(answer).toString()) as NodeReport | null;

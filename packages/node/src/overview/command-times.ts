@@ -1,18 +1,18 @@
 import type { CommandReport } from './view.ts';
 
-/** How long commands count, in milliseconds. */
+/** How long a sample stays in the report. */
 const LATELY_MS = 10_000;
-/** So often it is looked at what commands took between two looks at them. */
+/** The maximum number of samples taken between two reports. */
 const AT_A_TIME = 64;
 
-/** Commands that took as long, and when they were answered. */
+/** Commands with the same latency, and the time at which they were answered. */
 interface Taken {
   readonly at: number;
   readonly ms: number;
   readonly times: number;
 }
 
-/** How long the commands of clients took lately. While nobody wants to know, nothing is kept, and else a little of each second. */
+/** Samples the recent latency of client commands. It takes a few samples after each report, and none while no reports are requested. */
 export class CommandTimes {
   readonly #now: () => number;
   #taken: Taken[] = [];
@@ -22,14 +22,14 @@ export class CommandTimes {
     this.#now = now;
   }
 
-  /** So many were answered after so long. */
+  /** Records that `times` commands were answered after `ms` milliseconds. */
   took(ms: number, times: number): void {
     if (this.#left === 0) return;
     this.#left--;
     this.#taken.push({ at: this.#now(), ms, times });
   }
 
-  /** What was seen; somebody wants to know, so that more will be looked at. Null if nothing was. */
+  /** Returns the latency percentiles, or null if there are no samples, and enables the next round of sampling. */
   report(): CommandReport | null {
     this.#left = AT_A_TIME;
     const since = this.#now() - LATELY_MS;

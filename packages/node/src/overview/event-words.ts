@@ -6,13 +6,13 @@ import type { EventReport } from './view.ts';
 type Words = Omit<EventReport, 'time'>;
 type EventOf<Type extends GroupEvent['type']> = Extract<GroupEvent, { readonly type: Type }>;
 
-/** What is told of an event that `self` has seen; null for what only programs want to know. */
+/** Describes an event that the node `self` has observed. Returns null for events that only programs need. */
 export function inWords(event: GroupEvent, self: string): EventReport | null {
   const words = wordsOf(event, self);
   return words === null ? null : { time: event.time, ...words };
 }
 
-/** What is told of something that was ordered. */
+/** Describes an admin operation. */
 export function orderInWords({ time, node, detail, by, outcome }: AuditEntry): EventReport {
   const key = `order ${node} ${time} ${detail}`;
   const text = `${detail}: asked of ${node} by ${by}`;
@@ -68,7 +68,7 @@ function wordsOf(event: GroupEvent, self: string): Words | null {
   }
 }
 
-/** Who is dialled while it is down refuses again and again: that it is gone was told. */
+/** Ignores the refusals that repeat while a peer is down, because its loss has already been reported. */
 function refused({ refusal }: EventOf<'refused'>, self: string): Words | null {
   const { code, claimed, address, detail } = refusal;
   if (code === 'LINK_LOST' || code === 'DEPARTED' || code === 'HANDSHAKE_TIMEOUT') return null;
@@ -126,7 +126,7 @@ function checkpoint(event: EventOf<'checkpoint'>, self: string): Words {
   }
 }
 
-/** Without `toLocaleString`, which loads what it knows of languages when it is first called: commands would wait for 20 ms and more. */
+/** Avoids `toLocaleString`, whose first call loads locale data and would delay commands by 20 ms or more. */
 function count(number: number): string {
   return String(number).replace(/\B(?=(\d{3})+$)/g, ',');
 }

@@ -5,7 +5,7 @@ import type { CheckpointReport, FollowerReport, NodeReport } from './view.ts';
 
 type Status = ReturnType<NonNullable<KvService['group']>['status']>;
 
-/** What this node tells of itself. */
+/** Builds this node's report on itself. */
 export function nodeReport(
   service: KvService,
   status: Status,

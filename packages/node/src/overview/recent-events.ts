@@ -4,9 +4,9 @@ import { inWords } from './event-words.ts';
 import type { CatchUpReport, EventReport } from './view.ts';
 
 const MOST = 40;
-/** A text is cut there: what a report has is bounded. */
+/** Texts are truncated to this length, which bounds the size of a report. */
 const MOST_CHARACTERS = 300;
-/** How long a session that is over is shown, in milliseconds. */
+/** How long a finished sync session stays visible. */
 const SHOWN_MS = 15_000;
 /** A node that is back online within this time saw a leadership transfer, and no outage. */
 const MAX_TRANSFER_MS = 500;
@@ -18,23 +18,23 @@ interface Session {
   readonly report: CatchUpReport;
   readonly since: number;
   readonly until: number | null;
-  /** What had come from whom before it began. */
+  /** The totals by source peer before the session began. */
   readonly before: Sources;
 }
 
-/** What has happened in a group on this node lately. */
+/** The recent events of a group on this node. */
 export class RecentEvents {
   readonly #self: string;
   readonly #sources: () => Sources;
   readonly #now: () => number;
   readonly #told: EventReport[] = [];
-  /** Peers that have gone and not come back. */
+  /** The peers that have disconnected and not reconnected. */
   readonly #lost = new Set<string>();
   #leader: { readonly id: string | null; readonly since: number } | null = null;
   #session: Session | null = null;
   #isDiskFull = false;
 
-  /** @param sources how many entries, or parts, sessions have had from whom so far. */
+  /** @param sources returns the number of entries or chunks that sync sessions have received from each peer so far. */
   constructor(self: string, sources: () => Sources, now: () => number = () => performance.now()) {
     this.#self = self;
     this.#sources = sources;
@@ -47,7 +47,7 @@ export class RecentEvents {
     if (event.type === 'catch-up') this.#caughtUp(event);
     if (event.type === 'unbonded') this.#lost.add(event.peer);
     if (event.type === 'online' && event.online) this.#excuseTransfer(event.time);
-    // That it finds the others when it starts is no news.
+    // The first connection to a peer at startup is not worth reporting.
     if (event.type === 'bonded' && !this.#lost.delete(event.peer)) return;
     const told = inWords(event, this.#self);
     if (told !== null) this.tell(told);
@@ -59,19 +59,22 @@ export class RecentEvents {
     if (this.#told.length > MOST) this.#told.shift();
   }
 
-  /** The newest last. */
+  /** The events, oldest first. */
   get told(): readonly EventReport[] {
     return this.#told;
   }
 
-  /** For how long that one has led, as this node knows; null if it does not. */
+  /** Returns how long this node has known `leader` as the leader; null if it is not the leader. */
   ledMs(leader: string | null): number | null {
     const known = this.#leader;
     if (known === null || known.id === null || known.id !== leader) return null;
     return Math.round(this.#now() - known.since);
   }
 
-  /** The session that goes on, or one that has just ended. @param progress what it says now, if it goes on. */
+  /**
+   * Returns the running sync session, or one that has just ended.
+   * @param progress the current progress of a running session.
+   */
   catchUp(progress: SyncProgress | null): CatchUpReport | null {
     const session = this.#session;
     if (session === null) return null;
@@ -102,12 +105,12 @@ export class RecentEvents {
       this.#session = { ...session, report: { ...report, ...said(event.progress) } };
       return;
     }
-    // Progress is told once a second: the last of it is in the counts alone.
+    // Progress is reported once a second, so the final figures are only in the totals.
     const came = Object.entries(this.#sources()).map(
       ([peer, count]) => [peer, count - (before[peer] ?? 0)] as const,
     );
     const sources = Object.fromEntries(came.filter(([, count]) => count > 0));
-    // A session that ends with room on the disk is not needed any more: the log has what it was to fetch.
+    // Unless the disk is full, a session ends because it is no longer needed: the log already has what it was fetching.
     const outcome = event.stage === 'ended' && !this.#isDiskFull ? 'done' : event.stage;
     const bytesDone = outcome === 'done' ? (report.bytesTotal ?? report.bytesDone) : report.bytesDone;
     const over = { outcome, bytesDone, sources, peers: [], leftMs: null };

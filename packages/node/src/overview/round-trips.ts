@@ -1,14 +1,14 @@
 import type { PeerId } from '@smalti/core';
 import type { KvGroup } from '../service/index.ts';
 
-/** What a node asks another for when it wants to know how far away that is. */
+/** The request with which a node measures its round-trip time to a peer. */
 export const PING = 'smalti ping';
 
 const EVERY_MS = 900;
 const TIMEOUT_MS = 1_000;
 const QUESTION = Buffer.from(PING);
 
-/** How long a message to each other node and its answer take. Measured as long as somebody wants to know, once a second. */
+/** The round-trip times to the other nodes. They are measured once a second, as long as they are being read. */
 export class RoundTrips {
   readonly #group: Pick<KvGroup, 'questions' | 'status'>;
   readonly #now: () => number;
@@ -20,7 +20,7 @@ export class RoundTrips {
     this.#now = now;
   }
 
-  /** What was measured last, in milliseconds by node; measures anew, if it is time to. */
+  /** Returns the last measurements in milliseconds by node, and starts a new round if one is due. */
   look(): Readonly<Record<string, number>> {
     if (this.#now() - this.#measuredAt >= EVERY_MS) void this.measure();
     return this.#found;

@@ -1,19 +1,19 @@
 /**
- * What the page is told. Positions are indices of the log, times milliseconds. Nodes of other releases tell each other the
- * same: what is added is optional, and what changes its meaning gets another {@link REPORT}.
+ * The data of the dashboard. Positions are log indexes, and times are in milliseconds. Nodes of different releases exchange these types, so
+ * new fields must be optional, and a change of meaning needs a new {@link REPORT}.
  */
 
-/** All that the page shows of a cluster, as one node knows it. */
+/** Everything that the dashboard shows about a cluster, as one node sees it. */
 export interface ClusterView {
-  /** The node that tells it. */
+  /** The node that produced this view. */
   readonly by: string;
   readonly cluster: string | null;
-  /** This node's clock, since 1970. */
+  /** This node's clock, in milliseconds since 1970. */
   readonly time: number;
   readonly leader: string | null;
   readonly term: number;
   readonly members: readonly MemberView[];
-  /** Nodes that this one is bonded to and that are no members. */
+  /** The nodes that are connected to this one but are not members. */
   readonly strangers: readonly string[];
   /** Null unless `smalti start` runs this node. */
   readonly rehearsal: RehearsalView | null;
@@ -22,35 +22,35 @@ export interface ClusterView {
 export interface MemberView {
   readonly id: string;
   readonly incarnation: string;
-  /** `blank` is the node that tells this, while it belongs to no cluster. */
+  /** `blank` marks the reporting node itself, while it belongs to no cluster. */
   readonly role: 'voter' | 'learner' | 'outgoing' | 'blank';
   readonly preference: string;
-  /** Where the group finds it. */
+  /** The address at which the group reaches the member. */
   readonly address: string;
-  /** Null if it has not answered. */
+  /** Null if the member did not answer. */
   readonly report: NodeReport | null;
 }
 
-/** What a node asks another for when it wants a {@link NodeReport}. */
+/** The request with which a node asks a peer for its {@link NodeReport}. */
 export const REPORT = 'smalti node report 1';
 
-/** What a node tells of itself. */
+/** A node's report on itself. */
 export interface NodeReport {
   readonly id: string;
   readonly incarnation: string;
   readonly version: string;
-  /** Its own, `host:port`, as it was told to listen there. */
+  /** The node's configured HTTP address, as `host:port`. */
   readonly http: string;
   readonly isSecure: boolean;
-  /** Since the process began. */
+  /** The uptime of the process. */
   readonly upMs: number;
   readonly role: string;
   readonly term: number;
   readonly leader: string | null;
-  /** For how long it has known that leader. */
+  /** How long the node has known the current leader. */
   readonly ledMs: number | null;
   readonly online: boolean;
-  /** Why it does less than it should. */
+  /** The reason why the node is degraded. */
   readonly trouble: string | null;
   readonly committed: number;
   readonly applied: number;
@@ -58,59 +58,59 @@ export interface NodeReport {
   readonly keys: number;
   readonly memory: { readonly used: number; readonly limit: number } | null;
   readonly commands: CommandReport | null;
-  /** How long a message to another node and its answer take, by its id. */
+  /** The round-trip time to each other node, by its id. */
   readonly roundTrips: Readonly<Record<string, number>>;
-  /** What a leader knows of the others. */
+  /** A leader's view of the other members. */
   readonly followers: readonly FollowerReport[];
   readonly catchUp: CatchUpReport | null;
   readonly checkpoints: CheckpointReport | null;
-  /** The newest last. */
+  /** The recent events, oldest first. */
   readonly events: readonly EventReport[];
 }
 
 export interface FollowerReport {
   readonly id: string;
   readonly incarnation: string;
-  /** The last entry that is known to be on its disk. */
+  /** The index of the last entry that is known to be on the follower's disk. */
   readonly match: number | null;
   readonly heardMs: number | null;
 }
 
-/** Commands that clients of a node have sent lately, as far as they were looked at. */
+/** The latency of a sample of the commands that a node's clients sent recently. */
 export interface CommandReport {
   readonly looked: number;
-  /** Half of them took no longer than this. */
+  /** The median latency. */
   readonly halfMs: number;
-  /** Of a hundred, 99 took no longer. */
+  /** The 99th percentile of the latency. */
   readonly mostMs: number;
 }
 
-/** A session in which a node fetches what it lacks. */
+/** A sync session, in which a node catches up. */
 export interface CatchUpReport {
   readonly strategy: string;
   readonly phase: string;
   readonly bytesDone: number;
   readonly bytesTotal: number | null;
   readonly partsReused: number;
-  /** Whom it fetches from now. */
+  /** The peers that it is fetching from now. */
   readonly peers: readonly string[];
-  /** How many entries, or parts, came from whom. */
+  /** The number of entries or chunks received from each peer. */
   readonly sources: Readonly<Record<string, number>>;
   readonly leftMs: number | null;
   readonly tookMs: number;
-  /** Null while it goes on; `done` also if the leader has sent the rest, `ended` if a full disk has stopped it. */
+  /** Null while the session runs. `done` includes the leader having sent the rest; `ended` means that a full disk stopped it. */
   readonly outcome: 'done' | 'failed' | 'ended' | null;
 }
 
 export interface CheckpointReport {
-  /** The newest one that is agreed on and on this node's disk. */
+  /** The newest agreed checkpoint on this node's disk. */
   readonly newest: { readonly marker: number; readonly bytes: number } | null;
   readonly kept: number;
-  /** Bytes of the state that were cut, while it is. */
+  /** The bytes of state processed so far, while a checkpoint is being written. */
   readonly cutting: number | null;
 }
 
-/** Something that has happened, in words. Nodes that tell of the same thing give it the same key. */
+/** A human-readable event. Nodes that report the same event give it the same key. */
 export interface EventReport {
   readonly time: number;
   readonly key: string;
@@ -118,10 +118,10 @@ export interface EventReport {
   readonly text: string;
 }
 
-/** The nodes that `smalti start` runs, and what is done to them. */
+/** The nodes that `smalti start` runs, and the faults injected into them. */
 export interface RehearsalView {
   readonly nodes: readonly RehearsedNode[];
-  /** Whether something is written all the time. */
+  /** True while the demo generates continuous writes. */
   readonly writes: boolean;
 }
 
@@ -131,15 +131,15 @@ export interface RehearsedNode {
   readonly state: 'runs' | 'paused' | 'cut-off' | 'ended';
 }
 
-/** What can be done to a node of `smalti start`; `heal` undoes all of it. */
+/** A fault that can be injected into a node of `smalti start`; `heal` undoes all of them. */
 export type Misfortune = 'kill' | 'pause' | 'cut-off' | 'heal';
 
-/** Keys that begin with a prefix. Texts of the database are latin1 strings: one character a byte. */
+/** A page of the keys with a prefix. Texts from the database are latin1 strings, with one character per byte. */
 export interface KeyPage {
   readonly keys: readonly KeySummary[];
-  /** What the next page comes after, or null. */
+  /** The key after which the next page starts, or null. */
   readonly next: string | null;
-  /** How many keys there are in all. */
+  /** The total number of keys. */
   readonly total: number;
 }
 
@@ -148,29 +148,29 @@ export type KeyType = 'string' | 'hash' | 'list' | 'set' | 'zset';
 export interface KeySummary {
   readonly key: string;
   readonly type: KeyType;
-  /** Bytes of a string, entries of a collection. */
+  /** The bytes of a string, or the number of entries in a collection. */
   readonly size: number;
   readonly expiresMs: number | null;
 }
 
-/** What a key holds, or a part of it. */
+/** The value of a key, or a part of it. */
 export interface KeyContent extends KeySummary {
-  /** Of a string. */
+  /** The value of a string. */
   readonly value: string | null;
   /** The ETag of a string that `value` holds completely. */
   readonly etag?: string;
-  /** Of a collection. */
+  /** The entries of a collection. */
   readonly entries: readonly EntryView[];
-  /** What the next page begins with, or null. */
+  /** The start of the next page, or null. */
   readonly next: string | null;
 }
 
 export interface EntryView {
-  /** A field, a member, or the place in a list. */
+  /** A field, a member, or a list index. */
   readonly name: string;
-  /** The value, as much of it as is shown; null for a member of a set. */
+  /** The value, possibly truncated; null for a member of a set. */
   readonly value: string | null;
-  /** How many bytes the value has. */
+  /** The full length of the value. */
   readonly bytes: number;
   /** The score as text, because JSON has no infinity. */
   readonly score: string | null;

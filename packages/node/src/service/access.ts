@@ -5,15 +5,15 @@ const LOOPBACK = new BlockList();
 LOOPBACK.addSubnet('127.0.0.0', 8, 'ipv4');
 LOOPBACK.addAddress('::1', 'ipv6');
 
-/** True for an address that only this machine can come from, or reach. */
+/** Returns true for a loopback address. */
 export function isLoopback(address: string): boolean {
   const family = isIP(address);
   return family !== 0 && LOOPBACK.check(address, family === 4 ? 'ipv4' : 'ipv6');
 }
 
-/** Who may use a node: whoever knows a password; without one everybody, or in protected mode this machine alone. */
+/** Decides which clients may use a node: those that know a password or, if none is set, all of them (only local ones in protected mode). */
 export class Access {
-  /** Without a password, only clients of this machine are served. */
+  /** If set and there is no password, only clients on this machine are served. */
   readonly protectedMode: boolean;
   #digests: readonly SecretDigest[] = [];
 
@@ -26,7 +26,7 @@ export class Access {
     return this.#digests.length > 0;
   }
 
-  /** Each of these is accepted from now on, and no other. Who came in before stays. */
+  /** Replaces the accepted passwords. Clients that are already authenticated stay connected. */
   accept(passwords: readonly string[]): void {
     this.#digests = passwords.map((password) =>
       digestOfSecret(Buffer.from(password, 'utf8').toString('latin1')),
@@ -34,16 +34,15 @@ export class Access {
   }
 
   /**
-   * Takes as long whatever the difference, so that nobody can find a password out piece by piece.
-   *
-   * @param given bytes, as a latin1 string.
+   * Checks a password in constant time, to prevent timing attacks.
+   * @param given the password's bytes, as a latin1 string.
    */
   isPassword(given: string): boolean {
     const digest = digestOfSecret(given);
     return this.#digests.filter((each) => areSameSecret(each, digest)).length > 0;
   }
 
-  /** True for a client that is not served, by its address. */
+  /** Returns true if protected mode refuses a client with this address. */
   keepsOut(address: string | undefined): boolean {
     return this.protectedMode && !this.needsPassword && !isLoopback(address ?? '');
   }

@@ -5,8 +5,7 @@ export interface Address {
 }
 
 /**
- * Parts `host:port`, or `[host]:port` for an IPv6 address. Port 0 asks for any free one.
- *
+ * Splits `host:port`, or `[host]:port` for an IPv6 address. Port 0 means any free port.
  * @throws RangeError saying what is wrong.
  */
 export function splitAddress(text: string): Address {

@@ -2,16 +2,16 @@ import type { GroupStatus } from '@smalti/raft';
 import type { KvGroup } from './kv-service.ts';
 
 type Member = GroupStatus['members'][number];
-/** What the leader alone knows of a member. */
+/** The fields of a member's status that only the leader knows. */
 type Followed = Pick<Member, 'id' | 'incarnation' | 'heard' | 'heardMs' | 'match' | 'lag'>;
 
-/** What a node asks its leader for. */
+/** The request with which a node asks its leader for those fields. */
 export const FOLLOWED = 'smalti followed members 1';
 const QUESTION = Buffer.from(FOLLOWED);
 /** How long the leader may take to answer, in milliseconds. */
 const TIMEOUT_MS = 300;
 
-/** The answer of a leader; null if this node does not lead. */
+/** Encodes the leader's answer; null if this node is not the leader. */
 export function followedMembers({ role, members }: GroupStatus): Uint8Array | null {
   if (role !== 'leader') return null;
   const followed = members.map(
@@ -27,7 +27,7 @@ export function followedMembers({ role, members }: GroupStatus): Uint8Array | nu
   return Buffer.from(JSON.stringify(followed));
 }
 
-/** The members, with what the leader knows of them, whichever node is asked; what this one knows itself if nobody answers. */
+/** Returns the members with the leader's data on them, on any node. If the leader does not answer, it returns this node's own data. */
 export async function membersAsLed(group: Pick<KvGroup, 'status' | 'questions'>): Promise<readonly Member[]> {
   const { role, leader, members } = group.status();
   if (role === 'leader' || leader === null) return members;
@@ -39,12 +39,12 @@ export async function membersAsLed(group: Pick<KvGroup, 'status' | 'questions'>)
     );
     if (known === undefined) return member;
     const { heard, match, lag } = known;
-    // Of itself the leader says nothing there.
+    // The leader has no `heardMs` for itself.
     return { ...member, heard, heardMs: known.heardMs ?? member.heardMs, match, lag };
   });
 }
 
-/** Nothing for what this program does not understand: the leader is of another release, or has a bug. */
+/** Parses the leader's answer. Returns an empty list if it is not understood, because the leader runs another release or has a bug. */
 function read(answer: Uint8Array): readonly Followed[] {
   try {
     const followed = JSON.parse(Buffer.from(answer).toString()) as readonly Followed[];

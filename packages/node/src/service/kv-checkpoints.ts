@@ -1,10 +1,10 @@
 import type { Clock, Hasher, PartName, SnapshotStore } from '@smalti/core';
 
-/** What keeps parts of checkpoints: a session here or of a peer, a backup that is read, a checkpoint that is being cut. */
+/** A lease that retains checkpoint chunks: for a local or remote sync session, a backup being read, or a checkpoint being written. */
 export interface KvLease {
-  /** What that reaches is kept; with null, what is put while it lasts. */
+  /** The chunks reachable from this root are retained. If it is null, the chunks stored during the lease are. */
   readonly root: PartName | null;
-  /** Until it ends, unless it is renewed, in milliseconds. */
+  /** The time until the lease ends, unless it is renewed. */
   readonly leftMs: number;
 }
 
@@ -13,13 +13,12 @@ export interface KvCheckpoints {
   readonly store: SnapshotStore;
   readonly clock: Clock;
   readonly hasher: Hasher;
-  /** The leases on what is in the store, now. */
+  /** The current leases on the store's contents. */
   readonly leases: readonly KvLease[];
   /**
-   * Has the group take a checkpoint now. Resolves when an agreed one is in the store that has all that was acknowledged
-   * before this call, by whichever node.
-   *
-   * @throws SmaltiError `TIMEOUT`, or as a command of the group does.
+   * Makes the group take a checkpoint now. Resolves when the store has an agreed checkpoint that includes every write that any node
+   * acknowledged before this call.
+   * @throws SmaltiError `TIMEOUT`, or any error of a group command.
    */
   take(options: {
     /** How long the checkpoint may make no progress. */

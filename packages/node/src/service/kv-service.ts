@@ -11,9 +11,9 @@ import type { KvTraffic } from './kv-traffic.ts';
 export type KvGroup = Group<KvCommand, KvQuery, KvResult>;
 export type KvHandle = GroupHandle<KvCommand, KvQuery, KvResult>;
 
-/** What the servers of a node stand on. */
+/** The interface between a node and its servers. */
 export interface KvService {
-  /** The node's id, its version, and its addresses, for people and programs that ask. */
+  /** The node's id, version and addresses, for status replies. */
   readonly node: {
     readonly id: string;
     readonly version: string;
@@ -21,81 +21,81 @@ export interface KvService {
     readonly resp: string;
     readonly http: string;
   };
-  /** The group's machine. Read without asking the group, it tells only what this node has. */
+  /** The group's machine. Reading it directly returns this node's local state, which may be stale. */
   readonly machine: KvMachine;
   /** Null while the log is being opened, and again when the node stops. */
   readonly group: KvGroup | null;
-  /** Of the group, whose turns its servers share; absent where they have turns of their own. */
+  /** The group's scheduler, which the servers share; absent if they use their own. */
   readonly scheduler?: Scheduler;
-  /** Resolves when there is a group, or when a client has waited for that as long as for a leader. */
+  /** Resolves when the group exists, or after the time that a client would wait for a leader. */
   opened(): Promise<void>;
-  /** Null while there is no group, and where none are kept. */
+  /** Null while there is no group, and if the node keeps no checkpoints. */
   readonly checkpoints: KvCheckpoints | null;
   /** True while this node leads or follows a leader, once it has applied what was committed before. */
   readonly online: boolean;
-  /** Why this node passes for ready though it is not online: others wait for that, and it for them. Else null. */
+  /** The reason why this node counts as ready while offline: it waits for peers that wait for its readiness. Otherwise null. */
   readonly awaitedPeers: string | null;
-  /** Which ports serve whoever can reach them, be it from other machines, and what to do; null or absent if none does. */
+  /** A warning, with advice, if other machines can use a port without a password; otherwise null or absent. */
   readonly exposed?: string | null;
-  /** Null or absent where nobody looks at it, and then nothing is refused for want of it. */
+  /** Null or absent if memory is not measured, in which case this node refuses nothing for lack of its own memory. */
   readonly memory?: KvMemory | null;
   /** The shortest election timeout, if it is not the default. A longer one allows larger commands. */
   readonly electionMinMs?: number | undefined;
-  /** Until when its certificate is good, and whether clients may come without TLS; null or absent if it has none. */
+  /** The certificate's expiry, and whether clients may connect without TLS; null or absent if there is no certificate. */
   readonly tls?: { readonly until: Date; readonly optional: boolean } | null;
-  /** What is known of the whole cluster; null or absent where nobody looks at it. */
+  /** The view of the whole cluster; null or absent if the node provides none. */
   readonly overview?: KvOverview | null;
-  /** How long commands of clients take; null or absent where nobody wants to know. */
+  /** The latency of client commands; null or absent if it is not sampled. */
   readonly times?: CommandTimes | null;
-  /** What can be measured of the node; null or absent where nobody measures. */
+  /** The node's metrics; null or absent if it collects none. */
   readonly metrics?: KvMetrics | null;
-  /** What its servers have to do; null or absent where that is not known. */
+  /** The connection and request counts of the servers; null or absent if they are unknown. */
   readonly traffic?: KvTraffic | null;
-  /** Null while there is no log yet; null or absent where none is kept. */
+  /** The audit log. Null until the Raft log is open; null or absent if the node keeps none. */
   readonly audit?: KvAudit | null;
-  /** Null or absent where nobody traces. */
+  /** Null or absent if tracing is off. */
   readonly tracer?: KvTracer | null;
   /** Null or absent unless `smalti start` runs this node. */
   readonly rehearsal?: KvRehearsal | null;
 }
 
-/** Who has ordered what on this node. */
+/** The admin operations that this node received, and their requesters. */
 export interface KvAudit {
-  /** The newest last. */
+  /** The entries, oldest first. */
   readonly entries: readonly AuditEntry[];
 }
 
-/** What can be measured of a node, as far as its servers need it. */
+/** The part of a node's metrics that its servers need. */
 export interface KvMetrics {
-  /** Takes what the servers count. */
+  /** Receives the servers' measurements. */
   readonly meter: Meter;
-  /** All of it, in the text format of Prometheus. */
+  /** Returns all metrics in the Prometheus text format. */
   text(): Promise<string>;
 }
 
 /** The whole cluster, as one node knows it. */
 export interface KvOverview {
-  /** A `ClusterView` as JSON, made once a second at most, whoever asks; null while there is no group. */
+  /** Returns a `ClusterView` as JSON, computed at most once a second for all callers; null while there is no group. */
   look(): Promise<string> | null;
 }
 
-/** What can be done to the nodes of `smalti start`, to see what the others make of it. */
+/** Injects faults into the nodes of `smalti start`, to demonstrate how the others react. */
 export interface KvRehearsal {
   /** Null until it is known. */
   readonly view: RehearsalView | null;
-  /** Has it done; that it is shows in the view. */
+  /** Injects the fault. `view` shows when it has taken effect. */
   strike(node: string, misfortune: Misfortune): void;
-  /** Has something written all the time, or no more. */
+  /** Starts or stops the continuous demo writes. */
   write(isWanted: boolean): void;
 }
 
 type Work<Answer> = () => Promise<Answer>;
 
-/** Makes a span of each command, and of each query, with what became of it. */
+/** Records a span, with its outcome, for each command and query. */
 export interface KvTracer {
-  /** Of the program itself: the span that is active there is above it. */
+  /** Traces a call of the program itself. The active span becomes the parent. */
   ofProgram<Answer extends { readonly at: Cursor }>(operation: string, work: Work<Answer>): Promise<Answer>;
-  /** Of a request over HTTP with that header `traceparent`. Without one it is part of no trace, and gets no span. */
+  /** Traces an HTTP request with this `traceparent` header. A request without one belongs to no trace, and gets no span. */
   ofRequest<Answer extends { readonly at: Cursor }>(
     operation: string,
     header: string | undefined,
@@ -103,7 +103,7 @@ export interface KvTracer {
   ): Promise<Answer>;
 }
 
-/** The time by which keys expire, in milliseconds since 1970. This node's clock has to do while the group's is not known. */
+/** Returns the time that keys expire by, in milliseconds since 1970. It falls back to this node's clock while group time is unknown. */
 export function timeOf({ group, machine }: Pick<KvService, 'group' | 'machine'>): number {
   return group?.time ?? Math.max(machine.time, Date.now());
 }

@@ -1,16 +1,16 @@
-/** What a server has had to do since it was opened. */
+/** A server's counters since it was opened. */
 export interface ServerCounts {
-  /** Connections that are open. */
+  /** The number of open connections. */
   readonly connections: number;
-  /** All that ever came, those that were refused among them. */
+  /** The total number of connections, including refused ones. */
   readonly accepted: number;
-  /** Those that were told that there are too many, or that only clients of this machine are served. */
+  /** The connections refused because of the connection limit or protected mode. */
   readonly refused: number;
-  /** Commands, or requests. */
+  /** The number of Redis commands or HTTP requests. */
   readonly requests: number;
 }
 
-/** The servers of a node, by what they speak; null for what is not served. */
+/** The counters of a node's servers, by protocol; null for a protocol that is not served. */
 export interface KvTraffic {
   readonly redis: ServerCounts | null;
   readonly http: ServerCounts | null;

@@ -6,10 +6,9 @@ import { splitAddress } from './address.ts';
 const NOT_YET_ASSIGNED: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAI_AGAIN', 'ENOTFOUND']);
 
 /**
- * Makes a server listen, and gives its port.
- *
- * @throws SmaltiError `ADDRESS_IN_USE` if something listens there already, `BAD_OPTION` if one cannot listen there;
- * both name the flag. The latter is `retryable` if the address may still be assigned.
+ * Makes a server listen, and returns its port.
+ * @throws SmaltiError `ADDRESS_IN_USE` if the address is taken, and `BAD_OPTION` if it cannot be bound; both name the flag. The latter is
+ * `retryable` if the address may still be assigned.
  */
 export function listenOn(server: Server, flag: string, address: string): Promise<number> {
   const { host, port } = splitAddress(address);
@@ -20,19 +19,19 @@ export function listenOn(server: Server, flag: string, address: string): Promise
     server.once('error', onError);
     server.listen({ host, port, exclusive: true }, () => {
       server.off('error', onError);
-      // A connection that the system could not give, for want of descriptors, say: its client has to come again.
+      // Ignore failed accepts, for example for lack of file descriptors: the client has to reconnect.
       server.on('error', () => {});
       resolve((server.address() as AddressInfo).port);
     });
   });
 }
 
-/** The address of this machine at which a server listens. */
+/** Returns the local address that a server is bound to. */
 export function boundAddress(server: Server): string {
   return (server.address() as AddressInfo).address;
 }
 
-/** What it means that one cannot listen, in words for the operator. */
+/** Converts a listen error into a message for the operator. */
 function listenError(error: NodeJS.ErrnoException, flag: string, address: string): SmaltiError {
   if (error.code === 'EADDRINUSE') {
     return new SmaltiError(

@@ -1,9 +1,9 @@
-/** More than a name has. */
+/** Numbers are padded to this length, which exceeds that of any name. */
 const DIGITS = 256;
 
 /**
- * Orders names as people do: `n2` before `n10`, whatever their case. Without `localeCompare`, which loads what it knows of
- * languages when it is first called: commands would wait for 20 ms and more.
+ * Compares names in natural order, ignoring case: `n2` sorts before `n10`. It avoids `localeCompare`, whose first call loads locale data
+ * and would delay commands by 20 ms or more.
  */
 export function byName(a: string, b: string): number {
   return compare(sortable(a), sortable(b)) || compare(b, a);

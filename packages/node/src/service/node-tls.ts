@@ -1,4 +1,4 @@
-/** What a node shows to whoever connects with TLS: PEM texts, and until when that is good. */
+/** A node's TLS certificate and key in PEM, and the certificate's expiry. */
 export interface Certificate {
   readonly cert: string;
   readonly key: string;
@@ -7,7 +7,7 @@ export interface Certificate {
 
 /** TLS on all ports of a node. Its certificate may be renewed while it runs. */
 export class NodeTls {
-  /** Clients may also come without TLS. */
+  /** True if clients may also connect without TLS. */
   readonly optional: boolean;
   #certificate: Certificate;
   readonly #followers: ((certificate: Certificate) => void)[] = [];
@@ -21,13 +21,13 @@ export class NodeTls {
     return this.#certificate;
   }
 
-  /** Shows another one from now on. Connections that stand go on. */
+  /** Uses another certificate for new connections. Existing connections stay open. */
   renew(certificate: Certificate): void {
     this.#certificate = certificate;
     for (const take of this.#followers) take(certificate);
   }
 
-  /** Whoever shows the certificate is told of each further one. */
+  /** Calls `take` with each renewed certificate. */
   follow(take: (certificate: Certificate) => void): void {
     this.#followers.push(take);
   }

@@ -1,17 +1,17 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 
-/** Docker and the shell of Windows leave quotation marks around what they set a variable to: either side may have them. */
+/** Docker and the Windows shell keep the quotes around a variable's value, so either the client or the server may have them. */
 const QUOTED = /^(["'])(.*)\1$/s;
 
-/** What a token or a password is compared by, so that how long that takes says nothing of them. */
+/** Tokens and passwords are compared by their digests, so that the timing reveals nothing about them. */
 export type SecretDigest = Uint8Array;
 
-/** @param secret bytes, as a latin1 string: as headers and Redis clients carry it. */
+/** @param secret the secret's bytes as a latin1 string, which is how HTTP headers and Redis clients deliver it. */
 export function digestOfSecret(secret: string): SecretDigest {
   return createHash('sha256').update(secret.replace(QUOTED, '$2'), 'latin1').digest();
 }
 
-/** Takes as long whatever the difference, so that nobody can find a secret out piece by piece. */
+/** Compares two digests in constant time, to prevent timing attacks. */
 export function areSameSecret(a: SecretDigest, b: SecretDigest): boolean {
   return timingSafeEqual(a, b);
 }

@@ -1,8 +1,8 @@
 import { open } from 'node:fs/promises';
 
-/** Makes the names in a folder durable. */
+/** Makes the entries of a directory durable. */
 export async function syncFolder(folder: string): Promise<void> {
-  // Windows cannot sync a folder; its file system keeps names in a journal.
+  // Windows cannot sync a directory; its file system journals the entries instead.
   if (process.platform === 'win32') return;
   const handle = await open(folder, 'r');
   try {

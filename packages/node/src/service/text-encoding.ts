@@ -1,7 +1,7 @@
-/** How a text is saved, as far as its first bytes tell. */
+/** The encoding of a text, as far as its first bytes reveal it. */
 export type TextEncoding = 'utf-8' | 'utf-8 with a byte order mark' | 'utf-16le' | 'utf-16be';
 
-/** Of a text that begins with an ASCII character, or with a byte order mark. */
+/** Detects the encoding of a text that starts with an ASCII character or a byte order mark. */
 export function encodingOf(bytes: Uint8Array): TextEncoding {
   const [first, second, third, fourth] = bytes;
   if (first === 0xef && second === 0xbb && third === 0xbf) return 'utf-8 with a byte order mark';
@@ -12,7 +12,7 @@ export function encodingOf(bytes: Uint8Array): TextEncoding {
   return 'utf-8';
 }
 
-/** Reads a text as editors and shells save it: Windows PowerShell writes UTF-16 into a file, and others a byte order mark. */
+/** Decodes a text as editors and shells save it: Windows PowerShell writes UTF-16, and other programs add a byte order mark. */
 export function decodeText(bytes: Uint8Array): string {
   const encoding = encodingOf(bytes);
   return new TextDecoder(encoding.startsWith('utf-16') ? encoding : 'utf-8').decode(bytes);

@@ -4,9 +4,8 @@ import { isLoopback } from './access.ts';
 import { splitAddress } from './address.ts';
 
 /**
- * Why nodes at these other places cannot dial `address`: it is of the loopback, and one of them is surely on another machine than
- * this. Null if they can, as far as that can be told.
- *
+ * Returns why the nodes at `others` cannot dial `address`: it is a loopback address, and one of them is certainly on another machine.
+ * Returns null if no such problem is evident.
  * @param hosts the addresses of this machine.
  */
 export function unreachable(
@@ -25,8 +24,7 @@ export function unreachable(
 }
 
 /**
- * True if somebody on this machine who dials `place` surely reaches whoever listens at `listen`.
- *
+ * Returns true if dialling `place` from this machine certainly reaches the server that listens on `listen`.
  * @param hosts the addresses of this machine.
  */
 export function isOwnAddress(
@@ -41,7 +39,7 @@ export function isOwnAddress(
   return isOfLoopback(own) && isOfLoopback(at);
 }
 
-/** True if it stands for all addresses of whatever machine it is used on. */
+/** Returns true for a wildcard address, which means all interfaces of the machine that uses it. */
 export function isWildcard(address: string): boolean {
   return isWildcardHost(hostOf(address));
 }
@@ -54,7 +52,7 @@ function isOfLoopback(host: string): boolean {
   return host === 'localhost' || isLoopback(host);
 }
 
-/** Empty if that is no address, as the one of a member that nobody can dial. */
+/** Returns the host, or an empty string for an invalid address, such as that of a member that cannot be dialled. */
 function hostOf(address: string): string {
   try {
     return splitAddress(address).host;

@@ -4,16 +4,15 @@ import { SETTINGS } from './schema.ts';
 import { secretLines } from './secret-lines.ts';
 import { UsageError } from './usage-error.ts';
 
-/** The variable that holds the token where no file is named. */
+/** The environment variable that holds the token if no file is given. */
 const TOKEN_VARIABLE = SETTINGS.adminToken.variable;
 
 const MIN_LENGTH = 16;
 const MAX_LENGTH = 1_024;
 
 /**
- * The token that lets one change the members: from a file, else from the environment, else null. Not from the command
- * line, which every user of the machine can read.
- *
+ * Returns the admin token from the file, or else from the environment, or else null. It is not taken from the command line, which every
+ * user of the machine can read.
  * @throws UsageError. It never shows the token.
  */
 export function adminToken(
@@ -41,7 +40,10 @@ function read(flag: string, file: string): string {
   }
 }
 
-/** A token as it is given on the command line. Whether it is one is for the nodes to say. @throws UsageError. */
+/**
+ * Parses a token given on the command line. Only the nodes can decide whether it is correct.
+ * @throws UsageError.
+ */
 export function typedToken(flag: string, given: string): string {
   const token = withoutComments(given);
   if (!PRINTABLE.test(token))
@@ -49,7 +51,7 @@ export function typedToken(flag: string, given: string): string {
   return token;
 }
 
-/** What an HTTP header can carry. */
+/** The characters that an HTTP header can carry. */
 const PRINTABLE = /^[!-~]+$/;
 
 /**
@@ -69,7 +71,7 @@ function withoutComments(text: string): string {
   return secretLines(text.split(/[\r\n]/)).secrets.join('\n');
 }
 
-/** Says nothing of the token but that. */
+/** Describes what is wrong with a token, without revealing it. */
 function oddityOf(token: string): string {
   if (token === '') return 'is empty';
   if (/[\r\n]/.test(token)) return 'holds more than one line';

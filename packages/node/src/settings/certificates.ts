@@ -11,13 +11,16 @@ import { UsageError } from './usage-error.ts';
 
 const CA_FLAG = '--tls-ca-file';
 
-/** How nodes are reached over TLS. */
+/** The TLS settings for connecting to nodes. */
 export interface ClientTls {
-  /** PEM texts of those whose certificates are trusted; null for those that this machine trusts. */
+  /** The trusted CA certificates in PEM; null to use the default trust store. */
   readonly ca: string | null;
 }
 
-/** The files of a node with TLS, or null. @throws UsageError if one is missing. */
+/**
+ * Returns the node's TLS files, or null without TLS.
+ * @throws UsageError if one is missing.
+ */
 export function tlsFiles(source: SettingsSource): TlsFiles | null {
   const [certFile, keyFile, optional] = [
     source.get('tlsCertFile'),
@@ -31,9 +34,8 @@ export function tlsFiles(source: SettingsSource): TlsFiles | null {
 }
 
 /**
- * What the files of a node with TLS hold.
- *
- * @throws UsageError if they cannot be used, or not together. It never shows the key.
+ * Parses the contents of the node's TLS files.
+ * @throws UsageError if they are invalid or do not match. It never shows the key.
  */
 export function certificateOf(
   { certFile, keyFile }: TlsFiles,
@@ -66,7 +68,10 @@ export function certificateOf(
   return { cert: chain, key: secret, until: new Date(first.validTo) };
 }
 
-/** Whether, and by whose certificates, a command asks nodes over TLS; null if it does not. @throws UsageError. */
+/**
+ * Returns the TLS settings with which a command connects to nodes; null if it does not use TLS.
+ * @throws UsageError.
+ */
 export function clientTls(flags: Flags): ClientTls | null {
   const file = take<string | null>(flags, 'tls-ca-file', checks.path, null);
   const isAsked = take(flags, 'tls', checks.flag, false) || [flags.http, flags.resp].some(checks.isTlsUrl);

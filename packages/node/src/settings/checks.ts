@@ -30,7 +30,7 @@ export const text: Check<string> = (value) => {
 export const path: Check<string> = (value) => {
   const name = text(value);
   if (name.includes('\0')) throw new RangeError('must be a path');
-  // What was once made under such a name is found there again.
+  // Accept an odd name if the path exists, so that data once created under it can still be found.
   const mistyped = mistypedIn(name) ?? unreplacedIn(name);
   if (mistyped !== null && !existsSync(name)) throw new RangeError(`is not there, and ${mistyped}`);
   return name;
@@ -116,7 +116,7 @@ const LEVEL_ALIASES = new Map(
 export const logLevel: Check<LogLevel> = (value) =>
   oneOf(LOG_LEVELS)(LEVEL_ALIASES.get(String(value).toLowerCase()) ?? value);
 
-/** What a node is meant for. */
+/** Accepts a node's leadership preference. */
 export const preference: Check<Preference> = oneOf(['normal', 'reluctant', 'observer']);
 
 /** The URL schemes that each kind of port accepts, with their default ports. */
@@ -200,7 +200,7 @@ export function joinPeers(earlier: string, later: string): string {
   return idsOf(later).some((id) => idsOf(earlier).includes(id)) ? later : joinLists(earlier, later);
 }
 
-/** `n1=host:port,n2=host:port`, or an object of the same. */
+/** Accepts `n1=host:port,n2=host:port`, or an object that maps ids to addresses. */
 export const peers: Check<Readonly<Record<string, string>>> = (value) => {
   const pairs = typeof value === 'string' ? splitPeers(value) : objectPeers(value);
   if (pairs.length === 0) throw new RangeError('must name at least one node, as in n1=127.0.0.1:9001');
@@ -216,7 +216,7 @@ export const peers: Check<Readonly<Record<string, string>>> = (value) => {
   return Object.fromEntries(places);
 };
 
-/** A whole number within bounds, as text or as a number. */
+/** Accepts an integer within the bounds, as a string or a number. */
 export function wholeNumber(min: number, max: number): Check<number> {
   return (value) => {
     const number = typeof value === 'string' && /^\d{1,15}$/.test(value) ? Number(value) : value;
@@ -277,7 +277,7 @@ function inUnits(amount: number, units: Readonly<Record<string, number>>): strin
   return amount === 0 ? '0' : `${amount / factor}${unit}`;
 }
 
-/** Why a command is skipped. */
+/** Accepts the reason for skipping a command. */
 export const skipReason: Check<string> = (value) => {
   if (typeof value === 'string' && isSkipReason(value)) return value;
   throw new RangeError(`must be a text of 1 to ${MAX_SKIP_REASON_BYTES} bytes`);
@@ -285,7 +285,7 @@ export const skipReason: Check<string> = (value) => {
 
 export const port = wholeNumber(1, MAX_PORT);
 
-/** How many may vote: an even number bears no more failures than the odd one below it. */
+/** Accepts a number of voters. It must be odd, because an even number tolerates no more failures than the odd one below it. */
 export const voters: Check<number> = (value) => {
   const number = wholeNumber(1, MAX_VOTERS)(value);
   if (number % 2 === 0)
@@ -321,7 +321,7 @@ function toPeerIdOrRule(value: string): string {
   }
 }
 
-/** Says of what the rule is. */
+/** Runs `check`, and prefixes its error message with `what`. */
 function rule<T>(check: () => T, what: string): T {
   try {
     return check();

@@ -5,8 +5,7 @@ import { UsageError } from './usage-error.ts';
 const MAX_BYTES = 1024 * 1024;
 
 /**
- * Reads a JSON file with the names of the flags, and with `timing` and `limits`.
- *
+ * Reads a JSON config file, whose keys are the names of the flags and sections such as `timing` and `limits`.
  * @throws UsageError.
  */
 export function readConfig(file: string): Record<string, unknown> {
@@ -30,7 +29,7 @@ export function readConfig(file: string): Record<string, unknown> {
   return value as Record<string, unknown>;
 }
 
-/** What people write that is not JSON, outside of its texts. */
+/** Common mistakes in JSON, matched outside of string literals. */
 const HABITS: readonly (readonly [RegExp, string])[] = [
   [/\/\/|\/\*|^[ \t]*#/m, 'JSON has no comments'],
   [/,\s*[}\]]/, 'there is no comma before a closing bracket'],

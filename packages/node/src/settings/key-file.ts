@@ -8,7 +8,7 @@ const MAX_KEY_BYTES = 1_024;
 export const MAX_KEYS = 8;
 const MAX_FILE_BYTES = 64 * 1024;
 
-/** The keys of a group, and whether others on this machine can read them. */
+/** The keys of a group, and whether other users of this machine can read them. */
 export interface GroupKeys {
   readonly keys: readonly Uint8Array[];
   /**
@@ -17,15 +17,14 @@ export interface GroupKeys {
    */
   readonly comments?: readonly Uint8Array[];
   readonly exposed: boolean;
-  /** Why a file that looks the same may hold another key; null if it cannot. */
+  /** A warning about a suspect key, such as one that a look-alike file could encode differently; otherwise null. */
   readonly doubt: string | null;
 }
 
 /**
- * Reads the group's keys: one a line, 16 to 1,024 bytes each, the preferred one first. Blanks around a key do not
- * belong to it; empty lines and comments are skipped.
- *
- * @throws UsageError. It never shows what is in the file.
+ * Reads the group keys: one per line, 16 to 1,024 bytes each, with the preferred key first. Surrounding whitespace is trimmed, and empty
+ * lines and comments are skipped.
+ * @throws UsageError. It never shows the file's content.
  */
 export function readKeyFile(file: string): GroupKeys {
   let content: string;
@@ -42,7 +41,7 @@ export function readKeyFile(file: string): GroupKeys {
     const advice = 'make one with: openssl rand -hex 32 > FILE, and give all members the same';
     throw new UsageError('--key-file', file, `cannot be read (${reason}); ${advice}`);
   }
-  // What the bytes are is not changed, however they came to be: a group may have been born with them.
+  // Never re-encode the bytes, because a group may have been bootstrapped with them.
   const bytes = Buffer.from(content, 'latin1');
   const encoding = encodingOf(bytes);
   const lines = linesOf(content);
@@ -101,12 +100,12 @@ function commentAsKey(keys: readonly string[]): string | null {
   return 'the group key looks like a comment, and is used because there is no other line; rotate it as docs/security.md describes';
 }
 
-/** The lines of a text with keys. Blanks around a key do not belong to it. */
+/** Splits a key file into trimmed lines. */
 function linesOf(text: string): readonly string[] {
   return text.split(/\r?\n/).map((line) => line.trim());
 }
 
-/** Where a file is another's, as a secret in a container is root's, its group is what lets this process read it. */
+/** Group read access is allowed on another user's file, such as root's secret in a container, because this process needs it. */
 function isExposed({ mode, uid }: Stats): boolean {
   // Windows controls access with ACLs, and reports every file as readable by all.
   if (process.platform === 'win32') return false;

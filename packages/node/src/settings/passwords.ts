@@ -4,11 +4,11 @@ import { SETTINGS } from './schema.ts';
 import { secretLines, withUnescaped } from './secret-lines.ts';
 import { UsageError } from './usage-error.ts';
 
-/** The variable that holds the passwords where no file is named. */
+/** The environment variable that holds the passwords if no file is given. */
 const PASSWORD_VARIABLE = SETTINGS.password.variable;
 
 const MAX_PASSWORDS = 8;
-/** Of UTF-8: a header of HTTP carries that, and so does a Redis client that has yet to log in. */
+/** The maximum length in UTF-8. It fits in an HTTP header, and in a command of a Redis client that is not yet authenticated. */
 const MAX_BYTES = 4_096;
 const ADVICE = 'write a password into it, as a line of its own';
 
@@ -34,7 +34,7 @@ export function passwordsIn(
   return withUnescaped(passwords);
 }
 
-/** What no client could send, or nobody means. */
+/** Returns why a password is unusable or probably unintended; null if it is fine. */
 function problemOf(password: string): string | null {
   const bytes = Buffer.byteLength(password);
   if (bytes > MAX_BYTES) return `must have at most ${MAX_BYTES} bytes, and has ${bytes}`;
@@ -43,12 +43,18 @@ function problemOf(password: string): string | null {
   return null;
 }
 
-/** The same, of the bytes of a file as people save them. @throws UsageError. */
+/**
+ * Like `passwordsIn`, for the bytes of a file in any common text encoding.
+ * @throws UsageError.
+ */
 export function passwordsOf(file: string, bytes: Uint8Array, where = '--password-file'): readonly string[] {
   return passwordsIn(where, file, decodeText(bytes));
 }
 
-/** What is accepted where no file is named: what the environment says, or nothing. @throws UsageError. */
+/**
+ * Returns the passwords in the environment, if any. They apply if no file is given.
+ * @throws UsageError.
+ */
 export function passwordsOfEnvironment(
   environment: Readonly<Record<string, string | undefined>> = process.env,
 ): readonly string[] {
@@ -56,7 +62,10 @@ export function passwordsOfEnvironment(
   return value === undefined || value === '' ? [] : passwordsIn(PASSWORD_VARIABLE, undefined, value);
 }
 
-/** The password that a client sends: the first of the file, else of the environment, else null. @throws UsageError. */
+/**
+ * Returns the password that a client sends: the first in the file, or else in the environment, or else null.
+ * @throws UsageError.
+ */
 export function clientPassword(file: string | null): string | null {
   const passwords = file === null ? passwordsOfEnvironment() : passwordsOf(file, read(file));
   return passwords[0] ?? null;

@@ -6,16 +6,16 @@ import type { SettingsOrigin, SettingValues } from './schema.ts';
 /** When checkpoints are taken, and how fast they are written. */
 export type CheckpointSettings = Omit<CheckpointOptions, 'store' | 'format'>;
 
-/** Files that are read again when they have changed. */
+/** The TLS files, which are reloaded when they change. */
 export interface TlsFiles {
   /** The certificate of a node, with its chain, in PEM. */
   readonly certFile: string;
   readonly keyFile: string;
-  /** Clients may also come without TLS. */
+  /** True if clients may also connect without TLS. */
   readonly optional: boolean;
 }
 
-/** How a node's own sessions catch up: by what costs less, or by that way as far as it can be. */
+/** How a node catches up: with the cheaper strategy, or with the named one whenever possible. */
 export type SyncChoice = 'auto' | 'replay' | 'snapshot';
 
 /** The settings of a member, and every further row of the schema by its key. The consumer of a new row takes this type. */
@@ -33,44 +33,44 @@ export interface MemberSettings extends SettingsOrigin {
   readonly autopilot: AutopilotOptions;
   readonly id: string;
   readonly network: string;
-  /** The cluster that the node is to belong to; null for any. */
+  /** The cluster that the node must belong to; null for any. */
   readonly cluster: string | null;
-  /** The group's id, where the key that it was born with is not accepted any more; else null. */
+  /** The group id, if the key that the group was bootstrapped with is no longer accepted; otherwise null. */
   readonly group: GroupId | null;
   readonly listen: string;
-  /** Where others reach it; null for what `peers` says of it, or `listen`. */
+  /** The address that peers dial; null to use this node's entry in `peers`, or else `listen`. */
   readonly advertise: string | null;
-  /** Where Redis clients are served; null for nowhere. */
+  /** The address for Redis clients; null if Redis is not served. */
   readonly resp: string | null;
-  /** Where HTTP is served; null for nowhere. */
+  /** The address for HTTP clients; null if HTTP is not served. */
   readonly http: string | null;
   readonly data: string;
-  /** Where the group's keys are from, for messages. */
+  /** Names the source of the group keys, for messages. */
   readonly keyFile: string;
   /** The comment lines beside the keys: see `GroupKeys.comments`. */
   readonly keyComments?: readonly Uint8Array[];
-  /** What lets one change the members over HTTP; null for nobody. */
+  /** The token for the admin API; null disables that API. */
   readonly adminToken: string | null;
-  /** Passwords that clients may give; with none, and no file, they need none. */
+  /** The accepted client passwords. With none, and no `passwordFile`, clients need no password. */
   readonly passwords?: readonly string[];
-  /** Holds the passwords instead, one a line, and is read again when it has changed. */
+  /** A file that holds the passwords instead, one per line. It is reloaded when it changes. */
   readonly passwordFile?: string | null;
-  /** Without a password, only clients of this machine are served. Default false. */
+  /** If set and there is no password, only clients on this machine are served. Default false. */
   readonly protectedMode?: boolean;
-  /** For TLS on all ports; null for none. */
+  /** Enables TLS on all ports; null for no TLS. */
   readonly tls?: TlsFiles | null;
   readonly timing: Partial<Timing>;
   readonly limits: Partial<Limits>;
   readonly servers: Partial<ServerLimits>;
-  /** Memory that the node may use, in bytes; null or absent for three quarters of what Node.js has. */
+  /** The node's memory limit in bytes; null or absent for three quarters of what is available to Node.js. */
   readonly maxMemoryBytes?: number | null;
   readonly checkpoints: CheckpointSettings;
   readonly sync: SyncChoice;
-  /** For a process of its own: a program has a logger. */
+  /** Applies only to a standalone process. An embedding program passes a logger instead. */
   readonly logLevel?: LogLevel;
 }
 
-/** How `smalti node` runs one, checked. */
+/** The validated settings of `smalti node`. */
 export interface NodeSettings extends MemberSettings {
   readonly resp: string;
   readonly http: string;
@@ -96,16 +96,16 @@ export interface ServerLimits {
   readonly maxClientBytes?: number;
 }
 
-/** How a cluster on this machine is started, checked. */
+/** The validated settings of `smalti start`, which runs a cluster on this machine. */
 export interface StartSettings {
-  /** Null for as many as there are, or 3 to begin with. */
+  /** The number of nodes; null to keep the existing number, or 3 for a new cluster. */
   readonly nodes: number | null;
   readonly basePort: number;
   readonly data: string;
   readonly fresh: boolean;
   readonly logLevel: LogLevel;
-  /** For the nodes; null for what the environment says. */
+  /** The nodes' password file; null to use the environment. */
   readonly passwordFile?: string | null;
-  /** For the nodes; null for none. */
+  /** The nodes' TLS files; null for no TLS. */
   readonly tls?: TlsFiles | null;
 }

@@ -1,9 +1,9 @@
 /*
- * What a word has that is not meant, and that nobody sees who looks at it: as of a script with the line ends of Windows, of a
- * command that was copied out of a document, or of a shell that leaves quotation marks to the program.
+ * Detects unintended characters that are hard to see in an argument. They come from scripts with Windows line endings, commands copied from
+ * a document, and shells that pass quotation marks on to the program.
  */
 
-/** What nobody means who types a word or a path; null if there is nothing. */
+/** Describes an evident typing mistake in a word or path; null if there is none. */
 export function mistypedIn(text: string): string | null {
   if (/[\r\n]$/.test(text))
     return 'it ends with a line end: save the script or file that it comes from with LF, not CR LF';
@@ -14,13 +14,13 @@ export function mistypedIn(text: string): string | null {
   return null;
 }
 
-/** The same, of a word that has no blanks. */
+/** Like `mistypedIn`, and also detects surrounding whitespace and invisible characters. */
 export function unseenIn(word: string): string | null {
   const hasBlank = /^\s|\s$|[\u00a0\u200b-\u200f\u2060\ufeff]/.test(word);
   return mistypedIn(word) ?? (hasBlank ? 'there is a blank in it, or a character that nobody sees' : null);
 }
 
-/** What a shell replaces, and a configuration or the rest of a word does not have replaced; null if there is nothing. */
+/** Describes a `~` or variable that was not expanded, as happens in a config file or inside a word; null if there is none. */
 export function unreplacedIn(path: string): string | null {
   if (/^~[^/]*(\/|$)/.test(path))
     return 'a shell replaces ~ only at the beginning of a word: write the whole path, or a blank instead of the = before it';
@@ -29,7 +29,7 @@ export function unreplacedIn(path: string): string | null {
   return null;
 }
 
-/** The first word of a command line that has something nobody sees, without what may be secret; null if there is none. */
+/** Returns the first argument with a hard-to-see mistake, with possible secrets removed; null if there is none. */
 export function oddWordIn(args: readonly string[]): { readonly word: string; readonly why: string } | null {
   for (const [i, arg] of args.entries()) {
     const why = /token$/.test(args[i - 1] ?? '') ? null : unseenIn(arg);

@@ -2,11 +2,14 @@ import { inspect } from 'node:util';
 import { SmaltiError } from '@smalti/core';
 import { unseenIn } from './typing-hints.ts';
 
-/** A flag, or a name in the configuration file, is wrong. Code `BAD_OPTION`; the process ends with 2. */
+/** A flag or a key of the config file is invalid. The code is `BAD_OPTION`, and the process exits with status 2. */
 export class UsageError extends SmaltiError {
   override readonly name = 'UsageError';
 
-  /** @param where the flag, or the name and its file. @param rule what it must be, or what to do. */
+  /**
+   * @param where the flag, or the key and its file.
+   * @param rule what the value must be, or what to do.
+   */
   constructor(where: string, value: unknown, rule: string) {
     const shown = value === undefined ? '' : ` ${show(value)}`;
     const unseen = typeof value === 'string' ? unseenIn(value) : null;

@@ -2,22 +2,22 @@ import type { Cursor } from '@smalti/core';
 import type { KvTracer } from '../service/index.ts';
 import type { OpenTelemetryApi, OpenTelemetrySpan, OpenTelemetryTracer } from './open-telemetry.ts';
 
-/** As `SpanKind` and `SpanStatusCode` have them. */
+/** The values of OpenTelemetry's `SpanKind` and `SpanStatusCode`. */
 const KIND = { internal: 0, server: 1, client: 2 } as const;
 const FAILED = 2;
 
-/** What a command or a query ends with. */
+/** The result of a command or query. */
 interface Ended {
   readonly at: Cursor;
 }
 
-/** Makes a span of each command, with what became of it. Keys and values are in none. */
+/** Records a span, with its outcome, for each command. Spans never contain keys or values. */
 export class CommandTracer implements KvTracer {
   readonly #tracer: OpenTelemetryTracer;
   readonly #api: OpenTelemetryApi | null;
   readonly #node: string;
 
-  /** @param api without it nothing is known of the spans of others. */
+  /** @param api is needed to link spans to a remote parent. */
   constructor(tracer: OpenTelemetryTracer, api: OpenTelemetryApi | null, node: string) {
     this.#tracer = tracer;
     this.#api = api;
@@ -37,7 +37,7 @@ export class CommandTracer implements KvTracer {
     const api = this.#api;
     if (parent === null || api === null) return work();
     const active = api.context.active();
-    // Whoever traces all of HTTP here has made a span of the request already.
+    // If the program instruments HTTP, the request already has a span.
     if (api.trace.getSpan(active) !== undefined) return this.#follow(operation, KIND.internal, active, work);
     const above = api.trace.setSpanContext(active, { ...parent, isRemote: true });
     return this.#follow(operation, KIND.server, above, work);
@@ -79,7 +79,7 @@ function tellFailure(span: OpenTelemetrySpan, error: unknown): void {
   span.setStatus({ code: FAILED });
 }
 
-/** The span of somebody else that a request belongs to, as the W3C has it. */
+/** The remote parent span of a request, as defined by W3C Trace Context. */
 interface TraceParent {
   readonly traceId: string;
   readonly spanId: string;
@@ -88,7 +88,7 @@ interface TraceParent {
 
 const HEADER = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/;
 
-/** Reads a header `traceparent`. Null if there is none, or none that can be: then it is as if there were none. */
+/** Parses a `traceparent` header. Returns null if it is missing or invalid. */
 function traceParentOf(header: string | undefined): TraceParent | null {
   const [, version, traceId = '', spanId = '', flags = '', more] = HEADER.exec(header?.trim() ?? '') ?? [];
   if (version === undefined || version === 'ff' || (version === '00' && more !== undefined)) return null;

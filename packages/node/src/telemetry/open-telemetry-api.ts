@@ -2,12 +2,12 @@ import { createRequire } from 'node:module';
 import { VERSION } from '../version.ts';
 import type { OpenTelemetryApi, OpenTelemetryMeter, OpenTelemetryTracer } from './open-telemetry.ts';
 
-/** Not by an import: a bundle would get a copy of its own, which knows nothing of what the program has set up. */
+/** Avoid `import`: a bundle would get its own copy of the package, unaware of the program's setup. */
 const load = createRequire(import.meta.url);
-/** The global in which all copies of version 1 of the package keep what a program sets up. */
+/** The global in which all copies of version 1 of the package store the program's setup. */
 const SET_UP = Symbol.for('opentelemetry.js.api.1');
 
-/** The package as the program has it, or null. */
+/** Returns the program's copy of `@opentelemetry/api`, or null if it is not installed. */
 export function openTelemetryApi(): OpenTelemetryApi | null {
   try {
     return load('@opentelemetry/api') as OpenTelemetryApi;
@@ -16,16 +16,16 @@ export function openTelemetryApi(): OpenTelemetryApi | null {
   }
 }
 
-/** What this process was started with, as with `NODE_OPTIONS=--import=…`; null if there is nothing. */
+/** Returns the telemetry that this process was started with, for example by `NODE_OPTIONS=--import=…`; null if there is none. */
 export function openTelemetryOfProcess(): {
   readonly meter: OpenTelemetryMeter;
   readonly tracer: OpenTelemetryTracer | null;
 } | null {
-  // Loading the package is a twentieth of a node's start.
+  // Load the package only if it was set up, because that takes a twentieth of a node's startup time.
   const api = SET_UP in globalThis ? openTelemetryApi() : null;
   if (api === null) return null;
   const provider = api.trace.getTracerProvider();
-  // One that only stands for another gives none as long as there is no other.
+  // A proxy provider returns no tracer until it has a delegate.
   const tracer =
     provider.getDelegateTracer === undefined
       ? provider.getTracer('smalti', VERSION)

@@ -1,6 +1,4 @@
-/**
- * What is used of `@opentelemetry/api`. Programs give its own objects; who has none needs neither the package nor its types.
- */
+/** The subset of `@opentelemetry/api` that Smalti uses. Programs pass that package's objects; others need neither it nor its types. */
 
 export type OpenTelemetryAttributes = Readonly<Record<string, string | number>>;
 
@@ -10,7 +8,7 @@ interface InstrumentOptions {
   readonly advice?: { explicitBucketBoundaries?: number[] };
 }
 
-/** An instrument whose values are asked for. */
+/** An instrument whose values are collected through a callback. */
 type Observable = object;
 
 interface Observations {
@@ -50,7 +48,7 @@ interface TracerProvider {
   getDelegateTracer?(name: string, version: string): OpenTelemetryTracer | undefined;
 }
 
-/** What somebody else has begun. */
+/** Identifies a span that was started elsewhere. */
 interface SpanContext {
   readonly traceId: string;
   readonly spanId: string;
@@ -58,7 +56,7 @@ interface SpanContext {
   readonly isRemote: boolean;
 }
 
-/** The package itself. */
+/** The exports of the package. */
 export interface OpenTelemetryApi {
   readonly context: { active(): object };
   readonly trace: {

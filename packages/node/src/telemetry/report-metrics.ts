@@ -3,13 +3,16 @@ import type { Measured, Metric } from '../metrics/metric.ts';
 import type { OpenTelemetryAttributes, OpenTelemetryMeter } from './open-telemetry.ts';
 import { SampledHistogram } from './sampled-histogram.ts';
 
-/** What was measured, and of what. */
+/** Measurements, and the attributes of their source. */
 export interface Told {
   readonly attributes: OpenTelemetryAttributes;
   readonly measured: readonly Measured[];
 }
 
-/** Tells a `Meter` what `look` finds, whenever somebody collects it. @returns what ends that. */
+/**
+ * Reports the measurements that `look` returns whenever the `Meter` is collected.
+ * @returns a function that stops reporting.
+ */
 export function reportMetrics(meter: OpenTelemetryMeter, look: () => readonly Told[]): () => void {
   const histograms = new Map<Metric, SampledHistogram>();
   const observables = new Map<Metric, object>();

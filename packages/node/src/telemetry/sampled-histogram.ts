@@ -1,19 +1,19 @@
 import type { Distribution } from '../metrics/distribution.ts';
 import type { OpenTelemetryAttributes, OpenTelemetryMeter } from './open-telemetry.ts';
 
-/** So many observations are recorded each time, at most: it costs about a microsecond for each. */
+/** The maximum number of observations recorded per collection, because each takes about a microsecond. */
 const MOST = 1_000;
 
 /**
- * Hands on what was observed to a histogram of OpenTelemetry, which takes observations one by one alone. Where there were too many, it
- * is given as large a part of each bucket, so that shares and means stay what they are.
+ * Forwards a distribution to an OpenTelemetry histogram, which accepts only single observations. If there are too many, the same fraction
+ * of each bucket is recorded, which preserves proportions and means.
  */
 export class SampledHistogram {
   readonly #histogram: ReturnType<OpenTelemetryMeter['createHistogram']>;
-  /** What was there the last time, by bucket. */
+  /** The counts and sums at the last collection, by bucket. */
   #counts: readonly number[] = [];
   #sums: readonly number[] = [];
-  /** Parts of observations that are not recorded yet. */
+  /** The fractional observations that are not recorded yet, by bucket. */
   readonly #owed: number[] = [];
 
   constructor(histogram: ReturnType<OpenTelemetryMeter['createHistogram']>) {
