@@ -11,17 +11,17 @@ import { lastLineHere } from './progress/index.ts';
 import { runRecover, terminal } from './recovery/index.ts';
 import { lastingOutput, runStart } from './start/index.ts';
 
-/** How long what was written may take to leave this process, in milliseconds. */
+/** How long pending output may take to flush before the process exits. */
 const FLUSH_MS = 500;
 /**
- * Of nodes that `start` runs, several on one machine. With a larger young generation V8 marks the whole heap more often
- * than it has to, and with more threads for it the nodes take the cores from each other.
+ * The Node.js options for the nodes that `start` runs on one machine. With a larger young generation V8 marks the whole heap more often
+ * than necessary, and with more GC threads the nodes compete for the cores.
  */
 const NODE_OPTIONS = ['--max-semi-space-size=16', '--v8-pool-size=1'];
 
 /**
- * The command `smalti`, with the arguments of this process, which is its own: it ends soon after. `start` runs nodes by the script
- * that this process was started with.
+ * Runs the `smalti` command with this process's arguments. It takes over the process, which exits soon afterwards. `start` launches its
+ * nodes with the script that started this process.
  */
 export async function runCommand(parts: NodeParts): Promise<void> {
   const output = standardStreams();
@@ -44,9 +44,9 @@ export async function runCommand(parts: NodeParts): Promise<void> {
     },
     output,
   );
-  // It may be set already, because the result did not get out.
+  // The exit code may be set already, because the result could not be written.
   process.exitCode = code === ExitCode.done ? (process.exitCode ?? code) : code;
-  // Everything was closed; nothing that was overlooked may keep the process.
+  // Everything has been closed, and a leaked handle must not keep the process alive.
   if (process.connected === true) process.disconnect();
   setTimeout(() => process.exit(), FLUSH_MS).unref();
 }
@@ -66,7 +66,7 @@ async function withDefaultParts(
   );
 }
 
-/** Aborted when the process is told to end. Told so again, it does at once. */
+/** Returns a signal that aborts when the process is asked to stop. Repeating the OS signal terminates the process at once. */
 function interrupted(): AbortSignal {
   const end = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => end.abort());
@@ -87,7 +87,7 @@ function standardStreams(): Output {
   };
   process.stderr.on('error', () => {});
   process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
-    // Whoever reads this may go away, as `head` does, and has what it wanted.
+    // A reader such as `head` may exit early once it has what it needs. That is not an error.
     if (code === 'EPIPE' || process.exitCode === ExitCode.failed) return;
     process.exitCode = ExitCode.failed;
     output.error(`smalti: STORAGE_ACCESS the result cannot be written to standard output (${code})\n`);

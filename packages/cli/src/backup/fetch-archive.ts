@@ -158,7 +158,7 @@ async function refusal(address: string, response: IncomingMessage): Promise<Fail
       if (text.length > MAX_ANSWER_BYTES) break;
     }
   } catch {
-    // What came until then says what there is to say.
+    // Use the part of the response that has arrived.
   }
   const answer = understand(address, response.statusCode ?? 0, text, false);
   invariant(!answer.ok, 'what is not refused was read as a backup');

@@ -15,16 +15,16 @@ import { nodePlatform, openDisk } from '@smalti/platform-node';
 import type { Founder } from '@smalti/raft';
 import { openWal } from '@smalti/storage-wal';
 
-/** Who a new node is. */
+/** The identity and location of a new node. */
 export interface NewNodeSettings {
   readonly data: string;
   readonly id: string;
-  /** Where other nodes will reach it. */
+  /** The address at which other nodes will reach it. */
   readonly address: string;
   readonly network: string;
 }
 
-/** The directory of a node in the making: the only member of a new cluster, with nothing in it yet. */
+/** The data directory of a node under construction. The node is the only member of a new cluster, and has no data yet. */
 export class NewNode {
   readonly founder: Founder;
   readonly store: SnapshotStore;
@@ -37,7 +37,7 @@ export class NewNode {
   }
 
   /**
-   * @param folder for the log.
+   * @param folder the folder for the log.
    * @throws SmaltiError `STORAGE_*`.
    */
   static async make(
@@ -61,7 +61,7 @@ export class NewNode {
     return new NewNode(founder, log, store);
   }
 
-  /** Has `work` begin the log, which is blank, and closes it. */
+  /** Opens the empty log, lets `work` initialize it, and closes it. */
   async writeLog(work: (log: GroupLog) => Promise<void>): Promise<void> {
     const log = await called<GroupLog>((done) => this.#log.openGroup(this.founder.group, done));
     await work(log);
@@ -74,7 +74,7 @@ export class NewNode {
   }
 }
 
-/** What a call of a store comes to. */
+/** Wraps a callback-style store call in a promise. */
 export function called<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     submit((error, value) => (error === null ? resolve(value) : reject(error)));

@@ -18,18 +18,17 @@ import { BackupFile, type Stdin } from './backup-file.ts';
 import { called, NewNode } from './new-node.ts';
 import { startCommands } from './start-commands.ts';
 
-/** A node in the making, and the checkpoint that it begins with. */
+/** A node under construction, and its initial checkpoint. */
 interface Restored extends Target {
   readonly node: NewNode;
   readonly checkpoint: Founding;
 }
 
 /**
- * Makes a backup the first node of a new cluster. The backup is verified before anything is written, and no node starts
- * in the directory before all is done. Gives what the process ends with.
- *
- * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it is not empty, or the backup is of
- * another machine; `STORAGE_CORRUPT` if the backup is damaged; `STORAGE_*`.
+ * Restores a backup as the first node of a new cluster. The backup is verified before anything is written, and no node can start in the
+ * directory until the restore is complete. Returns the exit code.
+ * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it is not empty, or the backup belongs to another
+ * state machine; `STORAGE_CORRUPT` if the backup is corrupt; `STORAGE_*`.
  */
 export async function runRestore(
   settings: RestoreSettings,
@@ -58,7 +57,7 @@ export async function runRestore(
         restoreArchive(source, { hasher: nodeHasher, progress, begin }),
       );
       const { manifest, hardState, birth } = restored.checkpoint;
-      // It begins where the checkpoint, which was committed, ends.
+      // The log starts where the committed checkpoint ends.
       await restored.node.writeLog((log) =>
         called((done) => log.resetTo(manifest.anchor, hardState, birth, done)),
       );
@@ -76,7 +75,7 @@ export async function runRestore(
   return ExitCode.done;
 }
 
-/** What the machine cannot read would be found when the node starts, which is too late. */
+/** Rejects a backup that this state machine cannot read. Otherwise the problem would surface only when the node starts. */
 function checkMachine(file: string, { machine }: CheckpointRoot): void {
   const { signature, version: newest } = new KvMachine();
   const { signature: other, version } = machine;

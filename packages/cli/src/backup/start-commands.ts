@@ -1,26 +1,26 @@
 import { splitAddress } from '@smalti/node/internal';
 import { showCommand } from '../program/index.ts';
 
-/** A node that was made, and is to be started. */
+/** A node whose directory was created, and that has yet to be started. */
 export interface MadeNode {
   readonly id: string;
   readonly data: string;
   readonly cluster: string;
   readonly network: string;
   readonly keyFile: string;
-  /** Where it is to listen. */
+  /** The address to listen on. */
   readonly listen: string;
-  /** Where others will reach it: empty if it finds that out when it runs. */
+  /** The address at which peers will reach it; empty if the node determines that at run time. */
   readonly address: string;
 }
 
-/** So much less than the port of the group, as `smalti start` has them. */
+/** The client ports are this far below the peer port, as with `smalti start`. */
 const RESP = 2_000;
 const HTTP = 1_000;
 const FIRST_FREE_PORT = 1_024;
 const USUAL_PORT = 9_001;
 
-/** How that node is started, with all that is needed, and how others join it. Lines for people. */
+/** Returns instructions with the complete commands that start the node and join other nodes to it. */
 export function startCommands(node: MadeNode): string {
   const { id, data, cluster, network, keyFile, listen, address } = node;
   const { port } = splitAddress(listen);

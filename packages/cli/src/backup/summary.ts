@@ -1,9 +1,9 @@
 import type { VerifiedArchive } from '@smalti/backup';
 
-/** What a backup is, for programs. */
+/** The machine-readable summary of a backup. */
 export interface BackupSummary {
   readonly file: string;
-  /** Of the file. */
+  /** The size of the file. */
   readonly bytes: number;
   readonly parts: number;
   readonly cluster: string;
@@ -13,7 +13,7 @@ export interface BackupSummary {
   /** Group time of the state, in milliseconds. */
   readonly time: number;
   readonly machine: { readonly signature: string; readonly version: number };
-  /** Items and bytes of each kind of state. */
+  /** The number of items and bytes in each section of the state. */
   readonly sections: Readonly<Record<string, { readonly items: number; readonly bytes: number }>>;
   /** Present if `backup` had to use an older checkpoint, which may lack acknowledged writes. */
   readonly stale?: boolean;
@@ -38,7 +38,7 @@ export function summaryOf(file: string, { root, parts, bytes }: VerifiedArchive)
   };
 }
 
-/** What a backup is, for people. */
+/** Formats the summary of a backup for display. */
 export function showSummary(summary: BackupSummary): string {
   const { bytes, parts, cluster, group, index, term, time, machine, sections } = summary;
   const items = Object.entries(sections).map(([name, section]) => `${section.items} of ${name}`);

@@ -5,16 +5,16 @@ import type { BenchSettings } from '../settings/index.ts';
 
 const STATUS = { method: 'GET', path: '/status', body: null } as const;
 
-/** Nodes that can be measured. */
+/** The nodes that can be benchmarked. */
 export interface FoundNodes {
   readonly ids: readonly string[];
-  /** Where they speak the Redis protocol. */
+  /** Their Redis addresses. */
   readonly resp: readonly string[];
-  /** Why others cannot. */
+  /** The reasons why other nodes cannot be benchmarked. */
   readonly failures: readonly Failure[];
 }
 
-/** Asks all nodes of `--http` where they speak the Redis protocol. */
+/** Asks each node in `--http` for its Redis address. */
 export async function findNodes(settings: BenchSettings): Promise<FoundNodes> {
   const { http, password = null, tls = null, resp, timeoutMs } = settings;
   const credentials = { token: null, password, tls };
@@ -34,7 +34,7 @@ export async function findNodes(settings: BenchSettings): Promise<FoundNodes> {
   };
 }
 
-/** A node that listens everywhere is where its HTTP is. */
+/** A wildcard Redis address is resolved to the host of the node's HTTP address. */
 function placeOf(http: string, resp: unknown): string | null {
   if (typeof resp !== 'string' || resp === '') return null;
   return isWildcard(resp) ? `${http.slice(0, http.lastIndexOf(':'))}:${splitAddress(resp).port}` : resp;

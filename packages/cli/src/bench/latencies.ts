@@ -1,9 +1,9 @@
-/** Each step is so much longer than the one before: what is told is at most as much too long. */
+/** The ratio between consecutive bucket bounds. A reported latency is too high by at most this factor. */
 const STEP = 1.02;
-/** The first step, in milliseconds. */
+/** The bound of the first bucket. */
 const FIRST_MS = 0.01;
 
-/** How long very many answers took, in little memory. */
+/** A logarithmic histogram, which records many latencies in little memory. */
 export class Latencies {
   readonly #counts: number[] = [];
   #all = 0;
@@ -18,7 +18,7 @@ export class Latencies {
     this.#all += 1;
   }
 
-  /** So long, in milliseconds, that share of all took at most; null if there are none. */
+  /** Returns the latency in milliseconds at the quantile `share`; null if nothing was recorded. */
   quantile(share: number): number | null {
     let left = this.#all * share;
     for (const [step, count = 0] of this.#counts.entries()) {

@@ -4,29 +4,29 @@ import { type ClientTls, splitAddress } from '@smalti/node/internal';
 
 const LF = 10;
 
-/** How one gets in. */
+/** The options for connecting and authenticating. */
 export interface Entrance {
   readonly password: string | null;
   readonly tls: ClientTls | null;
   readonly timeoutMs: number;
 }
 
-/** A command as the Redis protocol has it. Words are latin1. */
+/** Encodes a command in RESP. The words are latin1 strings. */
 export function command(...words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
 }
 
 /**
- * A connection of the Redis protocol for a load: it sends commands that are written already, and of each reply it keeps the first
- * line alone, such as `+OK`, `$100` or `-OOM …`.
+ * A Redis connection for generating load. It sends pre-encoded commands, and keeps only the first line of each reply, such as `+OK`, `$100`
+ * or `-OOM …`.
  */
 export class LoadConnection {
   readonly #socket: Socket;
-  /** Who hears the replies that are missing, in their order. */
+  /** The callbacks for the outstanding replies, in order. */
   readonly #hearers: ((line: string | null) => void)[] = [];
-  /** The beginning of a line. */
+  /** The part of the current line received so far. */
   #line = '';
-  /** Bytes of a value that are still to come. */
+  /** The remaining bytes of a bulk value, which are skipped. */
   #passing = 0;
   #isLost = false;
 
@@ -41,13 +41,13 @@ export class LoadConnection {
     });
   }
 
-  /** @throws Error if nobody is there, or lets one in. */
+  /** @throws Error if the connection or the authentication fails. */
   static async open(address: string, { password, tls, timeoutMs }: Entrance): Promise<LoadConnection> {
     const socket = await connected(address, tls, timeoutMs);
     const connection = new LoadConnection(socket);
     if (password === null) return connection;
     const reply = await connection.ask(command('AUTH', Buffer.from(password).toString('latin1')));
-    // A node without a password says so, and lets one in.
+    // A node without a password replies with `-ERR`, and serves the client anyway.
     if (reply === '+OK' || reply?.startsWith('-ERR')) return connection;
     connection.close();
     throw new Error(reply?.slice(1) ?? 'NO_ANSWER the connection was closed');
@@ -57,7 +57,7 @@ export class LoadConnection {
     return this.#isLost;
   }
 
-  /** Sends so many commands at once. `heard` is called for each, with null if the connection was lost before its reply. */
+  /** Sends `count` commands at once. `heard` is called for each reply, or with null if the connection is lost before it arrives. */
   send(commands: string, count: number, heard: (line: string | null) => void): void {
     if (this.#isLost) {
       for (let i = 0; i < count; i++) heard(null);
@@ -71,7 +71,7 @@ export class LoadConnection {
     return new Promise((resolve) => this.send(one, 1, resolve));
   }
 
-  /** The replies of all, in their order. */
+  /** Sends the commands, and returns their replies in order. */
   askAll(commands: readonly string[]): Promise<readonly (string | null)[]> {
     return new Promise((resolve) => {
       const lines: (string | null)[] = [];

@@ -3,10 +3,10 @@ import { Latencies } from './latencies.ts';
 import { type Entrance, LoadConnection } from './load-connection.ts';
 import { type OwnKeys, randomText } from './own-keys.ts';
 
-/** What is done all the time. */
+/** The kind of workload. */
 export type Work = 'writes' | 'strong reads' | 'half of each';
 
-/** One thing that is measured. */
+/** The parameters of one measurement. */
 export interface Trial {
   readonly work: Work;
   readonly connections: number;
@@ -15,22 +15,22 @@ export interface Trial {
   readonly ms: number;
 }
 
-/** What came of it. */
+/** The results of a trial. */
 export interface Measured extends Trial {
-  /** Commands that were answered with yes. */
+  /** The number of commands that succeeded. */
   readonly done: number;
   readonly perSecond: number;
-  /** Milliseconds; null if nothing was done. */
+  /** Latency percentiles in milliseconds; null if no command succeeded. */
   readonly p50: number | null;
   readonly p99: number | null;
-  /** How many were not done, by the code of the answer; `LOST` with their connection. */
+  /** The number of failed commands by error code. `LOST` means that the connection was lost. */
   readonly errors: Readonly<Record<string, number>>;
 }
 
-/** How long a client waits that has lost its connection, in milliseconds. */
+/** How long a client waits before it reconnects. */
 const AGAIN_MS = 100;
 
-/** Has that many clients do one thing all the time, those of each node as many. Ends early by the signal. */
+/** Runs the trial's clients in a closed loop, spread evenly over the nodes. The signal ends the trial early. */
 export async function measure(
   trial: Trial,
   addresses: readonly string[],
@@ -60,10 +60,10 @@ export async function measure(
   return { ...trial, done: latencies.count, perSecond: latencies.count / seconds, p50, p99, errors };
 }
 
-/** Told of each command: the first line of its answer, or null if the connection was lost, and how long it took. */
+/** Called for each command with the first line of its reply, or null if the connection was lost, and with its latency. */
 type Answered = (line: string | null, ms: number) => void;
 
-/** One client after the other: what one connection is for, that of another node does if it is lost. */
+/** One closed-loop client. If its connection is lost, it continues on the next node. */
 class LoadClient {
   readonly #trial: Trial;
   readonly #keys: OwnKeys;
@@ -81,11 +81,11 @@ class LoadClient {
     this.#addresses = addresses;
     this.#entrance = entrance;
     this.#tries = number;
-    // Each begins elsewhere, and they all come to every key.
+    // Each client starts at a different key, and cycles through all of them.
     this.#next = Math.floor((number * keys.count) / trial.connections);
   }
 
-  /** To the next node. Never rejects. */
+  /** Connects to the next node. Never rejects. */
   async connect(): Promise<void> {
     const address = this.#addresses[this.#tries++ % this.#addresses.length] as string;
     this.#connection = await LoadConnection.open(address, this.#entrance).catch(() => null);
@@ -105,7 +105,7 @@ class LoadClient {
     this.#connection?.close();
   }
 
-  /** Sends as many commands as are to be under way, and waits for all answers. */
+  /** Sends one pipeline of commands, and waits for all replies. */
   #round(connection: LoadConnection, answered: Answered): Promise<void> {
     const { pipeline } = this.#trial;
     const commands = Array.from({ length: pipeline }, () => this.#command());

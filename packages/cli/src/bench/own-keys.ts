@@ -1,21 +1,21 @@
 import { randomBytes } from 'node:crypto';
 import { command, type LoadConnection } from './load-connection.ts';
 
-/** If nobody can remove them, they are gone after so many seconds. */
+/** The TTL of the keys, so that they disappear even if they cannot be deleted. */
 const KEPT_SECONDS = 3_600;
-/** Commands that are sent at once. */
+/** The maximum number of commands in a batch. */
 const AT_ONCE = 100;
-/** Bytes that are sent at once, about. */
+/** The approximate maximum size of a batch. */
 const BYTES_AT_ONCE = 1024 * 1024;
 const LETTERS = 'abcdefghijklmnopqrstuvwxyz0123456789';
 
-/** The keys that a measurement writes: under a prefix that nobody else has. */
+/** The keys that a benchmark writes, under a unique random prefix. */
 export class OwnKeys {
   readonly prefix = `smalti-bench:${randomBytes(6).toString('hex')}:`;
   readonly count: number;
   readonly #open: () => Promise<LoadConnection>;
 
-  /** @param open gives a connection to any node, or throws. */
+  /** @param open returns a connection to any node, or throws. */
   constructor(count: number, open: () => Promise<LoadConnection>) {
     this.count = count;
     this.#open = open;
@@ -29,7 +29,10 @@ export class OwnKeys {
     return command('SET', this.#nameOf(number), value, 'EX', String(KEPT_SECONDS));
   }
 
-  /** How many keys there are in the same database. @throws Error with the answer, if that is no number. */
+  /**
+   * Returns the total number of keys in the database.
+   * @throws Error with the reply, if that is an error.
+   */
   async all(): Promise<number> {
     const connection = await this.#open();
     try {
@@ -40,13 +43,19 @@ export class OwnKeys {
     }
   }
 
-  /** Writes each once. @throws Error with the answer, if one is refused. */
+  /**
+   * Writes each key once.
+   * @throws Error with the reply, if a write is refused.
+   */
   async fill(value: string): Promise<void> {
     const most = Math.max(1, Math.min(AT_ONCE, Math.floor(BYTES_AT_ONCE / value.length)));
     await this.#inTurns(most, (number) => this.set(number, value));
   }
 
-  /** @throws Error if they are still there, which says what becomes of them. */
+  /**
+   * Deletes the keys.
+   * @throws Error that says when they will expire, if they cannot be deleted.
+   */
   async remove(): Promise<void> {
     try {
       await this.#inTurns(AT_ONCE, (number) => command('DEL', this.#nameOf(number)));
@@ -74,7 +83,7 @@ export class OwnKeys {
   }
 }
 
-/** A value that no store makes smaller than it is. */
+/** Returns a random value, so that storage cannot deduplicate it. */
 export function randomText(bytes: number): string {
   return Array.from(randomBytes(bytes), (byte) => LETTERS[byte % LETTERS.length]).join('');
 }

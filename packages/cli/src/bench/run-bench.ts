@@ -11,9 +11,8 @@ import { showMeasured } from './show-measured.ts';
 const WORKS: readonly Work[] = ['writes', 'strong reads', 'half of each'];
 
 /**
- * Measures a group that runs, with keys of its own, which it removes in the end. Gives what the process ends with.
- *
- * @param signal ends it early: the keys are removed all the same, and what was measured until then is told.
+ * Benchmarks a running group with temporary keys, which it removes afterwards. Returns the exit code.
+ * @param signal ends the benchmark early. The keys are still removed, and the completed trials are reported.
  */
 export async function runBench(
   settings: BenchSettings,
@@ -39,7 +38,7 @@ export async function runBench(
       lastLine?.show(`${number} of ${trials.length}: ${trial.work}`.slice(0, lastLine.width));
       const result = await measure(trial, resp, entrance, keys, signal);
       lastLine?.show('');
-      // What was begun and not gone on with says little.
+      // An interrupted trial is not meaningful.
       if (!signal.aborted) measured.push(result);
     });
   } catch (error) {
@@ -51,7 +50,7 @@ export async function runBench(
   return wrong === null ? ExitCode.done : tellFailure(wrong, false, output);
 }
 
-/** Writes the keys, has all be measured, and removes the keys, whatever becomes of it. */
+/** Writes the keys, runs all trials, and removes the keys even after a failure. */
 async function measureAll(
   trials: readonly Trial[],
   keys: OwnKeys,
@@ -71,7 +70,7 @@ async function measureAll(
   }
 }
 
-/** Every number with every other, and all kinds of work with each. */
+/** Returns every combination of the settings and the workloads. */
 function trialsOf({ connections, sizes, pipelines, seconds }: BenchSettings): readonly Trial[] {
   return sizes.flatMap((size) =>
     connections.flatMap((count) =>
@@ -82,7 +81,7 @@ function trialsOf({ connections, sizes, pipelines, seconds }: BenchSettings): re
   );
 }
 
-/** What it is about to do to whoever uses the same group. */
+/** Describes what the benchmark is about to do, and how it affects other clients of the group. */
 function introduction(others: number, { count, prefix }: OwnKeys, trials: readonly Trial[]): string {
   const bytes = count * Math.max(...trials.map(({ size }) => size));
   const seconds = trials.reduce((sum, { ms }) => sum + ms, 0) / 1_000;
@@ -108,7 +107,7 @@ async function openAny(addresses: readonly string[], entrance: Entrance): Promis
   throw last;
 }
 
-/** An answer of the Redis protocol, or an error that is worded like one. */
+/** Parses a Redis error reply, or an error in the same format. */
 function failureOf({ message }: Error): Failure {
   const [, code = 'NO_ANSWER', text = message] = /^([A-Z_]+) (.*)$/s.exec(message) ?? [];
   return { code, message: text, outcome: null, reason: null };

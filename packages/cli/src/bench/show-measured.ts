@@ -3,7 +3,7 @@ import type { Measured } from './measure.ts';
 
 const HEAD = ['WORK', 'CLIENTS', 'BYTES', 'PIPELINE', 'PER SECOND', 'P50 MS', 'P99 MS', 'NOT DONE'];
 
-/** What was measured, for people. */
+/** Formats the results as a table. */
 export function showMeasured(measured: readonly Measured[]): string {
   const rows = measured.map(({ work, connections, size, pipeline, perSecond, p50, p99, errors }) => [
     work,

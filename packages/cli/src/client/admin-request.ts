@@ -5,11 +5,11 @@ export interface AdminRequest {
   readonly method: 'GET' | 'POST' | 'DELETE';
   readonly path: string;
   readonly body: string | null;
-  /** It changes nothing, and needs the token all the same. */
+  /** True for a read-only request that still needs the admin token. */
   readonly isForOperator?: boolean;
 }
 
-/** What a command is on HTTP. */
+/** Returns the HTTP request for a command. */
 export function requestOf({ command, force, timeoutMs }: ClientSettings): AdminRequest {
   const query = new URLSearchParams({ timeout: String(timeoutMs), ...(force ? { force: 'true' } : {}) });
   switch (command.name) {
@@ -39,7 +39,7 @@ export function requestOf({ command, force, timeoutMs }: ClientSettings): AdminR
   }
 }
 
-/** What is not said, the node that is asked may know. */
+/** Omits the fields that were not given, because the node may know them. */
 function newMember(command: Extract<ClientCommand, { name: 'add' }>): string {
   const { id, incarnation, address, preference } = command;
   const said = Object.entries({ id, incarnation, address, preference });

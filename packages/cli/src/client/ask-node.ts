@@ -5,34 +5,34 @@ import { TLSSocket } from 'node:tls';
 import type { ClientTls } from '@smalti/node/internal';
 import type { AdminRequest } from './admin-request.ts';
 
-/** What a node made of a request, as it says itself or as far as can be told from here. */
+/** The outcome of a request, as the node reported it or as the client inferred it. */
 export type NodeAnswer =
   | { readonly ok: true; readonly body: Readonly<Record<string, unknown>> }
   | { readonly ok: false; readonly failure: Failure };
 
 type Refused = Extract<NodeAnswer, { readonly ok: false }>;
 
-/** Why something was not done, or is not known to be done. */
+/** The reason why a request failed, or why its outcome is unknown. */
 export interface Failure {
   readonly code: string;
   readonly message: string;
   readonly outcome: 'not-applied' | 'unknown' | null;
-  /** In a word for programs, where the group refused it. */
+  /** A machine-readable reason, if the group refused the request. */
   readonly reason: string | null;
 }
 
-/** How much longer an answer is waited for than the node waits itself, in milliseconds. */
+/** The client waits this much longer than the node's own timeout. */
 const SLACK_MS = 2_000;
 const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
 
-/** How nodes are asked, and what they may want to know of whoever asks; null where it is not known here. */
+/** The credentials and TLS settings for requests to nodes; null for those that are not set. */
 export interface Credentials {
   readonly token: string | null;
   readonly password?: string | null;
   readonly tls?: ClientTls | null;
 }
 
-/** Asks one node, once. Never throws. */
+/** Sends one request to one node, without retries. Never throws. */
 export function askNode(
   address: string,
   { method, path, body, isForOperator = false }: AdminRequest,
@@ -79,17 +79,17 @@ export function askNode(
   });
 }
 
-/** What went wrong; of an answer that is no HTTP, who may have sent it. */
+/** Describes an error. For a response that is not HTTP, it suggests which kind of port was reached. */
 export function failureOf(error: NodeJS.ErrnoException & { readonly rawPacket?: Buffer }): string {
   if (error.code?.startsWith('HPE_') !== true) return error.message;
   const said = error.rawPacket?.toString('latin1') ?? '';
-  // Nodes say where they speak HTTP.
+  // A node's reply on the wrong port includes its HTTP address.
   const [, http] = /that is spoken at ([\w.:[\]-]+)/.exec(said) ?? [];
   const what = /^[-+:$*]/.test(said) ? 'speaks the Redis protocol, and no HTTP' : 'speaks no HTTP';
   return `${what}; ${http === undefined ? 'is that the address after --http?' : `give --http ${http}`}`;
 }
 
-/** Begins a request to a node, on a connection of its own. */
+/** Starts a request to a node on a new connection. */
 export function beginRequest(
   address: string,
   path: string,
@@ -103,25 +103,25 @@ export function beginRequest(
   return requestSecurely(`https://${rest}`, { ...options, ...trust, agent: false }, answered);
 }
 
-/** Tells when somebody is there who may have been asked: with TLS, once it is known who that is. */
+/** Calls `connected` once the server may have received the request: after the TCP connect or, with TLS, after the handshake. */
 export function onceConnected(call: ClientRequest, connected: () => void): void {
   call.on('socket', (socket: Socket) => {
     socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', connected);
   });
 }
 
-/** The header that says who asks, if that is known. */
+/** Returns the `Authorization` header, if there are credentials. */
 export function authorizationOf(
   { token, password = null }: Credentials,
   needsToken: boolean,
 ): { authorization?: string } {
-  // Either lets one in; what needs the token says so to whoever has the password alone.
+  // Both the token and the password authenticate. With only the password, the node replies that a request needs the token.
   if (token !== null && (needsToken || password === null)) return { authorization: `Bearer ${token}` };
   if (password === null) return {};
   return { authorization: `Basic ${Buffer.from(`default:${password}`).toString('base64')}` };
 }
 
-/** What a node says with an answer that is a document, whatever is at that address. */
+/** Interprets a response that should be JSON, even if the server is not a Smalti node. */
 export function understand(address: string, status: number, text: string, isChange: boolean): NodeAnswer {
   let body: Readonly<Record<string, unknown>> | null;
   try {
@@ -147,11 +147,11 @@ export function understand(address: string, status: number, text: string, isChan
   return { ok: false, failure };
 }
 
-/** What Node.js says of certificates that it does not take, and of those who speak without TLS. */
+/** The Node.js error codes for rejected certificates, and for servers that do not use TLS. */
 const NOT_TRUSTED = /CERT|SIGNATURE|^ERR_TLS/;
 const NO_TLS = /^(?:EPROTO|ERR_SSL)/;
 
-/** Nobody was there, or somebody who was not asked. */
+/** Returns the failure for a request that was never sent, because the connection or the TLS handshake failed. */
 export function unreachable(address: string, why: string, tls: ClientTls | null): Refused {
   let advice = 'name a node that runs, as it was given after its --http';
   if (tls !== null && NOT_TRUSTED.test(why)) {
@@ -163,7 +163,7 @@ export function unreachable(address: string, why: string, tls: ClientTls | null)
   return { ok: false, failure: { code: 'UNREACHABLE', message, outcome: 'not-applied', reason: null } };
 }
 
-/** Somebody was there, and what became of it is not known. */
+/** Returns the failure for a request that may have been received, but whose outcome is unknown. */
 export function unanswered(address: string, what: string, isChange: boolean): Refused {
   const rest = isChange ? '; it may be done, or may still be: look with smalti members' : '';
   const outcome = isChange ? 'unknown' : null;

@@ -1,13 +1,13 @@
 import { type Body, cell, listOf } from './body.ts';
 
-/** Whether a member is there, as the node that tells of it knows; null if it does not say. */
+/** Returns whether the reporting node considers the member reachable; null if the response does not say. */
 export function isHeard(member: Body, { id }: Body): boolean | null {
   if (typeof member.heard === 'boolean') return member.heard;
-  // Nodes of release 0.1.0 say only whether they are connected to it, which none is to itself.
+  // Nodes of release 0.1.0 report only whether they are connected to a member, which is false for the node itself.
   return typeof member.bonded === 'boolean' ? member.bonded || member.id === id : null;
 }
 
-/** What is wrong with the members, a line each: nothing if all voters are there, once each. */
+/** Returns a line for each membership problem: unreachable voters, and ids that two running nodes share. */
 export function memberNews(body: Body): string {
   const members = listOf(body.members);
   const twice = members.flatMap((member, i) => {
@@ -34,7 +34,7 @@ function silentLine(body: Body): string[] {
   return [`${up} of ${voters.length} voters are up (not ${names}): ${rest}`];
 }
 
-/** Two nodes were started with one id: the one that came later seldom votes. */
+/** Describes two nodes that were started with the same id. The later one is usually not a voter. */
 function twiceLine(one: Body, other: Body): string {
   const [stays, goes] = one.role === 'voter' ? [one, other] : [other, one];
   const { id, incarnation, address } = goes;

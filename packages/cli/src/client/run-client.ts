@@ -5,7 +5,7 @@ import { askNode, type Failure, type NodeAnswer } from './ask-node.ts';
 import { listOf } from './body.ts';
 import { showAudit, showMembers, showStatuses } from './views.ts';
 
-/** Does what an operator wants of a group that runs, and tells what came of it. Gives what the process ends with. */
+/** Runs an operator's command against a running group, and prints the outcome. Returns the exit code. */
 export async function runClient(settings: ClientSettings, output: Output): Promise<number> {
   if (settings.command.name === 'status') return tellAll(settings, output, 'status', showStatuses);
   if (settings.command.name === 'audit') return tellAll(settings, output, 'audit', showAudit);
@@ -16,7 +16,7 @@ export async function runClient(settings: ClientSettings, output: Output): Promi
   return ExitCode.done;
 }
 
-/** All nodes are asked, whatever the others say. */
+/** Queries all nodes, even if some of them fail. */
 async function tellAll(
   settings: ClientSettings,
   output: Output,
@@ -29,7 +29,7 @@ async function tellAll(
     http.map(async (address) => [address, await askNode(address, request, settings, timeoutMs)] as const),
   );
   const members = membersIn(all);
-  // Whom `smalti start` has made and the group has removed, nobody misses.
+  // Do not report a node of `smalti start` as missing if the group has removed it.
   const answers = all.filter(([, answer], i) => {
     const id = started[i];
     return answer.ok || id === undefined || members === null || members.has(id);
@@ -46,15 +46,15 @@ async function tellAll(
   return failures.length === 0 ? ExitCode.done : ExitCode.failed;
 }
 
-/** The ids of the members, as all know that have answered; null if nobody tells of any. */
+/** Returns the union of the member ids in all responses; null if no response lists any. */
 function membersIn(answers: readonly (readonly [string, NodeAnswer])[]): ReadonlySet<unknown> | null {
   const members = answers.flatMap(([, answer]) => (answer.ok ? listOf(answer.body.members) : []));
   return members.length === 0 ? null : new Set(members.map(({ id }) => id));
 }
 
 /**
- * One node after the other, until one takes it. Another is asked only if this one has surely done nothing: every request
- * may be repeated without harm, but what is in doubt is for people to look at.
+ * Tries the nodes in turn until one accepts the request. It moves on only if a node certainly did nothing: every request is safe to repeat,
+ * but an operator should inspect an unknown outcome.
  */
 async function askAny(settings: ClientSettings): Promise<NodeAnswer> {
   const request = requestOf(settings);
@@ -68,12 +68,12 @@ async function askAny(settings: ClientSettings): Promise<NodeAnswer> {
   return last;
 }
 
-/** A skip is asked of the leader: it alone knows where the machines of the others have failed. */
+/** A skip must go to the leader, because only the leader knows where the other nodes' state machines have failed. */
 function isForAnother({ code, reason }: Failure): boolean {
   return ELSEWHERE.has(code) || (code === 'SKIP_REFUSED' && reason === 'not-leader');
 }
 
-/** What another node may do that this one could not. */
+/** The failures after which another node may succeed. */
 const ELSEWHERE: ReadonlySet<string> = new Set([
   'UNREACHABLE',
   'NOT_READY',
@@ -84,7 +84,7 @@ const ELSEWHERE: ReadonlySet<string> = new Set([
   'DIVERGED',
 ]);
 
-/** Tells why something was not done. Gives what the process ends with. */
+/** Prints a failure, and returns the exit code. */
 export function tellFailure(failure: Failure, json: boolean, output: Output): number {
   if (json) output.out(`${JSON.stringify(failure, null, 2)}\n`);
   output.error(lineOf(failure));

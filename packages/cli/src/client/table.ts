@@ -1,4 +1,4 @@
-/** A table for people: columns are aligned, and parted by two blanks. */
+/** Formats a table with aligned columns, separated by two spaces. */
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const lines = [head, ...rows];
   const widths = head.map((_, column) => Math.max(...lines.map((line) => (line[column] ?? '').length)));

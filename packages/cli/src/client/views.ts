@@ -3,7 +3,7 @@ import { type Body, cell, listOf, NONE } from './body.ts';
 import { isHeard, memberNews } from './member-news.ts';
 import { table } from './table.ts';
 
-/** The members, as the node that was asked knows them. */
+/** Formats the members as the queried node sees them. */
 export function showMembers(body: Body): string {
   const members = listOf(body.members);
   const rows = members.map((member) => [
@@ -16,7 +16,7 @@ export function showMembers(body: Body): string {
     cell(member.incarnation),
   ]);
   const order = ([, role = '']: readonly string[]): number => ORDER.indexOf(role);
-  // The node gives them by their names.
+  // The node lists them by name, and the stable sort keeps that order within a role.
   rows.sort((a, b) => order(a) - order(b));
   const head = ['NODE', 'ROLE', 'HEARD', 'PREFERENCE', 'ON DISK', 'ADDRESS', 'INCARNATION'];
   const voters = members.filter(({ role }) => role === 'voter').length;
@@ -29,7 +29,7 @@ const HEARD: Readonly<Record<string, string>> = { true: 'yes', false: 'no' };
 
 const ORDER: readonly string[] = ['leader', 'voter', 'outgoing', 'learner'];
 
-/** A row for each node that was asked, and what the leader knows of the others, or else the first that answered. */
+/** Formats a row for each queried node, followed by the membership problems that the leader, or else another node, reports. */
 export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]): string {
   const rows = answers.map(([address, answer]) => {
     if (!answer.ok) return [NONE, address, NONE, NONE, NONE, NONE, NONE, NONE, answer.failure.code];
@@ -56,7 +56,7 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
   return table(head, rows) + (best === undefined ? '' : memberNews(best));
 }
 
-/** What was ordered on all nodes that were asked, the newest last. */
+/** Formats the audit entries of all queried nodes, oldest first. */
 export function showAudit(answers: readonly (readonly [string, NodeAnswer])[]): string {
   const told = answers.flatMap(([, answer]) => (answer.ok ? [listOf(answer.body.entries)] : []));
   if (told.length === 0) return '';
@@ -69,7 +69,7 @@ export function showAudit(answers: readonly (readonly [string, NodeAnswer])[]): 
     : table(['TIME', 'NODE', 'ORDER', 'OUTCOME', 'BY'], rows);
 }
 
-/** To the second, wherever it is read. */
+/** Formats a time in UTC, to the second. */
 function timeOf(time: unknown): string {
   const date = new Date(Number(time));
   return Number.isNaN(date.getTime()) ? NONE : `${date.toISOString().slice(0, 19)}Z`;

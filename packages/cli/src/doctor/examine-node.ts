@@ -9,28 +9,27 @@ import { type CheckpointReport, type ReadCheckpoints, readCheckpoints } from './
 import { type GroupReport, readGroup, readLog, readOwner } from './read-log.ts';
 import { type Space, spaceOf } from './space.ts';
 
-/** What the directory of a node has. */
+/** The contents of a node's directory. */
 export interface NodeReport {
   readonly directory: string;
-  /** Null if nothing says whose it is. */
+  /** The id of the owning node; null if it cannot be determined. */
   readonly node: string | null;
-  /** Who uses it now, such as `process 12 on alpha`; null if nobody does. */
+  /** The process that holds the directory's lock, such as `process 12 on alpha`; null if there is none. */
   readonly usedBy: string | null;
   readonly groups: readonly GroupReport[];
   readonly checkpoints: readonly CheckpointReport[];
-  /** What was made of it, if its cluster was given up. */
+  /** The cluster that was recovered from the directory, if its own was abandoned. */
   readonly successor: Successor | null;
   readonly space: Space;
   readonly findings: readonly Finding[];
 }
 
-/** The log is read twice: by its store, and entry by entry. */
+/** The log is read twice: once when its store opens, and once entry by entry. */
 const READS_OF_LOG = 2;
 
 /**
- * Says what the directory of a node has, and whether it is whole. It only reads, and takes no lock: a node can run, start or end
+ * Reports the contents and the integrity of a node's directory. It only reads and takes no lock, so a node may run, start or stop
  * meanwhile.
- *
  * @throws the system's error if the directory cannot be read.
  */
 export async function examineNode(directory: string, tell: Tell): Promise<NodeReport> {
@@ -44,7 +43,7 @@ export async function examineNode(directory: string, tell: Tell): Promise<NodeRe
     return { ...first, usedBy, findings: [...first.findings, note('STORAGE_LOCKED', text)] };
   }
   if (!first.findings.some(({ weight }) => weight === 'damage')) return { ...first, usedBy };
-  // What is being written looks damaged, and is whole or elsewhere the next time.
+  // Data that is being written can look corrupt, so keep only the findings that a second pass confirms.
   const seen = new Set(first.findings.map(({ message }) => message));
   const second = await look(directory, tell);
   return { ...second, usedBy, findings: second.findings.filter(({ message }) => seen.has(message)) };

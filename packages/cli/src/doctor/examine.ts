@@ -14,26 +14,26 @@ import { type Marker, readMarker } from '../start/marker.ts';
 import { examineNode, type NodeReport } from './examine-node.ts';
 import { damageOf, type Finding } from './finding.ts';
 
-/** Whether somebody begins to look at another part, such as a node, and what that is. */
+/** Runs one phase of the examination, such as that of a node, and shows its progress under the label `what`. */
 export type Section = <T>(what: string, work: (tell: Tell) => Promise<T>) => Promise<T>;
 
-/** What is at a path. */
+/** The result of examining a path. */
 export interface Report {
   readonly path: string;
   readonly nodes: readonly NodeReport[];
   readonly backups: readonly BackupSummary[];
-  /** Besides those of the nodes. */
+  /** The findings that do not belong to a node. */
   readonly findings: readonly Finding[];
 }
 
-/** Names of files that a node's directory has. */
+/** The names of the files in a node's directory. */
 const OF_NODE = /^(?:identity|hard-state|wal-\d{10}\.log|restore-unfinished|given-up)$/;
 const OF_CHECKPOINTS = /^(?:manifest-\d{16}|pack-\d{10})$/;
 
 /**
- * Looks at a data directory, of one node or of several, or at backups. Changes nothing.
- *
- * @throws UsageError if there is nothing of Smalti, which says what there is; SmaltiError `STORAGE_ACCESS` if it cannot be read.
+ * Examines the data directory of one or several nodes, or backups, without changing anything.
+ * @throws UsageError, describing what was found instead, if the path holds no Smalti data; SmaltiError `STORAGE_ACCESS` if it cannot be
+ * read.
  */
 export async function examine(path: string, section: Section): Promise<Report> {
   const found = await readable(path, () => stat(path));
@@ -70,7 +70,7 @@ async function foldersOfNodes(path: string, names: readonly Dirent[]): Promise<r
   return folders;
 }
 
-/** As `smalti start` makes them, or as somebody keeps them. */
+/** Examines a folder of node directories, whether `smalti start` or a user created it. */
 async function examineNodes(path: string, folders: readonly string[], section: Section): Promise<Report> {
   const findings: Finding[] = [];
   let marker: Marker | null = null;
@@ -117,7 +117,7 @@ async function examineBackups(path: string, names: readonly Dirent[], section: S
     }
   }
   if (backups.length + findings.length > 0) return reportOf(path, { backups, findings });
-  // What cannot be looked into may be the directory of a node.
+  // An unreadable folder may be a node's directory, so report that first.
   for (const folder of names.filter((each) => each.isDirectory()).map((each) => join(path, each.name)))
     await readable(folder, () => readdir(folder));
   const some = names.slice(0, 3).map(({ name }) => name);
@@ -128,7 +128,7 @@ async function examineBackups(path: string, names: readonly Dirent[], section: S
   throw new UsageError('PATH', path, rule);
 }
 
-/** True also for one that is damaged behind its beginning. */
+/** Checks only the start of the file, so a backup that is corrupt further on still counts. */
 async function isBackup(file: string): Promise<boolean> {
   const source = await BackupFile.open(file).catch(() => null);
   if (source === null) return false;
@@ -161,7 +161,7 @@ async function isThere(path: string): Promise<boolean> {
   );
 }
 
-/** Says of the system's errors what they mean. */
+/** Translates system errors into messages for the user. */
 async function readable<T>(path: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();

@@ -1,16 +1,16 @@
 import { DecodeError, SmaltiError } from '@smalti/core';
 
-/** Something that was noticed. */
+/** One observation of the doctor. */
 export interface Finding {
-  /** `damage`: something is missing, or is not what it was. `note`: it is well so, and of interest. */
+  /** `damage` means that data is missing or corrupt. `note` is harmless, but worth knowing. */
   readonly weight: 'damage' | 'note';
-  /** That of the error that a node would tell. */
+  /** The error code that a node would report. */
   readonly code: string;
-  /** Where, what it means, and what to do. */
+  /** Says where the problem is, what it means, and what to do. */
   readonly message: string;
 }
 
-/** An error that a store or a node would tell. Others are bugs, and thrown. */
+/** Converts an error of a store or node into a finding. Any other error is a bug, and is rethrown. */
 export function damageOf(error: unknown): Finding {
   if (error instanceof DecodeError)
     return damage('STORAGE_CORRUPT', `what is there makes no sense: ${error.message}`);
@@ -18,7 +18,7 @@ export function damageOf(error: unknown): Finding {
   return { weight: 'damage', code: error.code, message: error.message.replaceAll(/\s+/g, ' ') };
 }
 
-/** The same, in other words. */
+/** Creates a finding of damage from a code and a message. */
 export function damage(code: string, message: string): Finding {
   return { weight: 'damage', code, message };
 }

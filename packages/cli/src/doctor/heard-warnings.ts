@@ -1,10 +1,10 @@
 import type { LogFields, Logger } from '@smalti/core';
 import { damage, type Finding, note } from './finding.ts';
 
-/** What a warning of a store means, for whoever has only its files. */
+/** Explains a store's warning to a user who has only its files. */
 export type Meaning = (message: string, fields: LogFields, where: string) => Finding;
 
-/** Makes findings of what a store says of damage that it can live with. */
+/** Returns a logger that turns a store's warnings about recoverable damage into findings. */
 export function heardWarnings(folder: string, meaning: Meaning, findings: Finding[]): Logger {
   const hear = (message: string, fields: LogFields = {}): void => {
     const { file, offset } = fields;
@@ -16,7 +16,7 @@ export function heardWarnings(folder: string, meaning: Meaning, findings: Findin
   return logger;
 }
 
-/** Of the log of a node. */
+/** Explains the warnings of the log store. */
 export const meaningOfLog: Meaning = (message, { tail }, where) => {
   if (tail === 'unsynced') {
     const text =
@@ -32,7 +32,7 @@ export const meaningOfLog: Meaning = (message, { tail }, where) => {
   return damage('STORAGE_CORRUPT', `${where}: ${message}. The next start makes it anew`);
 };
 
-/** Of the checkpoints of a node. What of them is needed and missing is told of each checkpoint by itself. */
+/** Explains the warnings of the checkpoint store. Chunks that are needed and missing are reported for each checkpoint separately. */
 export const meaningOfCheckpoints: Meaning = (message, { batch, name }, where) => {
   const place = typeof name === 'string' ? `${where}/${name}` : where;
   if (batch !== undefined)

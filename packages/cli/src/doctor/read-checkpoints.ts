@@ -19,36 +19,35 @@ import { called } from '../backup/index.ts';
 import { damage, damageOf, type Finding } from './finding.ts';
 import { heardWarnings, meaningOfCheckpoints } from './heard-warnings.ts';
 
-/** Nothing is collected while checkpoints are looked at, in milliseconds. */
+/** A grace period so long that no chunks are garbage-collected during the examination. */
 const NEVER_MS = 86_400_000;
 
-/** A checkpoint, and whether all of it is there. */
+/** A checkpoint, and whether it is complete. */
 export interface CheckpointReport {
   readonly index: number;
   readonly term: number;
-  /** A majority has the same. */
+  /** True if a majority has agreed on this checkpoint. */
   readonly agreed: boolean;
   readonly bytes: number;
-  /** Different parts may be equal, and stand once on the disk. */
+  /** The number of chunks. Equal chunks are stored only once on disk. */
   readonly parts: number;
-  /** Of these are not there, or not what they were. */
+  /** The number of those chunks that are missing or corrupt. */
   readonly missing: number;
 }
 
-/** The checkpoints of a node, open. */
+/** The opened checkpoints of a node. */
 export interface ReadCheckpoints {
   readonly owner: ChunksOwner;
   readonly store: SnapshotStore;
   readonly reports: readonly CheckpointReport[];
-  /** Those of checkpoints that are whole, by their names. */
+  /** The roots of the complete checkpoints, by name. */
   readonly roots: ReadonlyMap<PartName, CheckpointRoot>;
 }
 
 /**
- * Opens the checkpoints in the directory of a node, without changing anything, and looks whether each is whole. The store has read
- * and verified all parts when it is open. Null if there are none that can be read.
- *
- * @param node whose directory it is; null if that is not known.
+ * Opens the checkpoints in a node's directory read-only, and checks that each is complete. The store reads and verifies all chunks as it
+ * opens. Returns null if there are no readable checkpoints.
+ * @param node the owner of the directory; null if it is unknown.
  */
 export async function readCheckpoints(
   directory: string,
@@ -62,7 +61,7 @@ export async function readCheckpoints(
     const disk = await openDisk(folder, { readOnly: 'shared', wasRead });
     const found = await findChunksOwner({ ...platform, disk });
     if (found === null) return null;
-    // A node takes only its own.
+    // Check against the node's identity, because a node accepts only its own checkpoints.
     const owner = { ...found, ...node };
     const store = await openChunks({ ...platform, disk, owner, options: { graceMs: NEVER_MS } });
     const reports: CheckpointReport[] = [];
@@ -88,7 +87,7 @@ function notWhole(folder: string, { anchor }: Manifest, parts: number, missing: 
   return damage('STORAGE_CORRUPT', text);
 }
 
-/** Asks for every part that a checkpoint reaches. Only those are read that name others: the store has looked at all. */
+/** Checks that every chunk of a checkpoint exists. Only chunks that refer to others are read, since the store has verified them all. */
 async function lookAt(
   store: SnapshotStore,
   { root: name }: Manifest,
@@ -110,13 +109,13 @@ async function lookAt(
     const bytes = await get(name);
     return { parts, missing, root: bytes === null ? null : openRoot(name, bytes, hasher) };
   } catch (error) {
-    // Not of this checkpoint, though it is what its name says.
+    // The chunk matches its hash, but does not belong to this checkpoint.
     if (error instanceof DamagedPart) return { parts, missing: missing + 1, root: null };
     throw error;
   }
 }
 
-/** For `findRemains`: it begins with a checkpoint that is known to be whole. */
+/** Returns the root of a checkpoint that is known to be complete, as `findRemains` needs it. */
 export function rootIn(
   { roots }: Pick<ReadCheckpoints, 'roots'>,
   { root, anchor }: Manifest,
@@ -126,7 +125,7 @@ export function rootIn(
   throw new SmaltiError('STORAGE_CORRUPT', `the checkpoint at index ${anchor.index} is not whole`);
 }
 
-/** Whether a group's checkpoints are those. */
+/** Returns true if the checkpoints belong to the group. */
 export function isOf(checkpoints: ReadCheckpoints | null, group: GroupId): checkpoints is ReadCheckpoints {
   return checkpoints?.owner.group === group;
 }

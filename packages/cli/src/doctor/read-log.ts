@@ -23,29 +23,29 @@ import { damage, damageOf, type Finding, note } from './finding.ts';
 import { heardWarnings, meaningOfLog } from './heard-warnings.ts';
 import { isOf, type ReadCheckpoints, rootIn } from './read-checkpoints.ts';
 
-/** Entries that are read at once, in bytes, about. */
+/** The approximate number of bytes of entries that are read at once. */
 const PAGE_BYTES = 1024 * 1024;
 const ONLY_IN_CHECKPOINTS =
   'the checkpoints are missing that the log goes on from: the node cannot start with it. If a majority of the nodes has its data, ' +
   'remove the directory, and the node joins again; if not, begin anew with a backup of the group. They had all up to entry';
 
-/** What a node has of a group. */
+/** A node's data of one group. */
 export interface GroupReport {
   readonly group: GroupId;
   readonly cluster: ClusterId;
   readonly members: readonly { readonly id: PeerId; readonly address: string; readonly votes: boolean }[];
-  /** The first entry of the log; what was before it is in a checkpoint. */
+  /** The index of the log's first entry. Earlier entries are covered by a checkpoint. */
   readonly first: number;
   readonly last: { readonly index: number; readonly term: number; readonly time: number };
-  /** Entries up to here were committed, at least. */
+  /** A lower bound on the commit index. */
   readonly committed: number;
-  /** The newest term that the node heard of. */
+  /** The highest term that the node has seen. */
   readonly term: number;
-  /** Null if nothing says whose machine it is: that stands in checkpoints. */
+  /** `signature` is null if there is no checkpoint, because only checkpoints record it. */
   readonly machine: { readonly signature: string | null; readonly version: number };
 }
 
-/** Whose directory it is; null if that cannot be told, with a finding that says why. */
+/** Returns the owner of the directory, or null if it cannot be determined. Errors are added to `findings`. */
 export async function readOwner(directory: string, findings: Finding[]): Promise<StoreIdentity | null> {
   const platform = nodePlatform();
   try {
@@ -56,7 +56,7 @@ export async function readOwner(directory: string, findings: Finding[]): Promise
   }
 }
 
-/** Opens the log of a node without changing anything: the store reads and verifies all of it. Null if it refuses to. */
+/** Opens a node's log read-only, which reads and verifies all of it. Returns null if the store refuses to open. */
 export async function readLog(
   directory: string,
   { node }: StoreIdentity,
@@ -73,7 +73,7 @@ export async function readLog(
   }
 }
 
-/** Says what the log of a group has, and looks at each of its entries. Null if it has nothing, or that cannot be told. */
+/** Summarizes a group's log, and verifies each entry. Returns null if the log is empty or cannot be interpreted. */
 export async function readGroup(
   store: LogStore,
   group: GroupId,
@@ -138,7 +138,7 @@ function membersOf({ configuration: { voters, outgoing, learners } }: Remains): 
   ];
 }
 
-/** Verifies each entry as a node does that applies it. Gives the newest version of the machine that they bring, or 0. */
+/** Verifies each entry as a node does before applying it. Returns the highest machine version in the entries, or 0. */
 async function readEntries(log: GroupLog, cluster: ClusterId, hasher: Hasher): Promise<number> {
   const framer = new Framer(cluster, hasher);
   let newest = 0;

@@ -1,10 +1,10 @@
 import { KvMachine } from '@smalti/keyspace';
 import type { GroupReport } from './read-log.ts';
 
-/** Release 0.1.0 knows the server's state machine up to here. Log and checkpoints are written as it writes them. */
+/** The highest machine version that release 0.1.0 knows. Logs and checkpoints still have the formats of that release. */
 const MACHINE_OF_0_1_0 = 1;
 
-/** Which releases can go on with what is there. */
+/** Describes which releases can open the data. */
 export function openedBy({ signature, version }: GroupReport['machine']): string {
   const formats = 'log 1, checkpoints 1';
   const { signature: ours, version: newest } = new KvMachine();

@@ -5,9 +5,8 @@ import { examine } from './examine.ts';
 import { isWhole, showReport, verdictOf } from './show-report.ts';
 
 /**
- * Says what is at a path, and whether it is whole. Changes nothing. Gives what the process ends with.
- *
- * @throws UsageError if there is nothing of Smalti; SmaltiError `STORAGE_ACCESS`.
+ * Reports the contents and the integrity of a path, without changing anything. Returns the exit code.
+ * @throws UsageError if the path holds no Smalti data; SmaltiError `STORAGE_ACCESS`.
  */
 export async function runDoctor({ path, json }: DoctorSettings, output: Output): Promise<number> {
   const report = await examine(path, (what, work) => withProgress(what, json ? null : output, work));

@@ -7,7 +7,7 @@ import type { CheckpointReport } from './read-checkpoints.ts';
 import type { GroupReport } from './read-log.ts';
 import { openedBy } from './releases.ts';
 
-/** What is at a path, for people. The last line is the verdict. */
+/** Formats the report for display. The last line is the verdict. */
 export function showReport(report: Report): string {
   const { path, nodes, backups } = report;
   const all = findingsIn(report);
@@ -22,7 +22,7 @@ export function showReport(report: Report): string {
   ].join('');
 }
 
-/** All that was noticed, damage first. */
+/** Returns all findings, damage first. */
 export function findingsIn({ nodes, findings }: Report): readonly Finding[] {
   const all = [...findings, ...nodes.flatMap((node) => node.findings)];
   return [

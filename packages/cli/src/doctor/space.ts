@@ -3,17 +3,20 @@ import { join, relative } from 'node:path';
 import { CHECKPOINTS } from '@smalti/node/internal';
 import { LOG_FILES } from '../start/fresh.ts';
 
-/** Bytes that the files of a node take on the disk. */
+/** The disk space that a node's files take, in bytes. */
 export interface Space {
   readonly log: number;
   readonly checkpoints: number;
-  /** Files that are not of the node. */
+  /** The space of files that do not belong to the node. */
   readonly other: number;
 }
 
 const BLOCK_BYTES = 512;
 
-/** Of a file that is removed meanwhile nothing is counted. @throws the system's error if the directory cannot be read. */
+/**
+ * Measures a node's directory. Files that are removed meanwhile are not counted.
+ * @throws the system's error if the directory cannot be read.
+ */
 export async function spaceOf(directory: string): Promise<Space> {
   const space = { log: 0, checkpoints: 0, other: 0 };
   for (const each of await readdir(directory, { withFileTypes: true, recursive: true })) {

@@ -2,29 +2,29 @@ import { write, writeSync } from 'node:fs';
 import type { Clock } from '@smalti/core';
 import { nodeClock } from '@smalti/platform-node';
 
-/** What may wait for a reader that is slow, in characters; twice as much is held in all. */
+/** The maximum number of characters buffered for a slow reader. With the write in flight, twice as many may be held. */
 const MAX_WAITING = 512 * 1024;
-/** How long a pipe that is full is left alone, in milliseconds. */
+/** How long to wait before retrying a write to a full pipe. */
 const FULL_PIPE_MS = 100;
 const NEWLINE = 0x0a;
 
-/** What the system says of a call that failed. Programs read this declaration without the types of Node.js, too. */
+/** The error of a failed system call. It is declared here so that this declaration does not need the types of Node.js. */
 interface SystemError extends Error {
   readonly code?: string | undefined;
 }
 
-/** Writes bytes, or the first of them, and says how many: `fs.write` of a descriptor. */
+/** Writes some or all of the bytes, and reports how many, like `fs.write` on a file descriptor. */
 export type WriteBytes = (
   bytes: Uint8Array,
   done: (error: SystemError | null, written: number) => void,
 ) => void;
 
-/** Is told, once it works again, how many lines were lost since the process began, and why the last one was. */
+/** Called when output works again, with the number of lines lost since the process started and the reason for the last loss. */
 export type TellLost = (lines: number, because: string) => void;
 
 /**
- * Where the lines of a process go that is to run on whatever becomes of them. Those that cannot be written, as on a full
- * disk, and those that nobody reads are dropped, counted, and told of when there is somewhere to tell it.
+ * A log destination that never blocks or crashes its process. Lines that cannot be written, because the disk is full or nothing reads them,
+ * are dropped and counted. The loss is reported once output works again.
  */
 export class LogOutput {
   readonly #writeBytes: WriteBytes;
@@ -32,9 +32,9 @@ export class LogOutput {
   readonly #clock: Clock;
   #waiting = '';
   #writing = false;
-  /** Too much waits: what comes is lost until that is being written, so that one gap is left and not many. */
+  /** The buffer is full. New lines are dropped until it is being written, which leaves one gap instead of many. */
   #full = false;
-  /** What was written last is the beginning of a line whose end is lost. */
+  /** The last write ended in the middle of a line whose rest is lost. */
   #torn = false;
   #lost = 0;
   #because = '';
@@ -46,7 +46,7 @@ export class LogOutput {
     this.#clock = clock;
   }
 
-  /** Takes a line, with its end. */
+  /** Writes a line, which must include its newline. */
   write(line: string): void {
     if (this.#full) {
       this.#lose(1, 'nobody reads them');
@@ -57,7 +57,7 @@ export class LogOutput {
     if (!this.#writing) this.#next();
   }
 
-  /** Gives up what waits, to whoever writes it at once because the process ends. */
+  /** Removes and returns the buffered lines, for example to write them synchronously at exit. */
   takeWaiting(): Uint8Array {
     const bytes = Buffer.from(this.#torn ? `\n${this.#waiting}` : this.#waiting);
     this.#waiting = '';
@@ -87,14 +87,14 @@ export class LogOutput {
 
   #succeeded(): void {
     this.#torn = false;
-    // What was lost belongs behind what waits, and there is no room for it yet.
+    // The report of the loss belongs after the buffered lines, so it waits while the buffer is full.
     if (!this.#untold || this.#full) return;
     this.#untold = false;
     this.#tell(this.#lost, this.#because);
   }
 
   #failed(bytes: Uint8Array, at: number, error: SystemError): void {
-    // The end of an earlier torn line is no line.
+    // The newline that terminates an earlier torn line does not count as a lost line.
     const rest = bytes.subarray(at === 0 && this.#torn ? 1 : at);
     if (at > 0) this.#torn = bytes[at - 1] !== NEWLINE;
     this.#lose(rest.filter((byte) => byte === NEWLINE).length, error.code ?? error.message);
@@ -107,17 +107,17 @@ export class LogOutput {
   }
 }
 
-/** Standard output or standard error as the output of a log. What still waits when the process ends is written then. */
+/** Returns a log destination for standard output or standard error. Lines that are still buffered are written at exit. */
 export function standardOutput(descriptor: 1 | 2, tell: TellLost): LogOutput {
-  // Node.js makes a pipe non-blocking when it makes the stream. A write to one that is full would otherwise hold a thread,
-  // and the process could not even end.
+  // Creating the stream makes Node.js set a pipe to non-blocking. Otherwise a write to a full pipe would block a thread, and the process
+  // could not even exit.
   void (descriptor === 1 ? process.stdout : process.stderr);
   const output = new LogOutput((bytes, done) => write(descriptor, bytes, done), tell);
   process.once('exit', () => {
     try {
       writeSync(descriptor, output.takeWaiting());
     } catch {
-      // Nobody is left who could be told.
+      // There is nowhere left to report the failure.
     }
   });
   return output;

@@ -1,38 +1,38 @@
 import type { Misfortune, RehearsalView, StartStage } from '@smalti/node/internal';
 
-/** What a node tells the process that started it, over their IPC channel. */
+/** The messages that a node sends to its parent process over their IPC channel. */
 export type NodeMessage =
-  /** Its ports are taken and its log is open. */
+  /** The node has bound its ports and opened its log. */
   | { readonly type: 'started'; readonly pid: number }
-  /** It became, or is no longer, online. */
+  /** The node went online or offline. */
   | {
       readonly type: 'online';
       readonly online: boolean;
       readonly leader: string | null;
       readonly cluster: string | null;
     }
-  /** It is not online, and this is what it knows of why. */
+  /** The node is not online, for this reason. */
   | { readonly type: 'waiting'; readonly why: string }
-  /** How far it is with what takes long before it is online; null if that is over. */
+  /** The progress of a slow startup stage; null once it is over. */
   | { readonly type: 'stage'; readonly stage: StartStage | null }
-  /** It ends because of this. */
+  /** The node is exiting because of this error. */
   | { readonly type: 'failed'; readonly line: string }
-  /** It ends because the group has removed it. */
+  /** The node is exiting because the group has removed it. */
   | { readonly type: 'removed'; readonly line: string }
   | Wish;
 
-/** What somebody wants who looks at a node's page. */
+/** A request from a user of the node's dashboard. */
 export type Wish =
   | { readonly type: 'strike'; readonly node: string; readonly misfortune: Misfortune }
-  /** That something is written all the time, or no more. */
+  /** Starts or stops the continuous demo writes. */
   | { readonly type: 'write'; readonly isWanted: boolean };
 
-/** What `smalti start` tells its nodes. */
+/** The messages that `smalti start` sends to its nodes. */
 export type ParentMessage =
   | { readonly type: 'rehearsal'; readonly view: RehearsalView }
   /** The node blocks until a byte arrives on its standard input. This replaces SIGSTOP on Windows. */
   | { readonly type: 'pause' }
-  /** Of the node that is told. */
+  /** Isolates the receiving node from its peers, or reconnects it. */
   | { readonly type: 'cut-off'; readonly isCutOff: boolean }
   | { readonly type: 'write'; readonly isWanted: boolean };
 
@@ -47,13 +47,13 @@ const TYPES: readonly string[] = [
   'write',
 ] satisfies NodeMessage['type'][];
 
-/** True if this is a message of a node: what comes over a channel is not believed unseen. */
+/** Returns true if the value is a node's message. IPC input is checked before it is trusted. */
 export function isNodeMessage(value: unknown): value is NodeMessage {
   return typeof value === 'object' && value !== null && 'type' in value && TYPES.includes(String(value.type));
 }
 
-/** Tells whoever started this process, if it was started so. */
+/** Sends a message to the parent process, if there is an IPC channel. */
 export function tellParent(message: NodeMessage): void {
-  // The channel may close at any time; then nobody is there to be told.
+  // The channel may close at any time, so send errors are ignored.
   if (process.connected === true) process.send?.(message, undefined, undefined, () => {});
 }

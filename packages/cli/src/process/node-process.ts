@@ -21,14 +21,14 @@ import { NodeSignals } from './signals.ts';
 import { StartTeller } from './start-teller.ts';
 import { ToldRehearsal } from './told-rehearsal.ts';
 
-/** How long stopping may take before the process ends all the same, in milliseconds: longer than servers drain. */
+/** How long a shutdown may take before the process exits anyway. This is longer than the servers take to drain. */
 const STOP_MS = 8_000;
-/** How often a node that is not online says why, in milliseconds. */
+/** How often an offline node reports the reason. */
 const WAITING_MS = 5_000;
 
 type Lines = Pick<LogOutput, 'write'>;
 
-/** Runs a node until it is told to stop, or fails. Gives what the process ends with. */
+/** Runs a node until it is asked to stop, or fails. Returns the exit code. */
 export async function runNodeProcess(
   settings: NodeSettings,
   keys: GroupKeys,
@@ -38,7 +38,7 @@ export async function runNodeProcess(
   const warnings = checkEnvironment(process.env, hasPassword);
   paceCollector(processHeap, process.execArgv);
   const output = standardOutput(2, (count, because) => {
-    // Whatever else is logged: it is what was to be logged that is missing.
+    // Log this as an error whatever the log level is, because the lost lines had already passed that filter.
     logger.error('lines of this log are lost', { count, because });
   });
   const lastLine = lastLineHere((text) => output.write(text));
@@ -116,7 +116,7 @@ async function runNode(
     await closeInTime(node, logger);
     return code;
   }
-  // Being removed is what somebody wanted: it is told, and is no failure.
+  // Removal is intentional, so it is reported but is not a failure.
   if (typeof end !== 'string') tellParent({ type: 'removed', line: errorLine(end).trim() });
   logger.info('stopping', { because: typeof end === 'string' ? end : end.message });
   const closed = await closeInTime(node, logger);
@@ -124,7 +124,7 @@ async function runNode(
   return closed ? ExitCode.done : ExitCode.failed;
 }
 
-/** A node that is told to stop while it starts ends when it has. A disk that hangs may never let it. */
+/** A node that is asked to stop during startup finishes starting first. This timeout covers a disk that hangs. */
 function tooLate(): Promise<null> {
   return new Promise((resolve) => setTimeout(resolve, STOP_MS, null).unref());
 }
@@ -164,7 +164,7 @@ function fail(error: unknown, output: Lines): number {
   return exitCodeOf(error);
 }
 
-/** Writes JSON, a line an event. */
+/** Returns a logger that writes one line of JSON per event. */
 function pinoLogger(level: LogLevel, fields: LogFields, output: Pick<LogOutput, 'write'>): Logger {
   return adaptLogger(pino({ level, base: { ...fields } }, output));
 }

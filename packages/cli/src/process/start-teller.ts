@@ -3,12 +3,12 @@ import { type KvNode, type StartStage, startStage } from '@smalti/node/internal'
 import { Bar, type LastLine } from '../progress/index.ts';
 import { tellParent } from './node-messages.ts';
 
-/** How often it is looked how far a node is, in milliseconds. */
+/** How often the node's progress is polled. */
 const LOOK_MS = 250;
-/** How often that is written into a log, in milliseconds. */
+/** How often the progress is logged. */
 const LOG_MS = 5_000;
 
-/** Tells how far a node is before it is online: whoever has started its process, who looks at its terminal, or its log. */
+/** Reports a node's startup progress to its parent process, or else on its terminal, or else in its log. */
 export class StartTeller {
   readonly #logger: Logger;
   readonly #bar: Bar | null;
@@ -16,13 +16,13 @@ export class StartTeller {
   #told = false;
   #logged = performance.now();
 
-  /** @param lastLine undefined if nobody sees a line change. */
+  /** @param lastLine undefined if there is no interactive terminal. */
   constructor(logger: Logger, lastLine: LastLine | undefined) {
     this.#logger = logger;
     this.#bar = lastLine === undefined ? null : new Bar(lastLine);
   }
 
-  /** Looks at a node until it is online for the first time. */
+  /** Polls a node until it is online for the first time. */
   watch(node: Pick<KvNode, 'online' | 'group'>): void {
     this.#timer = setInterval(() => {
       if (node.online || node.group === null) this.end();

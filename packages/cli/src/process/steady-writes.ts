@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto';
 import type { KvCommand, KvPlainCommand } from '@smalti/keyspace';
 import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal';
 
-/** How often some are sent, in milliseconds, and how many. */
+/** The interval between batches of writes, and the size of a batch. */
 const EVERY_MS = 20;
 const AT_A_TIME = 12;
-/** So many may wait for their answers. */
+/** The maximum number of writes in flight. */
 const MOST_OPEN = 240;
 const SESSIONS = 4_000;
 const USERS = 200;
@@ -14,7 +14,7 @@ const KEPT_MS = 600_000;
 const ALWAYS = { nx: false, xx: false, gt: false, lt: false };
 const PADDING = 'smalti '.repeat(1_000);
 
-/** Writes what a small shop might, so that there is something to see: some hundred commands and 3 MB a second, of which 30 MB are there at a time. */
+/** Generates the demo's load, modelled on a small shop: a few hundred commands and 3 MB per second, with 30 MB stored at a time. */
 export class SteadyWrites {
   readonly #service: KvService;
   /** No user has keys under this prefix, because it is random. */

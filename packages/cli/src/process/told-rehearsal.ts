@@ -3,7 +3,7 @@ import type { KvNode, KvRehearsal, Misfortune, RehearsalView } from '@smalti/nod
 import { type ParentMessage, tellParent } from './node-messages.ts';
 import { SteadyWrites } from './steady-writes.ts';
 
-/** Hands on to `smalti start` what is wished on this node's page, and does what that wants of this node. */
+/** Forwards the requests from this node's dashboard to `smalti start`, and carries out that process's instructions on this node. */
 export class ToldRehearsal implements KvRehearsal {
   view: RehearsalView | null = null;
   readonly #node: KvNode;
@@ -14,7 +14,7 @@ export class ToldRehearsal implements KvRehearsal {
     this.#writes = new SteadyWrites(node);
   }
 
-  /** Listens to the process that has started this one, if one has. */
+  /** Listens to the parent process, if there is an IPC channel. */
   listen(): void {
     if (process.connected === true) process.on('message', (message) => this.hear(message as ParentMessage));
   }

@@ -2,11 +2,11 @@ import type { Flags } from '@smalti/node/internal';
 import type { Command } from 'commander';
 import { repeatable } from './client-commands.ts';
 
-/** What is done with backups. */
+/** The commands for backup and recovery. */
 export type BackupCommand = 'backup' | 'verify' | 'restore' | 'recover';
 type Run = (name: BackupCommand, file: string, flags: Flags) => Promise<void>;
 
-/** Commands that make backups, look at them and begin a group with one. */
+/** Adds the commands that create and verify backups, and that bootstrap a cluster from existing data. */
 export function addBackupCommands(program: Command, run: Run): void {
   const define = (name: BackupCommand, text: string, what = 'file'): Command => {
     const command = program.command(`${name} <${what}>`).description(text);
@@ -47,7 +47,7 @@ export function addBackupCommands(program: Command, run: Run): void {
     .option('--yes <words>', 'the words that it asks for, for scripts');
 }
 
-/** What a node in the making needs to know. */
+/** Adds the flags that describe a new node. */
 function addPlace(command: Command): Command {
   return command
     .option('--data <dir>', 'the directory of the new node: empty, or not there')

@@ -4,7 +4,7 @@ import type { ClientCommand } from '../settings/index.ts';
 
 type Run = (name: ClientCommand['name'], words: readonly string[], flags: Flags) => Promise<void>;
 
-/** Commands that ask a group which runs, over HTTP. */
+/** Adds the commands that talk to a running group over HTTP. */
 export function addClientCommands(program: Command, run: Run): void {
   const define = (name: ClientCommand['name'], usage: string, text: string): Command => {
     const command = reaching(program.command(`${name}${usage}`).description(text));
@@ -44,7 +44,7 @@ export function repeatable(combine = checks.joinLists): (later: string, earlier?
   return (later, earlier) => (earlier === undefined ? later : combine(earlier, later));
 }
 
-/** With the flags that say where the nodes are, and let one in. */
+/** Adds the flags for locating the nodes and authenticating. */
 function reaching(command: Command): Command {
   return command
     .option(
@@ -59,7 +59,7 @@ function reaching(command: Command): Command {
     .option('--tls-ca-file <file>', 'the same, with certificates that this authority has signed');
 }
 
-/** The command that measures such a group. */
+/** Adds the command that benchmarks a running group. */
 export function addBenchCommand(program: Command, run: (flags: Flags) => Promise<void>): void {
   const command = program
     .command('bench')

@@ -1,15 +1,15 @@
 import { build } from './program.ts';
 
-/** A command of `smalti`, as its help tells of it. */
+/** A command of `smalti`, as its help describes it. */
 export interface CommandWords {
   readonly name: string;
-  /** What is typed after `smalti`, such as `add [options] <node> [address]`. */
+  /** The usage after `smalti`, such as `add [options] <node> [address]`. */
   readonly usage: string;
   readonly summary: string;
   readonly flags: readonly { readonly flag: string; readonly text: string }[];
 }
 
-/** All commands, from the program that runs them. */
+/** Returns the descriptions of all commands, taken from the real program. */
 export function commandWords(): readonly CommandWords[] {
   const none = async (): Promise<void> => {};
   const program = build(

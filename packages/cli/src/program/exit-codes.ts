@@ -1,9 +1,9 @@
-/** What a process ends with. */
+/** The exit codes of the process. */
 export const ExitCode = Object.freeze({
-  /** It was told to do something, or to stop, and did. */
+  /** The command succeeded, or the process stopped on request. */
   done: 0,
-  /** Something failed. */
+  /** The command failed. */
   failed: 1,
-  /** A flag is wrong. */
+  /** A flag is invalid. */
   usage: 2,
 });

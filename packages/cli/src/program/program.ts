@@ -40,11 +40,11 @@ import { addBenchCommand, addClientCommands, repeatable } from './client-command
 import { completionOf } from './completion/completion-of.ts';
 import { ExitCode } from './exit-codes.ts';
 
-/** What the commands do, once their flags are known to be right. Each gives what the process ends with. */
+/** The implementations of the commands, called with validated settings. Each returns the exit code. */
 export interface Actions {
   node(settings: NodeSettings, keys: GroupKeys): Promise<number>;
   start(settings: StartSettings): Promise<number>;
-  /** What an operator wants of a group that runs. */
+  /** Runs an operator's command against a running group. */
   client(settings: ClientSettings): Promise<number>;
   bench(settings: BenchSettings): Promise<number>;
   doctor(settings: DoctorSettings): Promise<number>;
@@ -54,17 +54,17 @@ export interface Actions {
   recover(settings: RecoverSettings, keys: GroupKeys): Promise<number>;
 }
 
-/** Where the program writes. */
+/** The program's output streams. */
 export interface Output {
-  /** Whole lines. */
+  /** Writes whole lines to standard output. */
   out(text: string): void;
-  /** Whole lines. */
+  /** Writes whole lines to standard error. */
   error(text: string): void;
-  /** What somebody sees change who looks at a terminal; undefined where nobody does. */
+  /** The status line of an interactive terminal; undefined if there is none. */
   readonly lastLine?: LastLine | undefined;
 }
 
-/** Runs the command that the arguments name, and gives what the process ends with. Never throws. */
+/** Runs the command that the arguments name, and returns the exit code. Never throws. */
 export async function runProgram(args: readonly string[], actions: Actions, output: Output): Promise<number> {
   let code: number = ExitCode.done;
   const program = build(args, output, {
@@ -92,7 +92,7 @@ export async function runProgram(args: readonly string[], actions: Actions, outp
     await program.parseAsync(args, { from: 'user' });
     return code;
   } catch (error) {
-    // Help and the version were asked for; what is wrong with the arguments was said already.
+    // Commander throws after printing the help or the version, and after reporting a usage error.
     if (error instanceof CommanderError) return error.exitCode === 0 ? ExitCode.done : ExitCode.usage;
     output.error(errorLine(error));
     return exitCodeOf(error);
@@ -121,7 +121,7 @@ export function exitCodeOf(error: unknown): number {
   return isUsage ? ExitCode.usage : ExitCode.failed;
 }
 
-/** One line that says what went wrong: `smalti: CODE …`. */
+/** Formats an error as one line: `smalti: CODE …`. */
 export function errorLine(error: unknown): string {
   const message = (error instanceof Error ? error.message : String(error)).replace(/\s*\n\s*/g, ' ');
   return `smalti: ${error instanceof SmaltiError ? error.code : 'INTERNAL'} ${message}\n`;
@@ -138,7 +138,7 @@ interface Runs {
   backup(name: BackupCommand, file: string, flags: Flags): Promise<void>;
 }
 
-/** The program with all of its commands and flags. */
+/** Builds the program with all its commands and flags. */
 export function build(args: readonly string[], output: Output, run: Runs): Command {
   const program = new Command('smalti')
     .description('A replicated key-value server that speaks the Redis protocol and HTTP.')
@@ -152,7 +152,7 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
           .trim()
           .replace(/^error: /, '')
           .replace(/\s*\n\s*/g, ' ');
-        // Whoever typed a flag that looks right is not helped by hearing that it is not known.
+        // "Unknown option" does not help a user whose flag looks right, so point out any hard-to-see characters.
         const odd = oddWordIn(args);
         const hint = odd === null ? '' : `; of ${JSON.stringify(odd.word)}: ${odd.why}`;
         write(`smalti: BAD_OPTION ${line.replaceAll('\r', '')}${hint}; see smalti --help\n`);

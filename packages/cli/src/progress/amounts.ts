@@ -1,6 +1,6 @@
 const UNITS = ['KiB', 'MiB', 'GiB', 'TiB'] as const;
 
-/** Bytes for people: `512 B`, `1.5 MiB`. */
+/** Formats a size for display: `512 B`, `1.5 MiB`. */
 export function showBytes(bytes: number): string {
   let [amount, unit] = [bytes, 'B'];
   for (const larger of UNITS) {
@@ -11,7 +11,7 @@ export function showBytes(bytes: number): string {
   return `${isExact ? Math.round(amount) : amount.toFixed(1)} ${unit}`;
 }
 
-/** A time for people, in its two largest units at most: `12 s`, `3 min`, `1 h 5 min`. */
+/** Formats a duration for display, in at most two units: `12 s`, `3 min`, `1 h 40 min`. */
 export function showTime(ms: number): string {
   const seconds = Math.ceil(ms / 1_000);
   if (seconds < 100) return `${seconds} s`;

@@ -1,11 +1,11 @@
 import { showBytes, showTime } from './amounts.ts';
 
-/** How far something is that takes long. */
+/** The progress of a long-running task. */
 export interface Stage {
   readonly what: string;
   readonly unit: 'bytes' | 'entries';
   readonly done: number;
-  /** As much as `done`, or less, if nobody knows how much there is. */
+  /** The total. If it is unknown, this is at most `done`. */
   readonly all: number;
 }
 
@@ -13,9 +13,8 @@ const LEAST_BAR = 8;
 const LONGEST_BAR = 40;
 
 /**
- * One line of at most so many characters: `what  [####------]  40 %  118 MiB/s  12 s left`. What has no room is left out.
- *
- * @param perSecond how much is done, as far as that is known; else 0.
+ * Formats a line of at most `width` characters: `what [####------] 40 % 118 MiB/s 12 s left`. Parts that do not fit are omitted.
+ * @param perSecond the current rate, or 0 if it is unknown.
  */
 export function barLine({ what, unit, done, all }: Stage, perSecond: number, width: number): string {
   const show = (amount: number): string => (unit === 'bytes' ? showBytes(amount) : `${Math.round(amount)}`);

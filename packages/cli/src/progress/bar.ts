@@ -1,14 +1,14 @@
 import { barLine, type Stage } from './bar-line.ts';
 import type { LastLine } from './last-line.ts';
 
-/** What takes no longer shows no bar, in milliseconds. */
+/** Tasks that finish within this time show no bar. */
 const SOON_MS = 300;
-/** How often a bar moves, in milliseconds. */
+/** How often the bar is redrawn. */
 const MOVE_MS = 100;
-/** The rate is that of so many of the last seconds. */
+/** The rate is averaged over this many seconds. */
 const RATE_SECONDS = 10;
 
-/** Shows how far something is, in the last line of a terminal. */
+/** A progress bar in the last line of a terminal. */
 export class Bar {
   readonly #line: LastLine;
   readonly #now: () => number;
@@ -22,7 +22,7 @@ export class Bar {
     this.#next = now() + SOON_MS;
   }
 
-  /** Null once it is over: then nothing is left of it. */
+  /** Updates the bar. Null removes it. */
   show(stage: Stage | null): void {
     if (stage === null) {
       this.#line.show('');
@@ -35,7 +35,7 @@ export class Bar {
     this.#line.show(barLine(stage, perSecond, this.#line.width));
   }
 
-  /** How much is done a second, of late; 0 as long as that cannot be told. */
+  /** Returns the recent rate per second; 0 until it can be estimated. */
   #rate(at: number, { what, done }: Stage): number {
     if (what !== this.#what) this.#marks = [];
     this.#what = what;
@@ -44,7 +44,7 @@ export class Bar {
     if (newest === undefined || at - newest.at >= 1_000) marks.push({ at, done });
     if (marks.length > RATE_SECONDS) marks.shift();
     const [oldest] = marks;
-    // A first moment says little.
+    // The first moments give no reliable rate.
     if (oldest === undefined || at - oldest.at < SOON_MS) return 0;
     return Math.max(0, (1_000 * (done - oldest.done)) / (at - oldest.at));
   }

@@ -1,31 +1,31 @@
 const CLEAR = '\r\u001b[K';
 
-/** The last line of a terminal, whose text changes. All other lines come above it. */
+/** A status line at the bottom of a terminal, which is updated in place. All other output appears above it. */
 export class LastLine {
   readonly #write: (text: string) => void;
   readonly #columns: () => number;
   #shown = '';
 
-  /** @param columns of the terminal, which may be made wider or narrower at any time. */
+  /** @param columns returns the terminal's width, which may change at any time. */
   constructor(write: (text: string) => void, columns: () => number) {
     this.#write = write;
     this.#columns = columns;
   }
 
-  /** So many characters have room in it. */
+  /** The number of characters that fit in the line. */
   get width(): number {
-    // A terminal whose last column is written to may begin another line.
+    // Writing to the last column may make the terminal wrap.
     return Math.max(0, this.#columns() - 1);
   }
 
-  /** Shows that text in the place of what was there; nothing if it is empty. */
+  /** Replaces the line's text. An empty text clears it. */
   show(text: string): void {
     if (text === this.#shown) return;
     this.#write(`${CLEAR}${text}`);
     this.#shown = text;
   }
 
-  /** Does what writes whole lines, and shows the same again below them. */
+  /** Clears the line, runs `write`, which must write whole lines, and redraws the line below them. */
   above(write: () => void): void {
     const shown = this.#shown;
     this.show('');
@@ -34,7 +34,7 @@ export class LastLine {
   }
 }
 
-/** True if somebody looks at that stream who sees a line change. */
+/** Returns true if the stream is an interactive terminal on which a line can be updated in place. */
 export function isWatched(
   stream: { readonly isTTY?: boolean },
   environment: Readonly<Record<string, string | undefined>>,
@@ -44,9 +44,8 @@ export function isWatched(
 }
 
 /**
- * The last line of the terminal that this process writes its errors to; undefined if nobody sees a line change there.
- *
- * @param write writes there, in the order of all else.
+ * Returns the status line on this process's standard error; undefined if that is not an interactive terminal.
+ * @param write writes to standard error, in order with all other output.
  */
 export function lastLineHere(write: (text: string) => void): LastLine | undefined {
   const { stderr, env } = process;

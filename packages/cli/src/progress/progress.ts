@@ -11,14 +11,12 @@ interface ProgressOutput {
 /** Reports the bytes that are done and the estimated total, which is 0 if it is unknown. `stage` replaces the label. */
 export type Tell = (done: number, all: number, stage?: string) => void;
 
-/** How often a line is written where lines stay, in milliseconds. */
+/** How often a progress line is written when there is no interactive terminal. */
 const LINE_MS = 2_000;
 
 /**
- * Does what takes long, and tells people meanwhile how far it is: with a bar that is gone afterwards, or with a line now and then
- * where nobody would see a line change.
- *
- * @param output null if nobody is to be told.
+ * Runs a long task and shows its progress: as a bar that disappears afterwards or, without an interactive terminal, as periodic lines.
+ * @param output null to show no progress.
  */
 export async function withProgress<T>(
   what: string,
@@ -37,7 +35,7 @@ export async function withProgress<T>(
   }
 }
 
-/** Tells people how far something is, now and then, a line each; `say` is where to. */
+/** Returns a reporter that periodically writes a progress line to `say`. */
 function progressLines(what: string, say: (text: string) => void, now: () => number): Tell {
   let last = now();
   return (done, all, stage = what) => {

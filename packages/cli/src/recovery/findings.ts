@@ -2,30 +2,30 @@ import { membersOf } from '@smalti/core';
 import type { Successor } from '@smalti/node/internal';
 import type { Remains } from '@smalti/raft';
 
-/** What the directory of a node has of its cluster, and what cannot be there, for programs. */
+/** A machine-readable account of the cluster data that a node's directory holds, and of what may be missing. */
 export interface Findings {
   readonly directory: string;
   readonly id: string;
   readonly cluster: string;
   readonly group: string;
   readonly members: readonly string[];
-  /** Those that answer as members of that cluster: while there are any, no new one is made. */
+  /** The members of the old cluster that still respond. While there are any, no new cluster is created. */
   readonly running: readonly string[];
-  /** `time` is that of the group, in milliseconds. */
+  /** The last log entry. `time` is group time, in milliseconds. */
   readonly last: { readonly index: number; readonly term: number; readonly time: number };
-  /** Entries up to here were committed, at least. */
+  /** A lower bound on the commit index. */
   readonly committed: number;
-  /** So many entries at the end were committed or not: that is not known here. */
+  /** The number of entries at the end of the log that may or may not have been committed. */
   readonly uncertain: number;
-  /** So many entries after the last were committed, as is known here. */
+  /** The number of entries after the last one that are known to have been committed. */
   readonly lost: number;
-  /** The newest term that the node heard of. */
+  /** The highest term that the node has seen. */
   readonly term: number;
-  /** The end of this log is missing, as is known here. */
+  /** True if the end of this log may be missing. */
   readonly doubt: boolean;
-  /** What was made of the directory before; null if nothing was. */
+  /** The cluster that was already recovered from this directory; null if there is none. */
   readonly successor: Successor | null;
-  /** What one has to say so that it is done. */
+  /** The confirmation phrase that the user must enter. */
   readonly words: string;
 }
 
@@ -54,7 +54,7 @@ export function findingsOf(
   };
 }
 
-/** The same for people. */
+/** Formats the findings for display. */
 export function showFindings(findings: Findings): string {
   const { directory, id, cluster, members, running, last, committed, uncertain, successor } = findings;
   const { index, term } = last;
@@ -108,7 +108,7 @@ function lossesOf({ id, members, last, lost, term, doubt }: Findings): string[] 
   return losses;
 }
 
-/** So many entries, up to that one. */
+/** Describes the `count` entries that end at index `through`. */
 function countOf(count: number, through: number): string {
   return count === 1 ? `entry ${through}` : `${count} entries, ${through - count + 1} to ${through}`;
 }

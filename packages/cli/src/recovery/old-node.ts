@@ -16,10 +16,10 @@ import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
 import { called } from '../backup/index.ts';
 
-/** Nothing is collected while a directory is read, in milliseconds. */
+/** A grace period so long that no chunks are garbage-collected while the directory is read. */
 const NEVER_MS = 86_400_000;
 
-/** The data directory of a node that does not run. Nobody else can use it, and nothing in it is changed. */
+/** The data directory of a stopped node, opened read-only and locked against other processes. */
 export class OldNode implements GroupStores {
   readonly log: GroupLog;
   readonly checkpoints: SnapshotStore | null;
@@ -32,9 +32,9 @@ export class OldNode implements GroupStores {
   }
 
   /**
-   * @param settings `data` is the directory, and `id` whose it is.
-   * @throws SmaltiError `STORAGE_LOCKED` if it is in use; `STORAGE_FOREIGN` if it is another's; `STORAGE_RANGE` if there is
-   * no log in it; `STORAGE_*`.
+   * @param settings `data` is the directory, and `id` is its node.
+   * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it belongs to another node or group;
+   * `STORAGE_RANGE` if it has no log; `STORAGE_*`.
    */
   static async open(
     settings: GroupNaming & { readonly id: string },

@@ -19,16 +19,14 @@ import { type Findings, findingsOf, showFindings } from './findings.ts';
 import { OldNode } from './old-node.ts';
 import { callMembers, refuseRunning } from './running-members.ts';
 
-/** Asks whoever sits there, and gives what was typed; null if nobody does. */
+/** Prompts the user and returns the answer; null if there is no terminal. */
 export type Ask = ((question: string) => Promise<string>) | null;
 
 /**
- * Makes what one node has of its cluster the first node of a new one, after it has said what may be lost, and was told
- * to. The old directory stays as it is, but for a file that keeps nodes from starting in it. Gives what the process ends
- * with.
- *
- * @throws UsageError if nobody said the words; SmaltiError `ALREADY_BORN` if a member runs, `STORAGE_*`. Then it can be run
- * again: the old directory has all that it had.
+ * Creates the first node of a new cluster from one node's data, after showing the possible data loss and getting confirmation. The old
+ * directory is unchanged, except for a file that prevents nodes from starting in it. Returns the exit code.
+ * @throws UsageError if the confirmation is missing or wrong; SmaltiError `ALREADY_BORN` if a member is running, `STORAGE_*`. The command
+ * can then be run again, because the old directory still has all its data.
  */
 export async function runRecover(
   settings: RecoverSettings,
@@ -56,7 +54,7 @@ export async function runRecover(
     }
     refuseRunning(running, remains, old.identity);
     await expectWords(settings, findings, ask);
-    // Whoever was asked may have thought for long.
+    // Check again, because the user may have taken a long time to confirm.
     refuseRunning(await call(), remains, old.identity);
     const { founder } = await makeNode(settings, into, keys, old, remains);
     if (json) output.out(`${JSON.stringify({ ...findings, new: { ...into, ...founder } }, null, 2)}\n`);
@@ -67,7 +65,7 @@ export async function runRecover(
   }
 }
 
-/** Whoever removes one of the two directories later, or begins the new one anew, must not remove the other with it. */
+/** Refuses nested directories, because deleting or reinitializing one of them later would destroy the other. */
 async function refuseNested(old: string, made: string): Promise<void> {
   const [from, to] = [await realPath(old), await realPath(made)];
   if (!isWithin(from, to) && !isWithin(to, from)) return;
@@ -78,13 +76,13 @@ async function refuseNested(old: string, made: string): Promise<void> {
   );
 }
 
-/** True also if they are the same. */
+/** Also returns true if the two paths are equal. */
 function isWithin(inner: string, outer: string): boolean {
   const way = relative(outer, inner);
   return way !== '..' && !way.startsWith(`..${sep}`) && !isAbsolute(way);
 }
 
-/** Without symbolic links, as far as the path is there. */
+/** Resolves symbolic links in the part of the path that exists. */
 async function realPath(path: string): Promise<string> {
   const full = resolve(path);
   const above = dirname(full);
@@ -122,7 +120,7 @@ async function makeNode(
     } finally {
       await node.close();
     }
-    // First, so that at no time a node can start in both.
+    // Mark the old directory first, so that nodes can never start in both.
     await giveUp(from, { cluster: node.founder.cluster, data });
     await finishRestore(data);
     const detail = `give up the cluster of ${from}, and go on with it as cluster ${node.founder.cluster}`;

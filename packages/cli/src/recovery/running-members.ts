@@ -10,10 +10,10 @@ import { nodePlatform } from '@smalti/platform-node';
 import { findRunning, type Remains } from '@smalti/raft';
 import { wsTransport } from '@smalti/transport-ws';
 
-/** How long a member has to answer: as long as the system needs to connect again after a packet was lost, and more. */
+/** How long a member has to answer. This leaves time for TCP to retry a connection after a lost packet. */
 const ANSWER_MS = 3_000;
 
-/** Which members of the old cluster answer at the addresses that are known here. */
+/** Returns the members of the old cluster that respond at their last known addresses. */
 export async function callMembers(
   remains: Remains,
   self: StoreIdentity,
@@ -31,8 +31,7 @@ export async function callMembers(
 }
 
 /**
- * Refuses to make a new cluster beside one that may go on.
- *
+ * Refuses to create a new cluster while the old one may still be running.
  * @throws SmaltiError `ALREADY_BORN` saying what to do.
  */
 export function refuseRunning(

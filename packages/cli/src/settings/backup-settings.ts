@@ -10,20 +10,20 @@ import {
 } from '@smalti/node/internal';
 import { clientAccess } from './client-settings.ts';
 
-/** How a group is backed up, checked. */
+/** The validated settings of `smalti backup`. */
 export interface BackupSettings {
-  /** Where the backup goes. */
+  /** The destination of the backup. */
   readonly file: string;
-  /** Nodes, of which the first that can gives it. */
+  /** The nodes to try, in order. The first that can provide a backup is used. */
   readonly http: readonly string[];
   readonly token: string | null;
-  /** What the nodes ask of their clients; null if it is not known here. */
+  /** The nodes' client password; null if none is set. */
   readonly password?: string | null;
-  /** How the nodes are reached over TLS; null for nodes without. */
+  /** The TLS settings for the nodes; null to connect without TLS. */
   readonly tls?: ClientTls | null;
   /** Fail if no new checkpoint can be taken, instead of using an older one. */
   readonly fresh: boolean;
-  /** Replace a file of that name. */
+  /** Replace an existing file. */
   readonly force: boolean;
   /** How long the checkpoint may make no progress. */
   readonly timeoutMs: number;
@@ -35,46 +35,46 @@ export interface VerifySettings {
   readonly json: boolean;
 }
 
-/** How a backup becomes a new cluster, checked. */
+/** The validated settings of `smalti restore`. */
 export interface RestoreSettings {
   readonly file: string;
   readonly data: string;
   readonly id: string;
-  /** Where the new one will listen. */
+  /** The address that the new node will listen on. */
   readonly listen: string;
-  /** Where other nodes will reach it; empty if it has to find out, since it will listen at all addresses of its machine. */
+  /** The address at which peers will reach it; empty if it listens on a wildcard address and must determine that at run time. */
   readonly address: string;
   readonly network: string;
   readonly keyFile: string;
   readonly json: boolean;
 }
 
-/** Where a node is made, where it will listen, and where others will reach it. */
+/** The directory and the addresses of a new node. */
 export interface NewPlace {
   readonly data: string;
   readonly listen: string;
-  /** Empty if it has to find out, since it will listen at all addresses of its machine. */
+  /** The address at which peers will reach it; empty if it listens on a wildcard address and must determine that at run time. */
   readonly address: string;
 }
 
-/** How the directory of one node becomes a new cluster, checked. */
+/** The validated settings of `smalti recover`. */
 export interface RecoverSettings {
-  /** The directory of the node that is left. */
+  /** The directory of the surviving node. */
   readonly data: string;
-  /** Its name, which the new node has too. */
+  /** The id of that node, which the new node keeps. */
   readonly id: string;
   readonly network: string;
   readonly keyFile: string;
-  /** The id of the old group, if the key that it was born with was given up; else null. */
+  /** The id of the old group, if the key that it was bootstrapped with has been removed; otherwise null. */
   readonly group: GroupId | null;
-  /** Null if it is only to be said what may be lost. */
+  /** Null for a dry run, which only shows the possible data loss. */
   readonly into: NewPlace | null;
-  /** The words that have to be said; null if they are asked for. */
+  /** The confirmation phrase; null to prompt for it. */
   readonly yes: string | null;
   readonly json: boolean;
 }
 
-/** As long as a node waits for a checkpoint: a large state is cut for minutes. */
+/** The longest that a node waits for a checkpoint. Checkpointing a large state takes minutes. */
 const MAX_TIMEOUT_MS = 3_600_000;
 const DEFAULT_TIMEOUT_MS = 60_000;
 

@@ -1,13 +1,13 @@
 import { checks, type Flags, take, UsageError } from '@smalti/node/internal';
 import { type ClientSettings, clientAccess, clientTimeout } from './client-settings.ts';
 
-/** How a group is measured, checked. Of each list every number is tried with every other. */
+/** The validated settings of `smalti bench`. Every combination of the lists' values is measured. */
 export interface BenchSettings
   extends Pick<ClientSettings, 'http' | 'password' | 'tls' | 'timeoutMs' | 'json'> {
-  /** Where the nodes of `http` speak the Redis protocol, in their order; null if it is where they say. */
+  /** The Redis addresses of the nodes in `http`, in the same order; null to use the addresses that they report. */
   readonly resp: readonly string[] | null;
   readonly connections: readonly number[];
-  /** Bytes of a value. */
+  /** The sizes of the values, in bytes. */
   readonly sizes: readonly number[];
   readonly pipelines: readonly number[];
   readonly keys: number;
@@ -19,13 +19,13 @@ const MAX_SIZE = 1024 * 1024;
 const MAX_PIPELINE = 1_000;
 const MAX_KEYS = 1_000_000;
 const MAX_SECONDS = 3_600;
-/** What it writes has to find room beside what is there. */
+/** The limit on the benchmark's data, which has to fit beside the existing state. */
 const MAX_BYTES = 1024 * 1024 * 1024;
 
 /** @throws UsageError. */
 export function benchSettings(flags: Flags): BenchSettings {
   const { http: all, password = null, tls = null } = clientAccess(flags);
-  // What one node bears is measured there, unless several are named.
+  // Benchmark a single node, unless the user names several.
   const http = flags.http === undefined ? all.slice(0, 1) : all;
   const resp = take<readonly string[] | null>(flags, 'resp', checks.redisAddresses, null);
   if (resp !== null && resp.length !== http.length) {
@@ -55,7 +55,7 @@ export function benchSettings(flags: Flags): BenchSettings {
   };
 }
 
-/** `1,10,100` */
+/** Accepts a list such as `1,10,100`. */
 function numbers(one: checks.Check<number>): checks.Check<readonly number[]> {
   return (value) => [
     ...new Set(

@@ -15,7 +15,7 @@ import {
 } from '@smalti/node/internal';
 import { START_DATA, startedNodes } from './started-nodes.ts';
 
-/** What an operator can have done, and on what. */
+/** An operator's command and its arguments. */
 export type ClientCommand =
   | { readonly name: 'status' | 'members' | 'audit' }
   | {
@@ -29,28 +29,28 @@ export type ClientCommand =
   | { readonly name: 'transfer'; readonly to: string | null }
   | { readonly name: 'skip'; readonly index: number; readonly reason: string };
 
-/** How an operator's command is run, checked. */
+/** The validated settings of an operator's command. */
 export interface ClientSettings {
   readonly command: ClientCommand;
   /** Where nodes serve HTTP: `status` and `audit` ask all of them, other commands the first that answers. */
   readonly http: readonly string[];
-  /** Which nodes of `smalti start` those are; nothing if it was said where they are, or it has made none. */
+  /** The ids of those nodes if they come from `smalti start`; empty if `--http` was given or `start` has created none. */
   readonly started?: readonly string[];
   readonly token: string | null;
-  /** What the nodes ask of their clients; null if it is not known here. */
+  /** The nodes' client password; null if none is set. */
   readonly password?: string | null;
-  /** How the nodes are reached over TLS; null for nodes without. */
+  /** The TLS settings for the nodes; null to connect without TLS. */
   readonly tls?: ClientTls | null;
   readonly force: boolean;
   readonly timeoutMs: number;
   readonly json: boolean;
 }
 
-/** Where a node is looked for that nobody has named, and the token that `smalti start` gives its nodes. */
+/** The default address of a node, and the file with the token that `smalti start` gives its nodes. */
 const DEFAULT_HTTP = '127.0.0.1:8001';
 const DEFAULT_TOKEN_FILE = `${START_DATA}/admin.token`;
 const MAX_TIMEOUT_MS = 300_000;
-/** What fits into the digits that a whole number may have here. */
+/** The largest number with the 15 digits that `wholeNumber` accepts. */
 const MAX_INDEX = 999_999_999_999_999;
 
 /** @throws UsageError naming the flag or the argument, what was given, and what to do. */
@@ -70,12 +70,18 @@ export function clientSettings(
   };
 }
 
-/** How long an answer is waited for. @throws UsageError. */
+/**
+ * Returns how long to wait for a response.
+ * @throws UsageError.
+ */
 export function clientTimeout(flags: Flags): number {
   return take(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), 10_000);
 }
 
-/** Which nodes are asked, and with which token. @throws UsageError. */
+/**
+ * Returns the nodes to contact, and the credentials for them.
+ * @throws UsageError.
+ */
 export function clientAccess(flags: Flags): Pick<ClientSettings, 'http' | 'token' | 'password' | 'tls'> {
   const started = flags.http === undefined ? startedNodes() : [];
   return {
@@ -122,7 +128,7 @@ function commandOf(name: ClientCommand['name'], words: readonly string[], flags:
   }
 }
 
-/** `n1`, or `n1@` and an incarnation. */
+/** Accepts `ID` or `ID@INCARNATION`. */
 function node(word: string): string {
   return checked('NODE', word, (value) => {
     const [id, incarnation, ...more] = checks.text(value).split('@');
@@ -135,7 +141,7 @@ function node(word: string): string {
   });
 }
 
-/** The token of `smalti start` goes to the nodes of `smalti start` alone. */
+/** Returns the admin token. The token of `smalti start` is sent only to the nodes of `smalti start`. */
 function tokenOf(flags: Flags): string | null {
   const file = take<string | null>(flags, 'token-file', checks.path, null);
   const given = take<string | null>(flags, 'token', checks.text, null);

@@ -1,6 +1,6 @@
 import { checked, checks, type Flags, take } from '@smalti/node/internal';
 
-/** What is to be looked at, checked. */
+/** The validated settings of `smalti doctor`. */
 export interface DoctorSettings {
   /** A data directory, a backup, or a folder of either. */
   readonly path: string;

@@ -10,9 +10,9 @@ import {
 } from '@smalti/node/internal';
 import { START_DATA, START_PORT } from './started-nodes.ts';
 
-/** More on one machine would not show anything new. */
+/** More nodes on one machine would demonstrate nothing new. */
 const MAX_NODES = 25;
-/** The group's WebSocket is so much above the base port. */
+/** The offset of the peer ports from the base port. */
 const HIGHEST_OFFSET = 2_000;
 
 /** The settings that `smalti start` passes on to its nodes. */

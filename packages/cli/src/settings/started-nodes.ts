@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { FileName, layoutOf, type NodePlace } from '../start/layout.ts';
 
-/** Where `smalti start` keeps everything, and the ports that its nodes have, unless it is told otherwise. */
+/** The default data directory and base port of `smalti start`. */
 export const START_DATA = '.smalti';
 export const START_PORT = 7_000;
 
-/** The nodes that `smalti start` has made in this folder; nobody if it has made none here. */
+/** Returns the nodes that `smalti start` has created in this folder, if any. */
 export function startedNodes(data = START_DATA): readonly Pick<NodePlace, 'id' | 'http'>[] {
   try {
     const made = JSON.parse(readFileSync(`${data}/${FileName.marker}`, 'utf8')) as Record<string, unknown>;
@@ -13,7 +13,7 @@ export function startedNodes(data = START_DATA): readonly Pick<NodePlace, 'id' |
     const areNumbers = Number.isInteger(nodes) && Number.isInteger(basePort);
     return areNumbers ? layoutOf(data, Number(nodes), Number(basePort)).nodes : [];
   } catch {
-    // What is wrong with it, `start` says; other nodes can be asked all the same.
+    // `start` reports an invalid marker. Other commands can still contact other nodes.
     return [];
   }
 }

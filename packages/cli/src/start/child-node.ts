@@ -4,35 +4,35 @@ import type { StartStage } from '@smalti/node/internal';
 import { isNodeMessage, type NodeMessage, type ParentMessage, type Wish } from '../process/index.ts';
 import type { NodePlace } from './layout.ts';
 
-/** Who hears of a node. */
+/** Receives the events of a child node. */
 export interface NodeListener {
-  /** Something about it is another. */
+  /** The node's state has changed. */
   changed(): void;
-  /** It has come farther with what takes long before it is online. */
+  /** The node has made progress in a slow startup stage. */
   advanced(): void;
-  /** Somebody who looks at its page wants something of `start`. */
+  /** A user of the node's dashboard has sent a request for `start`. */
   wished(wish: Wish): void;
 }
 
-/** One node in a process of its own. It ends when this process does, however that ends: its channel closes. */
+/** A node in a child process. It stops whenever this process exits, for any reason, because its IPC channel closes. */
 export class ChildNode {
   readonly place: NodePlace;
   readonly #process: ChildProcess;
-  /** Resolves, once the process is gone, with why. */
+  /** Resolves with the reason once the process has exited. */
   readonly ended: Promise<string>;
   online = false;
   alive = true;
-  /** Why it is not online, as far as it knows. */
+  /** The reason why the node is not online, as far as it is known. */
   waitsFor = 'it is starting';
-  /** How far it is with what takes long before that; null if there is nothing of the kind. */
+  /** The progress of a slow startup stage; null if there is none. */
   stage: StartStage | null = null;
-  /** The cluster it belongs to, as it said when it came online. */
+  /** The cluster id that the node reported when it came online. */
   cluster: string | null = null;
-  /** The group has removed it: it ends, and nobody misses it. */
+  /** True if the group has removed the node, so that its exit is expected. */
   removed = false;
-  /** Its process is stopped. */
+  /** True while the process is suspended. */
   paused = false;
-  /** It is kept from the others. */
+  /** True while the node is isolated from its peers. */
   cutOff = false;
   #failure: string | null = null;
   /** Windows has no SIGSTOP, and terminates a process at once whichever signal is sent. */
@@ -82,7 +82,7 @@ export class ChildNode {
   }
 
   tell(message: ParentMessage): void {
-    // It may be gone at any time; then nobody is there to be told.
+    // The child may exit at any time, so send errors are ignored.
     if (this.alive && this.#process.connected) this.#process.send(message, () => {});
   }
 

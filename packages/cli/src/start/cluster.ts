@@ -8,14 +8,14 @@ import type { Layout, NodePlace } from './layout.ts';
 import { nodeCommand } from './node-command.ts';
 import { Rehearsal } from './rehearsal.ts';
 
-/** How long nodes may take to stop, in milliseconds: longer than they give themselves. */
+/** How long the nodes may take to stop. This is longer than their own shutdown timeout. */
 const GRACE_MS = 10_000;
 /** Package managers forward the Ctrl-C that the terminal has sent too. Signals within this time count as one. */
 const SAME_SIGNAL_MS = 500;
-/** How often it is said what is still waited for, in milliseconds. */
+/** How often the nodes that are not online yet are listed. */
 const PATIENCE_MS = 10_000;
 
-/** The nodes of a started group, and what is said of them. */
+/** Supervises the nodes of `smalti start`, and prints their status. */
 export class Cluster {
   readonly #layout: Layout;
   readonly #settings: StartSettings;
@@ -37,8 +37,8 @@ export class Cluster {
   });
 
   /**
-   * @param cluster the one that the nodes belong to, if it is known.
-   * @param born called once when it becomes known.
+   * @param cluster the nodes' cluster id, if it is known.
+   * @param born called once when the id becomes known.
    */
   constructor(
     layout: Layout,
@@ -57,7 +57,7 @@ export class Cluster {
     this.#bar = output.lastLine ? new Bar(output.lastLine) : null;
   }
 
-  /** Runs until it is told to stop, or no node is left. Gives what the process ends with. */
+  /** Runs until it is asked to stop, or no node is left. Returns the exit code. */
   async run(): Promise<number> {
     const ended = new Promise<number>((resolve) => {
       this.#end = resolve;
@@ -90,7 +90,7 @@ export class Cluster {
     });
   }
 
-  /** In the place of the one that was there before, if there was one. */
+  /** Launches a node, replacing any earlier process of the same node. */
   #launch(place: NodePlace): void {
     const node = new ChildNode(place, this.#command(place), {
       changed: () => this.#changed(),
@@ -117,7 +117,7 @@ export class Cluster {
     this.#rehearsal.share();
   }
 
-  /** Below all lines: how far the node is that has most to do before it is online. */
+  /** Shows the progress of the node that is furthest from being online, in the status line. */
   #showStage(): void {
     const busy = this.#nodes.flatMap(({ place, stage }) => (stage === null ? [] : [{ id: place.id, stage }]));
     const [last] = busy.toSorted((a, b) => a.stage.done / a.stage.all - b.stage.done / b.stage.all);
@@ -149,7 +149,7 @@ export class Cluster {
     this.#say(this.#readyLine());
   }
 
-  /** Where only a person reads it, the address has the token: the page forgets that part of it as soon as it was read. */
+  /** On a terminal, the URL includes the token. The dashboard removes the token from the URL as soon as it has read it. */
   #pageLine(): string {
     const { tokenFile } = this.#layout;
     const { tls } = this.#settings;
@@ -199,7 +199,7 @@ export class Cluster {
     this.#look();
   }
 
-  /** Stops the nodes that are left, because the group cannot begin. */
+  /** Stops the remaining nodes, because too few are left to form the group. */
   #fail(): void {
     const end = this.#end;
     this.#end = () => end(ExitCode.failed);

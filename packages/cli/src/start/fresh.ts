@@ -5,22 +5,21 @@ import { retryFileCall } from '@smalti/platform-node';
 import { FileName, logName, nodeId } from './layout.ts';
 import type { Marker } from './marker.ts';
 
-/** Names that a node's log store gives its files. */
+/** The names of the log store's files. */
 export const LOG_FILES =
   /^(?:wal-\d{10}\.log|identity|identity\.new|hard-state|node-record|node-record\.new|lock|\.smalti-lock.*)$/;
-/** The same, and what the node writes beside it. */
+/** The log store's files, and the audit log beside them. */
 const NODE_FILES = new RegExp(`${LOG_FILES.source}|^audit\\.jsonl(?:\\.new)?$`);
-/** Names that the store of its checkpoints gives its files. */
+/** The names of the checkpoint store's files. */
 const CHECKPOINT_FILES =
   /^(?:pack-\d{10}|manifest-\d{16}|manifest\.new|identity|identity\.new|lock|\.smalti-lock.*)$/;
 /** The lock keeps this file open, and Windows cannot delete an open file, so it is removed after the lock is released. */
 const HELD_LOCK_FILE = `.smalti-${NODE_LOCK}`;
 
 /**
- * Removes what `start` and its nodes made, by name, and nothing else: what others put there stays, and links are not
- * followed. The marker goes last, so that it can be done again if it is interrupted. Gives what was left.
- *
- * @throws SmaltiError `STORAGE_LOCKED` if one of the nodes runs, which can outlive its start. Then nothing is removed.
+ * Removes only the files that `start` and its nodes created, by name. Other files stay, and links are not followed. The marker is removed
+ * last, so that an interrupted run can be repeated. Returns the paths that were left.
+ * @throws SmaltiError `STORAGE_LOCKED` if one of the nodes is running, since a node can outlive its `start`. Nothing is removed then.
  */
 export async function removeMade(directory: string, { nodes }: Marker): Promise<string[]> {
   const ids = Array.from({ length: nodes }, (_, at) => nodeId(at + 1));
@@ -92,7 +91,7 @@ async function removeStore(directory: string, files: RegExp, held?: string): Pro
   return kept;
 }
 
-/** False if it is there and is not a file. */
+/** Removes a file. Returns false if the path exists and is not a regular file. */
 async function removeFile(path: string): Promise<boolean> {
   const found = await lstat(path).catch(() => null);
   if (found === null) return true;

@@ -3,10 +3,10 @@ import { type LogOutput, standardOutput } from '../process/index.ts';
 import type { Output } from '../program/index.ts';
 import { lastLineHere } from '../progress/index.ts';
 
-/** Standard output and standard error of a process that runs on whatever becomes of what it says. */
+/** Returns standard output and standard error for a process that must keep running even if its output cannot be written. */
 export function lastingOutput(): Output {
   const error = lasting(2);
-  // Into one file everything goes in its order.
+  // If both streams go to one file, they share a buffer so that the lines stay in order.
   const out = isSameFile() ? error : lasting(1);
   const lastLine = lastLineHere((text) => error.write(text));
   if (lastLine === undefined) return { out: (text) => out.write(text), error: (text) => error.write(text) };

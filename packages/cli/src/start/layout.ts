@@ -2,7 +2,7 @@ import { join } from 'node:path';
 
 const HOST = '127.0.0.1';
 
-/** Where one node of a started group lives. */
+/** The addresses and paths of one node of `smalti start`. */
 export interface NodePlace {
   readonly id: string;
   readonly resp: string;
@@ -12,12 +12,12 @@ export interface NodePlace {
   readonly log: string;
 }
 
-/** Where everything of a started group is. */
+/** The paths and nodes of a group that `smalti start` runs. */
 export interface Layout {
   readonly directory: string;
   readonly marker: string;
   readonly keyFile: string;
-  /** What lets one change the members over HTTP. */
+  /** The file with the token for the admin API. */
   readonly tokenFile: string;
   readonly lock: string;
   readonly nodes: readonly NodePlace[];
@@ -31,7 +31,7 @@ export const FileName = Object.freeze({
   lock: 'start.lock',
 });
 
-/** Redis protocol on base + i, HTTP on base + 1000 + i, the group's WebSocket on base + 2000 + i, i from 1. */
+/** Assigns the ports of node i, counted from 1: Redis on base + i, HTTP on base + 1000 + i, and peers on base + 2000 + i. */
 export function layoutOf(data: string, nodes: number, basePort: number): Layout {
   return {
     directory: data,

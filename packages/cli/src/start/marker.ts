@@ -5,12 +5,12 @@ import { contentOf, VERSION } from '@smalti/node/internal';
 import { retryFileCall } from '@smalti/platform-node';
 import { FileName } from './layout.ts';
 
-/** Says that a directory was made by `start`, and what it made there. */
+/** Marks a directory as created by `start`, and records what it contains. */
 export interface Marker {
   readonly nodes: number;
-  /** The cluster that was born there; null until it is known. */
+  /** The id of the cluster that was bootstrapped there; null until it is known. */
   readonly cluster: string | null;
-  /** The one that it was started with last; absent where an older program made it. */
+  /** The base port of the last start; absent if an older release wrote the marker. */
   readonly basePort?: number;
 }
 
@@ -19,10 +19,9 @@ const FORMAT = 1;
 const MAX_NODES = 1_000;
 
 /**
- * What `start` made in the directory, or null if the directory is empty or not there.
- *
- * @throws SmaltiError `STORAGE_FOREIGN` if the directory is not ours, `STORAGE_VERSION` if a version made it that is
- * not known, `STORAGE_ACCESS`.
+ * Returns the directory's marker, or null if the directory is empty or missing.
+ * @throws SmaltiError `STORAGE_FOREIGN` if `start` did not create the directory, `STORAGE_VERSION` if its format is unknown,
+ * `STORAGE_ACCESS`.
  */
 export async function readMarker(directory: string): Promise<Marker | null> {
   let content: string;
@@ -36,7 +35,7 @@ export async function readMarker(directory: string): Promise<Marker | null> {
   return parse(directory, content);
 }
 
-/** Writes the marker; after a crash there is the old one, the new one, or none. */
+/** Writes the marker atomically. A crash leaves the old marker, the new one, or none. */
 export async function writeMarker(directory: string, { nodes, cluster, basePort }: Marker): Promise<void> {
   const path = join(directory, FileName.marker);
   const file = await open(`${path}.new`, 'w', 0o600);
@@ -82,7 +81,7 @@ function parse(directory: string, content: string): Marker {
 }
 
 async function emptyOrForeign(directory: string): Promise<null> {
-  // What a crash can leave before the marker is there.
+  // Ignore the files that a crash can leave before the marker is written.
   const others = (await contentOf(directory)).filter(
     (name) => name !== FileName.lock && name !== `${FileName.marker}.new`,
   );

@@ -2,10 +2,8 @@ import type { StartSettings } from '@smalti/node/internal';
 import type { Layout, NodePlace } from './layout.ts';
 
 /**
- * The program and the arguments that run one node of the layout. The first one founds the group; that is ignored
- * once the group is there.
- *
- * @param program how this very program was started: the interpreter, its options, the script.
+ * Returns the command that runs one node of the layout. The first node bootstraps the group, which is ignored once the group exists.
+ * @param program the command that started this program: the interpreter, its options and the script.
  */
 export function nodeCommand(
   program: readonly string[],
@@ -25,13 +23,13 @@ export function nodeCommand(
     'key-file': layout.keyFile,
     'admin-token-file': layout.tokenFile,
     'log-level': logLevel,
-    // A password in the environment reaches the nodes by itself.
+    // The nodes inherit a password that is set in the environment.
     ...(typeof passwordFile === 'string' ? { 'password-file': passwordFile } : {}),
     ...(tls ? { 'tls-cert-file': tls.certFile, 'tls-key-file': tls.keyFile } : {}),
   };
   const args = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
   if (tls?.optional) args.push('--tls-optional');
-  // Once a cluster is known, every node is to belong to that one: nobody founds another.
+  // Once the cluster id is known, pin every node to it, so that none bootstraps another cluster.
   if (cluster !== null) return [...program, 'node', ...args, '--cluster', cluster];
   const founds = place === layout.nodes[0] ? ['--bootstrap'] : [];
   return [...program, 'node', ...args, ...founds];

@@ -10,9 +10,8 @@ const USES = [
 ] as const;
 
 /**
- * Looks whether all ports are free.
- *
- * @throws SmaltiError `ADDRESS_IN_USE`, or `BAD_OPTION`, naming port and flag.
+ * Checks that all ports are free.
+ * @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, naming the port and the flag.
  */
 export async function checkPorts(layout: Layout, basePort: number): Promise<void> {
   for (const node of layout.nodes) {

@@ -20,19 +20,18 @@ const DEFAULT_NODES = 3;
 /** A directory that is ready for its nodes. */
 export interface Prepared {
   readonly layout: Layout;
-  /** False if the directory goes on with what an earlier start made. */
+  /** False if the directory continues from an earlier start. */
   readonly made: boolean;
-  /** The cluster that an earlier start has seen born there, or null. */
+  /** The cluster id that an earlier start recorded, or null. */
   readonly cluster: string | null;
-  /** What `--fresh` found that it had not made, and left. */
+  /** The files that `--fresh` left, because `start` had not created them. */
   readonly kept: readonly string[];
-  /** Lets another start have the directory. Called once no node is left. */
+  /** Releases the directory's lock. Call it once all nodes have exited. */
   release(): Promise<void>;
 }
 
 /**
- * Checks everything, then makes what is missing. Nothing is changed before all is checked.
- *
+ * Runs all checks before changing anything, and then creates the missing files.
  * @throws SmaltiError `STORAGE_*`, `ADDRESS_IN_USE`, `BAD_OPTION`.
  */
 export async function prepare(settings: StartSettings): Promise<Prepared> {
@@ -45,13 +44,13 @@ export async function prepare(settings: StartSettings): Promise<Prepared> {
   await checkPorts(layout, basePort);
 
   await makeDirectory(data);
-  // Two starts never share a directory, and none is removed under running nodes.
+  // The lock keeps two starts from sharing a directory, and from wiping it under running nodes.
   const release = await lockDirectory(data, layout.lock, 'another start');
   try {
     const kept = fresh && marker !== null ? await removeMade(data, marker) : [];
     const made = fresh || marker === null;
     const cluster = made ? null : (marker?.cluster ?? null);
-    // Commands look there where the nodes are.
+    // Other commands read the marker to find the nodes.
     if (made || marker?.basePort !== basePort) await writeMarker(data, { nodes, cluster, basePort });
     for (const file of [layout.keyFile, layout.tokenFile]) if (!(await isWritten(file))) await makeKey(file);
     return { layout, made, cluster, kept, release };
@@ -84,11 +83,11 @@ async function checkMarker(marker: Marker | null, layout: Layout, nodes: number)
 }
 
 async function makeKey(path: string): Promise<void> {
-  // Nothing that is there is written over, whatever was seen of it before.
+  // Open for appending, so that existing content is never overwritten, whatever the earlier check found.
   const file = await open(path, 'a', 0o600);
   try {
     if ((await file.stat()).size > 0) return;
-    // Where somebody has made an empty one.
+    // An existing empty file may have other permissions.
     await file.chmod(0o600);
     await file.writeFile(`${randomBytes(32).toString('hex')}\n`);
     await file.sync();

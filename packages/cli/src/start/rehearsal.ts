@@ -2,16 +2,16 @@ import type { RehearsedNode } from '@smalti/node/internal';
 import type { Wish } from '../process/index.ts';
 import type { ChildNode } from './child-node.ts';
 
-/** What a {@link Rehearsal} needs of the cluster. */
+/** The parts of the cluster that a {@link Rehearsal} needs. */
 export interface RehearsalParts {
-  /** All nodes but those that the group has removed. */
+  /** Returns all nodes, except those that the group has removed. */
   nodes(): readonly ChildNode[];
-  /** Starts a node again whose process has ended. */
+  /** Restarts a node whose process has exited. */
   startAgain(node: ChildNode): void;
   say(line: string): void;
 }
 
-/** Does to nodes what is wished on their pages, so that one sees what the others make of it. */
+/** Injects the faults that dashboard users request, to demonstrate how the other nodes react. */
 export class Rehearsal {
   readonly #parts: RehearsalParts;
   #writes = false;
@@ -26,14 +26,14 @@ export class Rehearsal {
     this.share();
   }
 
-  /** Tells all nodes how it is with all. */
+  /** Sends the state of all nodes to each of them. */
   share(): void {
     const nodes = this.#parts.nodes();
     const states = nodes.map(
       (node): RehearsedNode => ({ id: node.place.id, http: node.place.http, state: stateOf(node) }),
     );
     const view = { nodes: states, writes: this.#writes };
-    // One that can be heard by the others; it may be another each time.
+    // The writer must be able to reach its peers, so it may change each time.
     const writer = this.#writes ? nodes.find((node) => node.online && stateOf(node) === 'runs') : undefined;
     for (const node of nodes) {
       node.tell({ type: 'rehearsal', view });

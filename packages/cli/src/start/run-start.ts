@@ -5,10 +5,9 @@ import { writeMarker } from './marker.ts';
 import { prepare } from './prepare.ts';
 
 /**
- * Runs a group on this machine until it is told to stop. Gives what the process ends with.
- *
- * @param program how this very program was started: the interpreter, its options, the script.
- * @throws SmaltiError `STORAGE_*`, `ADDRESS_IN_USE`, `BAD_OPTION`, before any node was started.
+ * Runs a group on this machine until it is asked to stop. Returns the exit code.
+ * @param program the command that started this program: the interpreter, its options and the script.
+ * @throws SmaltiError `STORAGE_*`, `ADDRESS_IN_USE`, `BAD_OPTION`, before any node has started.
  */
 export async function runStart(
   settings: StartSettings,

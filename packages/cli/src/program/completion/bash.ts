@@ -1,8 +1,8 @@
 import type { CommandShape, Value } from './command-shape.ts';
 
 /*
- * Names of files are left to the shell (`default`, `dirnames`), which knows how to write those with blanks. The bash of macOS has no
- * `compopt`: there it offers files wherever nothing else fits.
+ * File names are left to the shell (`default`, `dirnames`), which knows how to quote those with spaces. The bash of macOS has no `compopt`,
+ * so there it offers files wherever nothing else matches.
  */
 
 export function bashScript(commands: readonly CommandShape[]): string {
@@ -29,7 +29,7 @@ complete -o default -F _smalti smalti
 `;
 }
 
-/** What comes behind a flag that takes something. */
+/** Returns the `case` branches that complete the values of flags. */
 function behindFlags(commands: readonly CommandShape[]): string {
   const places = new Map<string, string[]>();
   for (const { name: command, flags } of commands) {

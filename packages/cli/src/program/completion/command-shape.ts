@@ -1,16 +1,16 @@
 import { LOG_LEVELS } from '@smalti/node/internal';
 import type { Argument, Command, Option } from 'commander';
 
-/** What stands behind a flag or a command. */
+/** The kind of value that follows a flag or a command. */
 export type Value =
   | { readonly kind: 'file' | 'directory' | 'unknown' }
   | { readonly kind: 'words'; readonly words: readonly string[] };
 
 export interface FlagShape {
-  /** With its dashes. */
+  /** The flag's name, including its dashes. */
   readonly name: string;
   readonly text: string;
-  /** Null for one that is there or not. */
+  /** Null for a flag that takes no value. */
   readonly value: Value | null;
 }
 
@@ -18,13 +18,13 @@ export interface CommandShape {
   readonly name: string;
   readonly text: string;
   readonly flags: readonly FlagShape[];
-  /** What its words are; null if it takes none. */
+  /** The kind of its positional arguments; null if it takes none. */
   readonly words: Value | null;
 }
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 
-/** What can be said in few words, by the names of flags and arguments. */
+/** The fixed choices, by the name of the flag or argument. */
 export const CHOICES: Readonly<Record<string, readonly string[]>> = {
   'log-level': LOG_LEVELS,
   policy: ['autopilot', 'none'],
@@ -33,7 +33,7 @@ export const CHOICES: Readonly<Record<string, readonly string[]>> = {
   shell: SHELLS,
 };
 
-/** All that a program takes, as its help tells it. */
+/** Returns the commands, flags and arguments of a program, as its help lists them. */
 export function shapeOf(program: Command): readonly CommandShape[] {
   return program.commands.map((command) => ({
     name: command.name(),
@@ -53,7 +53,7 @@ function wordsOf([argument]: readonly Argument[]): Value | null {
   return argument === undefined ? null : valueBehind(argument.name(), argument.name());
 }
 
-/** @param takes what the help calls it. */
+/** @param takes the value's placeholder in the help. */
 function valueBehind(name: string, takes: string): Value {
   const words = CHOICES[name];
   if (words !== undefined) return { kind: 'words', words };

@@ -7,7 +7,10 @@ import { zshScript } from './zsh.ts';
 
 const SCRIPTS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
 
-/** What has a shell complete all that the program takes. @throws UsageError if that shell is not known. */
+/**
+ * Returns the completion script for a shell.
+ * @throws UsageError if the shell is not supported.
+ */
 export function completionOf(program: Command, shell: string): string {
   return SCRIPTS[checked('SHELL', shell, oneOf(SHELLS))](shapeOf(program));
 }

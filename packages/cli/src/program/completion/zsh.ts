@@ -36,7 +36,7 @@ function specOf({ name, text, value }: FlagShape): string {
   return quoted(value === null ? `${name}${explained}` : `${name}=${explained}:${messageOf(value)}`);
 }
 
-/** What it is called, and how it is completed. */
+/** Returns zsh's `message:action` pair, which names a value and says how to complete it. */
 function messageOf(value: Value): string {
   if (value.kind === 'words') return `word:(${value.words.join(' ')})`;
   if (value.kind === 'unknown') return ' : ';
