@@ -3,6 +3,7 @@ import type { GroupReport } from './read-log.ts';
 
 /** The highest machine version that release 0.1.0 knows. Logs and checkpoints still have the formats of that release. */
 const MACHINE_OF_0_1_0 = 1;
+const MACHINE_OF_0_2_0 = 3;
 
 /** Describes which releases can open the data. */
 export function openedBy({ signature, version }: GroupReport['machine']): string {
@@ -12,6 +13,6 @@ export function openedBy({ signature, version }: GroupReport['machine']): string
     return `${formats}, state machine ${signature} version ${version}: for programs that have it`;
   const machine = `${formats}, state machine ${version}`;
   if (version > newest) return `${machine}: for a newer release than this one, which knows ${newest}`;
-  const releases = version <= MACHINE_OF_0_1_0 ? 'release 0.1.0, and all later ones' : 'releases after 0.1.0';
-  return `${machine}: for ${releases}`;
+  if (version <= MACHINE_OF_0_1_0) return `${machine}: for release 0.1.0, and all later ones`;
+  return `${machine}: for releases after ${version <= MACHINE_OF_0_2_0 ? '0.1.0' : '0.2.0'}`;
 }
