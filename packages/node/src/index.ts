@@ -20,6 +20,7 @@ export {
 } from './node/index.ts';
 export type { KvGroup, KvHandle, KvService, KvTracer } from './service/index.ts';
 export type { MemberSettings, NodeSettings, ServerLimits } from './settings/index.ts';
+export { type SettingNames, settingNames } from './settings/schema.ts';
 export type {
   OpenTelemetryAttributes,
   OpenTelemetryMeter,

@@ -1,7 +1,6 @@
 /** Descriptions of a node's routes, commands and settings as data, for reference pages and shell completion. */
 export { type CommandWords, commandWords } from '@smalti/cli';
-export { type MetricWords, metricWords } from '@smalti/node';
-export { type SettingNames, settingNames } from '@smalti/node/internal';
+export { type MetricWords, metricWords, type SettingNames, settingNames } from '@smalti/node';
 export { HTTP_ERROR_CATALOGUE, type HttpErrorWords } from './http/http-error-catalogue.ts';
 export { HTTP_ROUTES, type HttpRoute } from './http/route-catalogue.ts';
 export { type RedisCommandWords, redisCommandWords } from './resp/commands/command-words.ts';
