@@ -1,9 +1,11 @@
 import { expect, it } from 'vitest';
 import { programsOfReadme, withPrograms } from '../../processes/smalti-programs.ts';
 
-/** The program of the README, once somebody says `go`. Whoever is told to hang never gets a mail away. */
+/** Runs the README's examples of transactions and jobs after a line on stdin. If that line is `hang`, sending a mail never ends. */
 function program(): string {
-  const work = programsOfReadme().find((each) => each.includes('smalti.queue(')) ?? '';
+  const work = programsOfReadme()
+    .filter((each) => each.includes('mails'))
+    .join('');
   return `
     import { createInterface } from 'node:readline';
     import { openSmalti } from 'smalti';
