@@ -62,6 +62,25 @@ describe('a watch that resumes', () => {
     expect([next(1_000), next(500)]).toMatchObject([{ index: 1_001 }, 'lost']);
   });
 
+  it.each([1, 3])(
+    'gets the whole content after a write of %i steps that is too large for the short feed',
+    (count) => {
+      const machine = new KvMachine();
+      machine.keepRecentChanges();
+      const items = Array.from({ length: 6_000 / count }, (_, i): [string, string] => [`k${i}`, '1']);
+      const steps = Array(count).fill({ op: 'hset', key: 'm', when: 'always', expiry: 'never', items });
+      machine.apply({ op: 'transaction', whole: true, conditions: [], steps }, { time: 1, at: { index: 1 } });
+      machine.apply({ op: 'hdel', key: 'm', fields: ['k0'] }, { time: 1, at: { index: 2 } });
+      const { changes } = machine;
+      expect([changes.placeAfter(1, 5_990), changes.placeToResume('m', 1)]).toEqual([null, null]);
+      expect(changes.next('m', changes.placeAfter(1) ?? -1)).toMatchObject({
+        index: 2,
+        ordinal: 0,
+        member: 'k0',
+      });
+    },
+  );
+
   it('gets the whole content if a snapshot was installed before the feed started', () => {
     const machine = new KvMachine();
     machine.installSnapshot(machine.createSnapshot());

@@ -158,7 +158,7 @@ export class Changes {
   /** Records a change to the key: see {@link Change}. */
   add(key: string, member: string | null, item: KvItem | null, type: Change['type'] = null): void {
     if (this.#held !== null) {
-      this.#held.push([key, member, item, type]);
+      if (this.#held.push([key, member, item, type]) >= this.maxPerWrite) this.replaced();
       return;
     }
     this.#lookForNext();
@@ -174,6 +174,14 @@ export class Changes {
     this.#bytes += bytesOf(change);
     while (this.#order.size > this.limits.records || this.#bytes > this.limits.bytes) this.#drop();
     if (this.#followers.has(key)) this.#touch(key);
+  }
+
+  /**
+   * Until a watcher exists, a write with this many changes restarts the feed instead of being recorded. It would push everything else out
+   * anyway, and collecting its changes could stall a node whose heap is nearly full.
+   */
+  get maxPerWrite(): number {
+    return this.limits === RECENT_CHANGE_LIMITS ? this.limits.records : Number.POSITIVE_INFINITY;
   }
 
   /** Buffers changes from now on, until {@link release} publishes or discards them. */

@@ -26,6 +26,8 @@ export function entriesOf({ entries, size }: Collection): FewEntries | Tree {
 export class OpenCollection implements Draft {
   /** Collects the changed entries, with null for a removed one. It is null if changes are not tracked, and after a refill. */
   changed: (readonly [string, KvItem | null])[] | null = null;
+  /** `changed` stops growing at this length. */
+  maxChanged = Number.POSITIVE_INFINITY;
   readonly type: Type;
   /** True if the key held no live collection when this was opened. */
   readonly isNew: boolean;
@@ -121,7 +123,7 @@ export class OpenCollection implements Draft {
     }
     this.#entries.set(member, item);
     this.#remember(member, item);
-    this.changed?.push([member, item]);
+    this.#note(member, item);
     return isNew;
   }
 
@@ -210,7 +212,11 @@ export class OpenCollection implements Draft {
   #remove(member: string): void {
     this.#forget(member);
     this.#entries.delete(member);
-    this.changed?.push([member, null]);
+    this.#note(member, null);
+  }
+
+  #note(member: string, item: KvItem | null): void {
+    if (this.changed !== null && this.changed.length < this.maxChanged) this.changed.push([member, item]);
   }
 
   #remember(member: string, item: KvItem): void {

@@ -134,7 +134,9 @@ export class KvState {
   /** Opens a collection for reading or writing. Pass null to create one. */
   open(type: Type, found: Collection | null): OpenCollection {
     const open = this.#collections.open(type, found, this.#time);
-    if (this.#changes !== null) open.changed = [];
+    if (this.#changes === null) return open;
+    open.changed = [];
+    open.maxChanged = this.#changes.maxPerWrite;
     return open;
   }
 
@@ -182,7 +184,8 @@ export class KvState {
     const dropsExpired = open.isNew ? this.#isStored(key) : open.size === 0 && open.hasExpired;
     this.#keep(key, open.close(revision, at));
     if (this.#changes === null) return;
-    if (open.changed === null || dropsExpired) this.#changes.add(key, null, null);
+    if (open.changed?.length === open.maxChanged) this.#changes.replaced();
+    else if (open.changed === null || dropsExpired) this.#changes.add(key, null, null);
     // List elements have no stable names.
     else if (open.type === 'list') this.#changes.add(key, '', null, 'list');
     else for (const [member, item] of open.changed) this.#changes.add(key, member, item, open.type);
