@@ -1,1 +1,1 @@
-export { default } from '@smalti/vitest-config';
+export { default } from '@smalti/config/vitest';

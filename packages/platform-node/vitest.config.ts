@@ -1,4 +1,4 @@
-import { testsWith } from '@smalti/vitest-config';
+import { testsWith } from '@smalti/config/vitest';
 
 export default testsWith([
   'test/failed-sync.test.ts',

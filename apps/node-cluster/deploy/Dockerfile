@@ -7,7 +7,7 @@ WORKDIR /smalti
 COPY . .
 # What the root package.json names, in the versions of the lock file; then one package of all that the command consists of.
 RUN npx --yes pnpm@10 install --filter '{.}' --frozen-lockfile --ignore-scripts \
- && node tooling/scripts/src/one-package.js \
+ && node tooling/repo-scripts/src/one-package.js \
  && rm -r node_modules \
  && npx --yes pnpm@10 install --filter '{.}' --frozen-lockfile --ignore-scripts --prod \
  && mkdir /app \

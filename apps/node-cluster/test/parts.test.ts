@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '@smalti/vitest-config/free-port';
+import { freePort } from '@smalti/config/free-port';
 import { afterAll, expect, it } from 'vitest';
 
 const scratch = mkdtempSync(join(tmpdir(), 'smalti-parts-'));

@@ -1,7 +1,7 @@
 import { registerCases, type StateSyncFactory, stateSyncSuite } from '@smalti/compliance';
+import { oneIn } from '@smalti/config/thorough';
 import { logReplay } from '@smalti/log-replay';
 import { snapshotSync } from '@smalti/snapshot-sync';
-import { oneIn } from '@smalti/vitest-config/thorough';
 import { describe, it } from 'vitest';
 import { autoSync, type ChildMessage } from '../src/index.ts';
 

@@ -1,4 +1,4 @@
-import { THOROUGH } from '@smalti/vitest-config/thorough';
+import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import {
   failuresOf,

@@ -1,5 +1,5 @@
 import { registerCases, stateSyncSuite } from '@smalti/compliance';
-import { oneIn } from '@smalti/vitest-config/thorough';
+import { oneIn } from '@smalti/config/thorough';
 import { describe, it } from 'vitest';
 import { type MirrorMessage, mirror } from '../templates/state-sync/src/index.ts';
 

@@ -1,4 +1,3 @@
-import { CatchUpCluster } from '@smalti/cluster-tests/catch-up-cluster';
 import {
   type AnyStateMachine,
   type Index,
@@ -7,6 +6,7 @@ import {
   type SyncProviderContext,
   toPeerId,
 } from '@smalti/core';
+import { CatchUpCluster } from '@smalti/integration-tests/catch-up-cluster';
 import { logReplay } from '@smalti/log-replay';
 import type { AnyStateSync } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';

@@ -5,7 +5,7 @@ import {
   type ProviderPart,
   SyncBench,
   type SyncBenchOptions,
-} from '@smalti/sync-bench';
+} from '@smalti/sync-harness';
 import { type LogReplayOptions, logReplay } from '../src/index.ts';
 import type { LogReplayMessage } from '../src/messages.ts';
 

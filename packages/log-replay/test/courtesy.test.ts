@@ -1,4 +1,4 @@
-import { makeLog, TIMING } from '@smalti/sync-bench';
+import { makeLog, TIMING } from '@smalti/sync-harness';
 import { Courtesy } from '@smalti/sync-kit';
 import { describe, expect, it } from 'vitest';
 import { settingsOf } from '../src/options.ts';

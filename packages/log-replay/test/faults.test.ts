@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { type BenchProvider, damaged, makeLog, TIMING } from '@smalti/sync-bench';
+import { type BenchProvider, damaged, makeLog, TIMING } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import type { LogReplayMessage } from '../src/messages.ts';
 import { Bench } from './bench.ts';

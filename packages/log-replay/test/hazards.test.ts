@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { damaged, framer, makeLog, sealed } from '@smalti/sync-bench';
+import { damaged, framer, makeLog, sealed } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import { Bench } from './bench.ts';
 

@@ -1,4 +1,4 @@
-import { makeLog } from '@smalti/sync-bench';
+import { makeLog } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import { Bench } from './bench.ts';
 

@@ -1,5 +1,5 @@
-import { damaged, makeLog, sealed } from '@smalti/sync-bench';
-import { often } from '@smalti/vitest-config/thorough';
+import { often } from '@smalti/config/thorough';
+import { damaged, makeLog, sealed } from '@smalti/sync-harness';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Bench } from './bench.ts';

@@ -1,5 +1,5 @@
 import { type Entry, readFrames } from '@smalti/core';
-import { makeLog } from '@smalti/sync-bench';
+import { makeLog } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import { logReplay } from '../src/index.ts';
 import type { Fetch, LogReplayMessage } from '../src/messages.ts';

@@ -1,7 +1,7 @@
 import type { PeerId } from '@smalti/core';
 import { type SimNode, simHasher } from '@smalti/simulator';
 import { MemorySnapshotStore, type MemorySnapshots } from '@smalti/storage-memory';
-import { type JoinerOptions as Entries, SyncBench, type SyncBenchOptions } from '@smalti/sync-bench';
+import { type JoinerOptions as Entries, SyncBench, type SyncBenchOptions } from '@smalti/sync-harness';
 import { type SnapshotSyncMessage, type SnapshotSyncOptions, snapshotSync } from '../src/index.ts';
 import type { Checkpoint } from './checkpoint-at.ts';
 import { Joiner } from './joiner.ts';

@@ -9,7 +9,7 @@ import {
   textCodec,
 } from '@smalti/core';
 import { SimRandom, simHasher } from '@smalti/simulator';
-import { cluster, group } from '@smalti/sync-bench';
+import { cluster, group } from '@smalti/sync-harness';
 
 /** A checkpoint as it lies in a store. */
 export interface Checkpoint {

@@ -1,5 +1,5 @@
 import type { SyncCost } from '@smalti/core';
-import { makeLog } from '@smalti/sync-bench';
+import { makeLog } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import { Bench, type BenchOptions } from './bench.ts';
 import { checkpointAt } from './checkpoint-at.ts';

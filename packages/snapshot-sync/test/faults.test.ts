@@ -1,4 +1,4 @@
-import { makeLog, TIMING } from '@smalti/sync-bench';
+import { makeLog, TIMING } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import { Bench } from './bench.ts';
 import { checkpointAt } from './checkpoint-at.ts';

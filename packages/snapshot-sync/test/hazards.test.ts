@@ -1,5 +1,5 @@
 import { type PartName, SmaltiError, toPeerId } from '@smalti/core';
-import { makeLog, TIMING } from '@smalti/sync-bench';
+import { makeLog, TIMING } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import type { SnapshotSyncMessage } from '../src/index.ts';
 import { Bench, type BenchOptions } from './bench.ts';

@@ -12,7 +12,7 @@ import {
 } from '@smalti/core';
 import { simHasher } from '@smalti/simulator';
 import type { MemorySnapshotStore } from '@smalti/storage-memory';
-import { BenchJoiner } from '@smalti/sync-bench';
+import { BenchJoiner } from '@smalti/sync-harness';
 import type { SnapshotSyncMessage } from '../src/index.ts';
 import type { Bench, JoinerOptions } from './bench.ts';
 

@@ -1,5 +1,5 @@
 import { toPeerId } from '@smalti/core';
-import { makeLog } from '@smalti/sync-bench';
+import { makeLog } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import { snapshotSync } from '../src/index.ts';
 import { Bench } from './bench.ts';

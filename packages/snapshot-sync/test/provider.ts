@@ -1,5 +1,5 @@
 import type { MemorySnapshotStore } from '@smalti/storage-memory';
-import { BenchProvider, type ProviderPart as Entries } from '@smalti/sync-bench';
+import { BenchProvider, type ProviderPart as Entries } from '@smalti/sync-harness';
 import type { SnapshotSyncMessage } from '../src/index.ts';
 import type { Bench } from './bench.ts';
 import type { Checkpoint } from './checkpoint-at.ts';

@@ -1,5 +1,5 @@
 import type { PartName } from '@smalti/core';
-import { identityOf, makeLog } from '@smalti/sync-bench';
+import { identityOf, makeLog } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import type { SnapshotSyncMessage, SnapshotSyncOptions } from '../src/index.ts';
 import { Bench } from './bench.ts';

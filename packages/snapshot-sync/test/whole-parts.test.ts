@@ -1,6 +1,6 @@
 import type { PartName, SnapshotView, SnapshotWriter } from '@smalti/core';
 import { simHasher } from '@smalti/simulator';
-import { makeLog } from '@smalti/sync-bench';
+import { makeLog } from '@smalti/sync-harness';
 import { expect, it } from 'vitest';
 import type { SessionContext } from '../src/context.ts';
 import { MissingParts } from '../src/missing-parts.ts';

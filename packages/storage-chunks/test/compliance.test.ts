@@ -1,5 +1,5 @@
 import { failuresOf, registerCases, simulatedSnapshotStore, snapshotStoreSuite } from '@smalti/compliance';
-import { often } from '@smalti/vitest-config/thorough';
+import { often } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { type ChunksOptions, openChunks } from '../src/index.ts';
 import { OWNER } from './world.ts';

@@ -1,6 +1,6 @@
+import { often } from '@smalti/config/thorough';
 import type { SmaltiError, SnapshotStore, StoreCallback } from '@smalti/core';
 import type { DiskOperationKind } from '@smalti/simulator';
-import { often } from '@smalti/vitest-config/thorough';
 import { describe, expect, it } from 'vitest';
 import { type Checkpoint, checkpoint, World } from './world.ts';
 

@@ -1,6 +1,6 @@
 import { failuresOf, logStoreSuite, registerCases, simulatedLogStore } from '@smalti/compliance';
+import { often } from '@smalti/config/thorough';
 import type { Disk, DiskCallback, DiskFile } from '@smalti/core';
-import { often } from '@smalti/vitest-config/thorough';
 import { describe, expect, it } from 'vitest';
 import { openWal, type WalOptions } from '../src/index.ts';
 

@@ -1,5 +1,5 @@
+import { THOROUGH } from '@smalti/config/thorough';
 import type { Entry, GroupLog, HardState, SmaltiError } from '@smalti/core';
-import { THOROUGH } from '@smalti/vitest-config/thorough';
 import { describe, expect, it } from 'vitest';
 import { interruptOpening, type Opened, openCopy } from './image.ts';
 import {

@@ -1,6 +1,6 @@
 import { logStoreSuite, registerCases } from '@smalti/compliance';
 import { childProcessLogStore } from '@smalti/compliance/child-process';
-import { THOROUGH } from '@smalti/vitest-config/thorough';
+import { THOROUGH } from '@smalti/config/thorough';
 import { describe, it } from 'vitest';
 
 const killed = childProcessLogStore({ program: new URL('./wal-process.ts', import.meta.url) });

@@ -1,8 +1,8 @@
 import { EventEmitter } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { connect as connectTls, createServer as createTlsServer, type TLSSocket } from 'node:tls';
+import { FIRST } from '@smalti/config/certificates';
 import { NodeScheduler, nodeClock } from '@smalti/platform-node';
-import { FIRST } from '@smalti/vitest-config/certificates';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { WebSocket } from 'ws';
 import { Admission } from '../src/admission.ts';

@@ -1,6 +1,6 @@
 import { createServer, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { FIRST, SECOND } from '@smalti/vitest-config/certificates';
+import { FIRST, SECOND } from '@smalti/config/certificates';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { breakable } from './breakable.ts';
 import { bond, happened, Node, until } from './node.ts';

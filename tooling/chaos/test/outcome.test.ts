@@ -1,4 +1,4 @@
-import { answerTo, ErrorReply } from '@smalti/cluster-tests/processes';
+import { answerTo, ErrorReply } from '@smalti/integration-tests/processes';
 import { describe, expect, it } from 'vitest';
 import { httpOutcome, lostOutcome, replyOutcome } from '../src/load/outcome.ts';
 

@@ -1,4 +1,4 @@
-import { type ClusterNode, ErrorReply, type Reply, RespClient } from '@smalti/cluster-tests/processes';
+import { type ClusterNode, ErrorReply, type Reply, RespClient } from '@smalti/integration-tests/processes';
 import type { Stored } from '../released/0.2.0/library/stored.ts';
 
 /** What is at a key. Keys and values are latin1, a character a byte. */

@@ -9,7 +9,7 @@ import {
   type RespClient,
   tokenFlags,
   until,
-} from '@smalti/cluster-tests/processes';
+} from '@smalti/integration-tests/processes';
 import type { Stored } from '../released/0.2.0/library/stored.ts';
 import { ALL_BYTES, asClient, call, readContent, type StoredFacts } from './content.ts';
 import { LibraryProcess, releasedMember } from './library-process.ts';

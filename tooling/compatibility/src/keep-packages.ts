@@ -1,8 +1,8 @@
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { publishedPackages, readRepository } from '@smalti/checks';
-import { publicManifest } from '@smalti/scripts/release';
+import { publishedPackages, readRepository } from '@smalti/repo-checks';
+import { publicManifest } from '@smalti/repo-scripts/release';
 import { hasLibrary, keptFile, pack, type Release } from './released.ts';
 
 /** Plugins and their suites need none of these. `program.tar.gz` has the command and the library. */

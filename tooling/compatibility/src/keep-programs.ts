@@ -12,7 +12,9 @@ export async function keepPrograms(release: Release, source: string): Promise<vo
   for (const name of PLUGINS) {
     cpSync(join(source, 'packages', name, 'src'), join(folder, name), { recursive: true });
   }
-  cpSync(join(source, 'tooling', 'examples', 'src'), join(folder, 'examples'), { recursive: true });
+  for (const examples of globSync('tooling/{examples,docs-examples}/src', { cwd: source })) {
+    cpSync(join(source, examples), join(folder, 'examples'), { recursive: true });
+  }
   const guides = join(folder, 'guides');
   mkdirSync(guides);
   for (const document of globSync('{docs,packages/*}/*.md', { cwd: source }).sort()) {

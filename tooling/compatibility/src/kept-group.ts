@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Cluster } from '@smalti/cluster-tests/processes';
+import { Cluster } from '@smalti/integration-tests/processes';
 import type { StoredFacts } from './content.ts';
 import { isAtLeast, keptFile, type Release, unpack } from './released.ts';
 

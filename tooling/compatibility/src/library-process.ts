@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Cluster, freePort } from '@smalti/cluster-tests/processes';
+import { type Cluster, freePort } from '@smalti/integration-tests/processes';
 import type { Api } from '../released/0.2.0/library/member.ts';
 import { findRelease, keptFile, type Release, releasedPackage } from './released.ts';
 

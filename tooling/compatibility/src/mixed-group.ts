@@ -6,7 +6,7 @@ import {
   QUICK,
   SteadyWrites,
   tokenFlags,
-} from '@smalti/cluster-tests/processes';
+} from '@smalti/integration-tests/processes';
 import { readContent } from './content.ts';
 import { expectContent } from './expect-content.ts';
 import { factsIn, PATIENCE_MS } from './kept-group.ts';

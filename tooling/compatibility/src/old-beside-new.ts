@@ -11,8 +11,8 @@
 import { copyFileSync, cpSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { readRepository, repositoryRoot } from '@smalti/checks';
-import { type ClusterNode, PROGRAM } from '@smalti/cluster-tests/processes';
+import { type ClusterNode, PROGRAM } from '@smalti/integration-tests/processes';
+import { readRepository, repositoryRoot } from '@smalti/repo-checks';
 import {
   LocalRegistry,
   Machine,
@@ -21,7 +21,7 @@ import {
   stagePackages,
   tryPlugins,
   withPath,
-} from '@smalti/scripts/release';
+} from '@smalti/repo-scripts/release';
 import { MixedGroup } from './mixed-group.ts';
 import { findRelease, RELEASES, type Release, releasedProgram } from './released.ts';
 import { installOldPlugins, unpackPackages } from './released-packages.ts';

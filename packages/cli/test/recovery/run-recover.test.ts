@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { FIRST } from '@smalti/config/certificates';
 import {
   type Entry,
   EntryKind,
@@ -33,7 +34,6 @@ import { giveUp, groupsOf, KvNode, type MemberSettings } from '@smalti/node/inte
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
-import { FIRST } from '@smalti/vitest-config/certificates';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runRecover } from '../../src/recovery/index.ts';
 import type { RecoverSettings } from '../../src/settings/index.ts';

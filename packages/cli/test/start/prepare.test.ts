@@ -13,8 +13,8 @@ import {
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePort } from '@smalti/config/free-port';
 import { lockDirectory, NODE_LOCK, type StartSettings } from '@smalti/node/internal';
-import { freePort } from '@smalti/vitest-config/free-port';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { showCommand } from '../../src/program/index.ts';
 import { startedNodes } from '../../src/settings/started-nodes.ts';

@@ -1,4 +1,4 @@
-import { often } from '@smalti/vitest-config/thorough';
+import { often } from '@smalti/config/thorough';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { SnapshotItem } from '../../src/index.ts';

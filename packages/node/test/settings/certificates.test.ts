@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { FIRST, SECOND } from '@smalti/vitest-config/certificates';
+import { FIRST, SECOND } from '@smalti/config/certificates';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { certificateOf, clientTls, tlsFiles } from '../../src/settings/certificates.ts';
 import { SettingsSource } from '../../src/settings/settings-source.ts';

@@ -1,4 +1,4 @@
-import { often } from '@smalti/vitest-config/thorough';
+import { often } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { ack, Bench, beat, to } from './support/bench.ts';
 import { Chaos } from './support/chaos.ts';

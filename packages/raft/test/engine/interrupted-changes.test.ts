@@ -1,4 +1,4 @@
-import { often } from '@smalti/vitest-config/thorough';
+import { often } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { type Crash, InterruptedChange } from './support/interrupted-change.ts';
 import { type MemberCase, memberCases, titleOf } from './support/member-cases.ts';

@@ -1,5 +1,5 @@
+import { often } from '@smalti/config/thorough';
 import type { Term } from '@smalti/core';
-import { often } from '@smalti/vitest-config/thorough';
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../src/engine/io.ts';
 import { ack, at, Bench, type BenchOptions, beat, heartbeat, messages, to } from './support/bench.ts';

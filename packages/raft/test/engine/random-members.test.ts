@@ -1,4 +1,4 @@
-import { often } from '@smalti/vitest-config/thorough';
+import { often } from '@smalti/config/thorough';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { happening, happeningWithCheckpoints, MemberHistory } from './support/member-history.ts';

@@ -1,6 +1,6 @@
 import { type BenchSettings, Latencies, runBench } from '@smalti/cli/internal';
+import { freePort } from '@smalti/config/free-port';
 import { silentLogger } from '@smalti/core';
-import { freePort } from '@smalti/vitest-config/free-port';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HttpServer } from '../../src/http/index.ts';
 import { RespServer } from '../../src/resp/index.ts';

@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePort } from '@smalti/config/free-port';
 import { type Logger, silentLogger } from '@smalti/core';
 import { memberSettings } from '@smalti/node/internal';
 import type { WsTransportOptions } from '@smalti/transport-ws';
-import { freePort } from '@smalti/vitest-config/free-port';
 import { Redis } from 'ioredis';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { KvNode, type Member, type MemberOptions, openMember } from '../../src/index.ts';

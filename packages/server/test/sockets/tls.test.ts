@@ -1,9 +1,9 @@
 import { request } from 'node:https';
 import { createServer, type Server, type Socket } from 'node:net';
 import { connect } from 'node:tls';
+import { FIRST, SECOND } from '@smalti/config/certificates';
 import { silentLogger } from '@smalti/core';
 import { Access, NodeTls } from '@smalti/node/internal';
-import { FIRST, SECOND } from '@smalti/vitest-config/certificates';
 import { Redis } from 'ioredis';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { HttpServer } from '../../src/http/index.ts';

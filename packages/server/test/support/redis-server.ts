@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { freePort } from '@smalti/vitest-config/free-port';
+import { freePort } from '@smalti/config/free-port';
 
 /** A Redis that is installed here, on a port of its own. */
 export interface RedisServer {

@@ -1,4 +1,4 @@
-import type { Exit } from '@smalti/cluster-tests/processes';
+import type { Exit } from '@smalti/integration-tests/processes';
 
 /** What a node says on standard error before it ends by itself. */
 const REASON = /^smalti: ([A-Z_]+) .+$/m;

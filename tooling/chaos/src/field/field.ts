@@ -1,6 +1,6 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { Cluster, Namespaces, type NodeStatus, until } from '@smalti/cluster-tests/processes';
+import { Cluster, Namespaces, type NodeStatus, until } from '@smalti/integration-tests/processes';
 import { FakeClock, fakeTimeLibrary } from '../machine/fake-clock.ts';
 import { Tmpfs } from '../machine/tmpfs.ts';
 import type { NemesisName } from '../plan/nemesis-name.ts';

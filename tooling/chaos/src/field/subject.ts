@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { type ClusterNode, type Exit, until } from '@smalti/cluster-tests/processes';
+import { type ClusterNode, type Exit, until } from '@smalti/integration-tests/processes';
 import { type FakeClock, removeFakeTimeTraces } from '../machine/fake-clock.ts';
 import type { Tmpfs } from '../machine/tmpfs.ts';
 import { unexpectedEnd } from './exits.ts';

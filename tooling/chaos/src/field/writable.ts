@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { RespClient } from '@smalti/cluster-tests/processes';
+import { RespClient } from '@smalti/integration-tests/processes';
 import type { Subject } from './subject.ts';
 
 const ATTEMPT_MS = 1_000;

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { ErrorReply, RespClient } from '@smalti/cluster-tests/processes';
+import { ErrorReply, RespClient } from '@smalti/integration-tests/processes';
 import type { Subject } from '../field/subject.ts';
 
 const VALUE = 'x'.repeat(32 * 1024);

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { http } from '@smalti/cluster-tests/processes';
+import { http } from '@smalti/integration-tests/processes';
 import type { KvInput } from '@smalti/simulator';
 import type { Key } from './key-ring.ts';
 import { httpOutcome, lostOutcome } from './outcome.ts';

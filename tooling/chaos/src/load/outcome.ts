@@ -1,4 +1,4 @@
-import type { HttpAnswer, Reply } from '@smalti/cluster-tests/processes';
+import type { HttpAnswer, Reply } from '@smalti/integration-tests/processes';
 import type { KvOutput } from '@smalti/simulator';
 
 /** What a client knows of an operation afterwards. */

@@ -1,4 +1,4 @@
-import type { Reply } from '@smalti/cluster-tests/processes';
+import type { Reply } from '@smalti/integration-tests/processes';
 import type { KvInput, KvOutput, SimRandom } from '@smalti/simulator';
 import type { Key } from './key-ring.ts';
 

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { answerTo, RespClient } from '@smalti/cluster-tests/processes';
+import { answerTo, RespClient } from '@smalti/integration-tests/processes';
 import type { SimRandom } from '@smalti/simulator';
 import type { ClientRecord } from './client-record.ts';
 import type { KeyRing } from './key-ring.ts';

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { canMakeNamespaces } from '@smalti/cluster-tests/processes';
+import { canMakeNamespaces } from '@smalti/integration-tests/processes';
 import type { NemesisName } from '../plan/nemesis-name.ts';
 import { FakeClock, fakeTimeLibrary } from './fake-clock.ts';
 import { Tmpfs } from './tmpfs.ts';

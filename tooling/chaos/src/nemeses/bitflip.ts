@@ -1,4 +1,4 @@
-import { until } from '@smalti/cluster-tests/processes';
+import { until } from '@smalti/integration-tests/processes';
 import { reasonOf } from '../field/exits.ts';
 import type { Field } from '../field/field.ts';
 import type { Subject } from '../field/subject.ts';

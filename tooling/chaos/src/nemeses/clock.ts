@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { http, until } from '@smalti/cluster-tests/processes';
+import { http, until } from '@smalti/integration-tests/processes';
 import type { Field } from '../field/field.ts';
 import type { Subject } from '../field/subject.ts';
 import { type Nemesis, named, pick } from './nemesis.ts';

@@ -1,4 +1,4 @@
-import { until } from '@smalti/cluster-tests/processes';
+import { until } from '@smalti/integration-tests/processes';
 import type { Field } from '../field/field.ts';
 import { writable } from '../field/writable.ts';
 

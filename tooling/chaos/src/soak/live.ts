@@ -1,5 +1,5 @@
 import { readFileSync, rmSync } from 'node:fs';
-import { until } from '@smalti/cluster-tests/processes';
+import { until } from '@smalti/integration-tests/processes';
 import type { Subject } from '../field/subject.ts';
 import { growth, mebibytes } from './usage.ts';
 

@@ -9,7 +9,7 @@
 import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { CHROMIUM } from '@smalti/cluster-tests/browser';
+import { CHROMIUM } from '@smalti/integration-tests/browser';
 import { missingAbilities } from '../machine/abilities.ts';
 import { runKills } from './run-kills.ts';
 import { runSoak } from './run-soak.ts';

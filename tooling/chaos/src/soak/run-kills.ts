@@ -1,7 +1,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type PageUsage, TestBrowser } from '@smalti/cluster-tests/browser';
-import { until } from '@smalti/cluster-tests/processes';
+import { type PageUsage, TestBrowser } from '@smalti/integration-tests/browser';
+import { until } from '@smalti/integration-tests/processes';
 import { Field } from '../field/field.ts';
 import type { Subject } from '../field/subject.ts';
 import { writable } from '../field/writable.ts';

@@ -1,6 +1,6 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { residentBytes } from '@smalti/cluster-tests/processes';
+import { residentBytes } from '@smalti/integration-tests/processes';
 import type { Subject } from '../field/subject.ts';
 
 /** What a node has of the machine. */

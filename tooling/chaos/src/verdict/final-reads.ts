@@ -1,4 +1,4 @@
-import { answerTo, RespClient } from '@smalti/cluster-tests/processes';
+import { answerTo, RespClient } from '@smalti/integration-tests/processes';
 import { kvModel } from '@smalti/simulator';
 import type { Subject } from '../field/subject.ts';
 import type { ClientRecord } from '../load/client-record.ts';

@@ -1,4 +1,4 @@
-import { ErrorReply, type Reply, RespClient } from '@smalti/cluster-tests/processes';
+import { ErrorReply, type Reply, RespClient } from '@smalti/integration-tests/processes';
 import { linesUpTo, type Release } from '../released.ts';
 import type { Seen } from './form.ts';
 

@@ -1,4 +1,4 @@
-import type { Cluster, ClusterNode } from '@smalti/cluster-tests/processes';
+import type { Cluster, ClusterNode } from '@smalti/integration-tests/processes';
 import { TOKEN } from '../kept-group.ts';
 import type { Release } from '../released.ts';
 import { seeExits } from './exits.ts';

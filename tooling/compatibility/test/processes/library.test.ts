@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort, until } from '@smalti/cluster-tests/processes';
+import { freePort, until } from '@smalti/integration-tests/processes';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { Journal, lockViolations } from '../../src/journal.ts';
 import { LibraryProcess, MEMBER, releasedMember } from '../../src/library-process.ts';

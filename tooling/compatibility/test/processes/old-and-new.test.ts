@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type ClusterNode, PROGRAM } from '@smalti/cluster-tests/processes';
+import { type ClusterNode, PROGRAM } from '@smalti/integration-tests/processes';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { MixedGroup } from '../../src/mixed-group.ts';
 import { RELEASES, releasedProgram } from '../../src/released.ts';

@@ -1,7 +1,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { Cluster, type ClusterNode, Operator, PROGRAM, QUICK } from '@smalti/cluster-tests/processes';
 import { toGroupId, toPeerId } from '@smalti/core';
+import { Cluster, type ClusterNode, Operator, PROGRAM, QUICK } from '@smalti/integration-tests/processes';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { wentBack } from '@smalti/raft';
 import { openWal } from '@smalti/storage-wal';

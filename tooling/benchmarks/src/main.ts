@@ -1,0 +1,104 @@
+/** The command `pnpm bench`: see docs/benchmarks.md. */
+import { basename, join } from 'node:path';
+import { type BenchOptions, NoRun, readOptions } from './options.ts';
+import { keepFigures } from './report/figures.ts';
+import { aboutMachine, hasNoDisk } from './report/machine.ts';
+import { doubtsOf } from './report/result.ts';
+import { textTable } from './report/table.ts';
+import { allRows } from './rows/index.ts';
+import { type Build, FULL, type Row, TINY } from './rows/row.ts';
+import { missing, runRow } from './run-row.ts';
+import { SCRATCH } from './scratch.ts';
+import { ROOT } from './systems/smalti.ts';
+
+const THIS: Build = { name: 'smalti', about: '', root: ROOT };
+const ROWS = allRows([THIS]);
+const NAMES = ROWS.map(({ name }) => name);
+const APART = ROWS.flatMap(({ name, apart = false }) => (apart ? [name] : []));
+const FILES = {
+  figures: join(ROOT, 'tooling/benchmarks/figures.json'),
+  page: join(ROOT, 'docs/benchmarks.md'),
+  chart: join(ROOT, 'docs/benchmarks.svg'),
+};
+
+function print(text: string): void {
+  process.stdout.write(`${text}\n`);
+}
+
+/** On a terminal alone: it is gone when the next thing is said. */
+function progress(text: string): void {
+  if (process.stderr.isTTY) process.stderr.write(`\r\x1b[K${text}`);
+}
+
+function chosen({ only, compare, list }: BenchOptions): Row[] {
+  const other =
+    compare === null
+      ? []
+      : [{ name: `smalti of ${basename(compare)}`, about: `the build in ${compare}`, root: compare }];
+  return allRows([THIS, ...other]).filter(({ name, apart = false }) =>
+    only === null ? list || !apart : only.includes(name),
+  );
+}
+
+function tellRows(rows: readonly Row[]): void {
+  const width = Math.max(...rows.map(({ name }) => name.length));
+  for (const { name, title, lines, contenders, apart = false } of rows) {
+    print(`${name.padEnd(width)}  ${title}: ${lines.join('; ')}${apart ? ' (only when it is named)' : ''}`);
+    print(`${' '.repeat(width)}  ${contenders.map((each) => each.name).join(', ')}`);
+  }
+}
+
+/** A peer that is not installed is no failure. */
+function tellMissing(rows: readonly Row[]): void {
+  const lacking = rows.flatMap(({ contenders }) =>
+    contenders.flatMap((each) =>
+      missing(each).map(
+        ({ what, install }) => `left out: ${each.name}, for want of ${what}; to install it: ${install}`,
+      ),
+    ),
+  );
+  for (const line of new Set(lacking)) print(line);
+}
+
+async function run(options: BenchOptions): Promise<void> {
+  const rows = chosen(options);
+  const machine = aboutMachine(new Date());
+  print(machine);
+  if (hasNoDisk())
+    print(
+      `careful: ${SCRATCH} is in memory, so nothing waits for a disk; SMALTI_BENCH_DIR names another place`,
+    );
+  if (options.tiny) print('tiny: a hundredth of the keys and entries that are named, and hardly any time');
+  tellMissing(rows);
+  for (const row of rows) {
+    const began = performance.now();
+    const { result, failures } = await runRow(row, options.rounds, options.tiny ? TINY : FULL, progress);
+    progress('');
+    print(`\n${row.name}: ${row.title}\n${textTable(result)}`);
+    print(`  took ${Math.round((performance.now() - began) / 1_000)} s`);
+    for (const doubt of doubtsOf(result)) print(`  ${doubt}`);
+    for (const failure of failures) print(`  failed: ${failure}`);
+    if (failures.length > 0) process.exitCode = 1;
+    // At once: a run of half an hour may be ended before its last row. What failed in one round has the figures of the others.
+    const measured = result.lines.every(({ systems }) => systems[0]?.name === row.contenders[0]?.name);
+    if (options.write && measured) keepFigures(FILES, { ...result, machine }, NAMES);
+  }
+  if (options.write) print(`\nwritten: ${FILES.page} and ${FILES.chart}`);
+}
+
+// A closed pipe ends the run quietly: a reader such as `head` has what it wanted.
+process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  if (error.code !== 'EPIPE') throw error;
+  process.exit(141);
+});
+process.once('SIGINT', () => process.exit(130));
+process.once('SIGTERM', () => process.exit(143));
+try {
+  const options = readOptions(process.argv.slice(2), NAMES, APART);
+  if (options.list) tellRows(chosen(options));
+  else await run(options);
+} catch (error) {
+  if (!(error instanceof NoRun)) throw error;
+  (error.code === 0 ? process.stdout : process.stderr).write(error.message);
+  process.exitCode = error.code;
+}

@@ -1,0 +1,21 @@
+import { globSync } from 'node:fs';
+import { repositoryRoot } from '@smalti/repo-checks';
+import { fillPage } from './fill-page.ts';
+import { GENERATED } from './generated.ts';
+import { readSource } from './read-source.ts';
+
+/** A page under docs: as it is, and with what is generated in its places. */
+export interface Page {
+  readonly path: string;
+  readonly text: string;
+  readonly filled: string;
+}
+
+export function pages(): readonly Page[] {
+  return globSync('docs/*.md', { cwd: repositoryRoot })
+    .sort()
+    .map((path) => {
+      const text = readSource(path);
+      return { path, text, filled: fillPage(text, GENERATED) };
+    });
+}

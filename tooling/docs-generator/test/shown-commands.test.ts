@@ -1,0 +1,25 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { readDocuments, repositoryRoot } from '@smalti/repo-checks';
+import { commandWords } from '@smalti/server/reference';
+import { expect, it } from 'vitest';
+import { wrongCommands } from '../src/shown-commands.ts';
+
+const known = commandWords();
+
+it('documents show commands and flags that there are', () => {
+  const wrong = readDocuments(repositoryRoot).flatMap(({ path, text }) =>
+    wrongCommands(text, known).map((each) => `${path}: ${each}`),
+  );
+  expect(wrong).toEqual([]);
+  expect(readFileSync(join(repositoryRoot, 'docs/manual.md'), 'utf8')).toContain('\nnpx smalti start\n');
+});
+
+it('others are found, also in long lines', () => {
+  const text =
+    '```sh\nnpx smalti node --id n1 \\\n    --planted x   # why\nsmalti dance\nredis-cli --any\n```\n';
+  expect(wrongCommands(text, known)).toEqual([
+    'npx smalti node --id n1 --planted x: node has no --planted',
+    'smalti dance: there is no command dance',
+  ]);
+});

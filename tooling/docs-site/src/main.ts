@@ -1,0 +1,84 @@
+/** The command `site`: makes a site of the documentation and of the declarations of all packages, in `.site`. */
+import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { publishedPackages, readRepository, repositoryRoot } from '@smalti/repo-checks';
+import { Application } from 'typedoc';
+import { brokenLinks } from './broken-links.ts';
+import { type Places, sitePage } from './site-page.ts';
+
+const site = join(repositoryRoot, '.site');
+/** The pages as they are on the site. */
+const pages = join(site, 'pages');
+const out = join(site, 'html');
+
+const packages = publishedPackages(readRepository()).filter(({ folder }) => folder.startsWith('packages/'));
+/** Where the declarations of each entry point are, and what programs call it. */
+const entries = new Map(
+  packages.flatMap(({ folder, manifest }) =>
+    Object.entries(manifest.exports ?? {}).flatMap(([entry, target]) => {
+      const { types } = target as { types?: string };
+      return types === undefined
+        ? []
+        : [[join(repositoryRoot, folder, types), manifest.name + entry.slice(1)]];
+    }),
+  ),
+);
+
+/** The pages that match `pattern`, in the order in which `index` links to them. Its links omit `folder`. */
+function pagesInOrder(pattern: string, index: string, folder = ''): string[] {
+  const text = readFileSync(join(repositoryRoot, index), 'utf8');
+  const position = (path: string): number => text.lastIndexOf(path.slice(folder.length));
+  return globSync(pattern, { cwd: repositoryRoot }).sort((a, b) => position(a) - position(b));
+}
+
+const guides = [
+  ...pagesInOrder('docs/*.md', 'README.md'),
+  ...pagesInOrder('docs/*/*.md', 'docs/architecture.md', 'docs/'),
+];
+const documents = ['README.md', ...guides];
+const pictures = globSync('docs/**/*.{svg,png}', { cwd: repositoryRoot });
+const places: Places = {
+  packageIn: (folder) => packages.find((each) => each.folder === folder)?.manifest.name ?? null,
+  isThere: (path) => documents.includes(path) || pictures.includes(path),
+};
+
+rmSync(site, { recursive: true, force: true });
+for (const path of documents) {
+  mkdirSync(dirname(join(pages, path)), { recursive: true });
+  writeFileSync(join(pages, path), sitePage(path, readFileSync(join(repositoryRoot, path), 'utf8'), places));
+}
+for (const path of pictures) cpSync(join(repositoryRoot, path), join(pages, path));
+// Their own settings would have the tool look for sources.
+const settings = {
+  compilerOptions: { module: 'nodenext', skipLibCheck: true, types: [] },
+  files: [...entries.keys()],
+};
+writeFileSync(join(site, 'tsconfig.json'), JSON.stringify(settings));
+
+const app = await Application.bootstrap({
+  name: 'Smalti',
+  readme: join(pages, 'README.md'),
+  projectDocuments: guides.map((path) => join(pages, path)),
+  entryPoints: [...entries.keys()],
+  tsconfig: join(site, 'tsconfig.json'),
+  skipErrorChecking: true,
+  disableSources: true,
+  disableGit: true,
+  excludePrivate: true,
+  excludeInternal: true,
+  githubPages: false,
+  hideGenerator: true,
+  searchInDocuments: true,
+  suppressCommentWarningsInDeclarationFiles: true,
+  validation: { invalidLink: false, invalidPath: true, notExported: false },
+});
+const found = app.getEntryPoints() ?? [];
+const project = app.converter.convert(
+  found.map((each) => ({ ...each, displayName: entries.get(each.sourceFile.fileName) ?? each.displayName })),
+);
+await app.generateDocs(project, out);
+
+const broken = brokenLinks(out);
+for (const each of broken) console.error(each);
+if (app.logger.hasErrors() || broken.length > 0) process.exitCode = 1;
+else console.log(`the site is in ${join(out, 'index.html')}`);

@@ -1,0 +1,222 @@
+import { THOROUGH } from '@smalti/config/thorough';
+import { describe, expect, it } from 'vitest';
+import { fourOf, frozenCollections } from '../../src/collection-rows.ts';
+import { type FourCollections, type Item, itemsOf, textsOf, type Way } from '../../src/four-collections.ts';
+import type { KvCluster, KvMember } from '../../src/kv-cluster.ts';
+import { batchBytesFor, expectInstalled, untilFetching } from '../../src/kv-rows.ts';
+
+/** Rows that take long are left to whoever asks for them. */
+const WAYS: readonly Way[] = ['single calls', 'one call'];
+/** Round trips of 20 ms, so that a fetch takes a while. */
+const FAR = { simulation: { network: { delay: [8, 12] } } } as const;
+const SMALL_ANSWERS = { batchBytes: 4 * 1024, busyBytesPerSecond: 0 } as const;
+
+/** Items, those that come while a reader joins, and how many are in an answer, about. */
+type Row = readonly [count: number, more: number, batch: number];
+
+/** Each row both ways; of those that are not for every day only the first, one way. */
+function eachWay(everyDay: Row, ...thorough: readonly Row[]) {
+  const ways = THOROUGH ? WAYS : WAYS.slice(-1);
+  return [everyDay, ...(THOROUGH ? thorough : [])].flatMap(([count, more, batch]) =>
+    ways.map((way) => ({ count, more, batch, way })),
+  );
+}
+
+/** It has installed a checkpoint, and its maps, sets, vecs and queues hold these items, as those of all others do. */
+async function expectItems(
+  cluster: KvCluster,
+  readers: readonly KvMember[],
+  items: readonly Item[],
+  limitMs = 20_000,
+): Promise<void> {
+  for (const reader of readers) {
+    await cluster.untilEqual(reader, limitMs);
+    expectInstalled(cluster, reader);
+    // Virtual time passes while items are read one by one.
+    const texts = await cluster.sim.complete(fourOf(reader).texts(), 3_600_000);
+    // Compared by itself: of long texts nobody wants to see the difference.
+    expect(texts.every((text, i) => text === textsOf(items)[i])).toBe(true);
+  }
+  await cluster.expectEqual(items.length === 0 ? 0 : 4);
+}
+
+function writer(cluster: KvCluster): FourCollections {
+  return fourOf(cluster.member('n1'));
+}
+
+describe('a late reader has all of maps, sets, vecs and queues', () => {
+  it.each(
+    eachWay(
+      [100, 0, 30],
+      [1, 0, 100],
+      [1_000, 0, 100],
+      [10_000, 0, 100],
+      [10_000, 0, 1_000],
+      [100_000, 0, 100],
+    ),
+  )(
+    '$count items, about $batch in an answer, written by $way: online and equal in time',
+    async ({ count, batch, way }) => {
+      const items = itemsOf(count);
+      const answers = { batchBytes: batchBytesFor(batch) };
+      const cluster = await frozenCollections((four) => four.add(items, way), answers);
+      const began = cluster.sim.now;
+      const reader = await cluster.reader('r1');
+      await cluster.sim.complete(reader.group.when.online({ timeoutMs: 60_000 }));
+      expect(cluster.sim.now - began).toBeLessThanOrEqual(5_000);
+      await expectItems(cluster, [reader], items, 2_000 + 40 * count - (cluster.sim.now - began));
+    },
+    600_000,
+  );
+
+  it.each(eachWay([100, 0, 1], [10, 0, 10_000], [100, 0, 100_000], [1_000, 0, 1]))(
+    '$count items with an extreme of $batch in an answer, written by $way',
+    async ({ count, batch, way }) => {
+      const items = itemsOf(count);
+      const answers = { batchBytes: batchBytesFor(batch) };
+      const cluster = await frozenCollections((four) => four.add(items, way), answers);
+      await expectItems(cluster, [await cluster.reader('r1')], items);
+    },
+    600_000,
+  );
+
+  it.each(eachWay([300, 100, 100], [1_000, 500, 100], [100_000, 5_000, 100], [100_000, 5_000, 1_000]))(
+    '$count items and $more that come meanwhile, about $batch in an answer, by $way',
+    async ({ count, more, batch, way }) => {
+      const all = itemsOf(count + more);
+      const answers = { batchBytes: batchBytesFor(batch), busyBytesPerSecond: 0 };
+      const cluster = await frozenCollections((four) => four.add(all.slice(0, count), way), answers, FAR);
+      const reader = await cluster.reader('r1');
+      await untilFetching(cluster, reader);
+      await cluster.sim.complete(writer(cluster).add(all.slice(count), way), 600_000);
+      await expectItems(cluster, [reader], all, 2_000 + 40 * all.length);
+    },
+    600_000,
+  );
+});
+
+describe('a reader of maps, sets, vecs and queues', () => {
+  it('is there before anything is written, and has one item, and then many', async () => {
+    const cluster = await frozenCollections(async () => {});
+    const reader = await cluster.reader('r1');
+    await expectItems(cluster, [reader], []);
+    for (const [count, first] of [
+      [1, 0],
+      [499, 1],
+      [500, 500],
+    ] as const) {
+      await cluster.sim.complete(writer(cluster).add(itemsOf(count, first)));
+      await expectItems(cluster, [reader], itemsOf(first + count));
+    }
+  });
+
+  it('is one of five', async () => {
+    const cluster = await frozenCollections((four) => four.add(itemsOf(100)));
+    const readers: KvMember[] = [];
+    for (const id of ['r1', 'r2', 'r3', 'r4', 'r5']) readers.push(await cluster.reader(id));
+    await expectItems(cluster, readers, itemsOf(100));
+  });
+
+  it('comes while everything is removed, and 200 items are written', async () => {
+    const cluster = await frozenCollections((four) => four.add(itemsOf(500)), SMALL_ANSWERS, FAR);
+    const reader = await cluster.reader('r1');
+    await untilFetching(cluster, reader);
+    const four = writer(cluster);
+    await cluster.sim.complete(four.clear().then(() => four.add(itemsOf(200, 50_000))));
+    await expectItems(cluster, [reader], itemsOf(200, 50_000));
+  });
+
+  it('has values that are more than any part', async () => {
+    const large = itemsOf(2).map((item) => ({ ...item, value: item.value.repeat(20_000) }));
+    const cluster = await frozenCollections((four) => four.add(large));
+    await expectItems(cluster, [await cluster.reader('r1')], large);
+  });
+
+  it('is lost in the middle of it, and comes back with nothing', async () => {
+    const cluster = await frozenCollections((four) => four.add(itemsOf(500)), SMALL_ANSWERS, FAR);
+    await untilFetching(cluster, await cluster.reader('r1'));
+    cluster.kill('r1');
+    cluster.wipe('r1');
+    await expectItems(cluster, [await cluster.reader('r1')], itemsOf(500));
+  });
+
+  it('has the last of what was overwritten, before and meanwhile', async () => {
+    const items = itemsOf(200);
+    const over = async ({ map, set, vec, queue }: FourCollections, value: string): Promise<void> => {
+      await map.extend(items.map(({ key }) => [key, value]));
+      await set.add(items.map(({ key }) => key));
+      await vec.clear();
+      await vec.extend(items.map(() => value));
+      await queue.extend(items.map((item) => ({ ...item, value })));
+    };
+    const cluster = await frozenCollections(
+      async (four) => {
+        await four.add(items);
+        await over(four, 'again');
+      },
+      SMALL_ANSWERS,
+      FAR,
+    );
+    const reader = await cluster.reader('r1');
+    await untilFetching(cluster, reader);
+    await cluster.sim.complete(over(writer(cluster), 'meanwhile'));
+    await expectItems(
+      cluster,
+      [reader],
+      items.map((item) => ({ ...item, value: 'meanwhile' })),
+    );
+  });
+
+  it('lacks nothing because something was removed that was never there', async () => {
+    const remove = async ({ map, set, queue }: FourCollections): Promise<void> => {
+      const done = [await map.delete('none'), await set.delete('none'), await queue.delete('none')];
+      expect(done.map(({ changed }) => changed)).toEqual([false, false, false]);
+    };
+    const cluster = await frozenCollections(async (four) => {
+      await remove(four);
+      await four.add(itemsOf(100));
+    });
+    const reader = await cluster.reader('r1');
+    await cluster.sim.complete(remove(writer(cluster)));
+    await expectItems(cluster, [reader], itemsOf(100));
+  });
+
+  it('has a queue without the priorities that were removed, and knows both ends', async () => {
+    const cluster = await frozenCollections(async ({ queue }) => {
+      await queue.extend(itemsOf(100));
+      await queue.deleteRange(20, 49);
+    });
+    const { queue } = fourOf(await cluster.reader('r1'));
+    expect(await cluster.sim.complete(queue.size())).toBe(70);
+    await cluster.sim.complete(writer(cluster).queue.clear());
+    await cluster.sim.complete(writer(cluster).queue.extend(itemsOf(999, 1)));
+    const ends = await cluster.sim.complete(Promise.all([queue.min(), queue.max()]));
+    expect(ends.map((each) => each?.priority)).toEqual([1, 999]);
+  });
+
+  it('sees each call as a whole, also while a checkpoint is installed', async () => {
+    const cluster = await frozenCollections((four) => four.add(itemsOf(500)), SMALL_ANSWERS, FAR);
+    const reader = await cluster.reader('r1');
+    await untilFetching(cluster, reader);
+    const [written, seen] = [writer(cluster), fourOf(reader)];
+    const sizes = new Set<number>();
+    let isOpen = true;
+    const write = async (): Promise<void> => {
+      for (let first = 500; isOpen; first += 50) await written.add(itemsOf(50, first));
+    };
+    const look = async (): Promise<void> => {
+      while (isOpen) {
+        for (const text of await seen.texts()) sizes.add(text === '' ? 0 : text.split('\n').length);
+        await new Promise<void>((resolve) => void cluster.sim.schedule(1, 'look again', resolve));
+      }
+    };
+    const over = Promise.all([write(), look()]);
+    expect(await cluster.sim.runUntil(() => reader.group.status().log.first > 1, 20_000)).toBe(true);
+    await cluster.sim.runFor(300);
+    isOpen = false;
+    await cluster.sim.complete(over);
+    expect([...sizes].slice(0, 2)).toEqual([0, 500]);
+    expect(sizes.size).toBeGreaterThan(3);
+    expect([...sizes].filter((size) => size % 50 !== 0)).toEqual([]);
+  });
+});

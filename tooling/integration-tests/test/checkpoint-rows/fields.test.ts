@@ -1,0 +1,46 @@
+import { often } from '@smalti/config/thorough';
+import { cursor, toClusterId, toGroupId } from '@smalti/core';
+import { CheckpointCutter, DEFAULT_CHECKPOINT_FORMAT, itemSource } from '@smalti/core/checkpoint';
+import { KvMachine } from '@smalti/node-cluster';
+import { nodeHasher } from '@smalti/platform-node';
+import { expect, it } from 'vitest';
+
+const FIELDS = often(50_000, 1_000_000);
+
+/** The parts of a checkpoint of the machine, by name. */
+function partsOf(machine: KvMachine): Map<string, Uint8Array> {
+  const snapshot = machine.createSnapshot();
+  const cutter = new CheckpointCutter({
+    header: {
+      format: DEFAULT_CHECKPOINT_FORMAT,
+      cluster: toClusterId('c3'.repeat(16)),
+      group: toGroupId('a1'.repeat(32)),
+      anchor: cursor(1, 1),
+      time: 0,
+      machine: { signature: machine.signature, version: machine.version },
+      configuration: new Uint8Array(0),
+    },
+    sections: new Map([['state', itemSource(snapshot.items(0, snapshot.length))]]),
+    hasher: nodeHasher,
+  });
+  const parts = new Map<string, Uint8Array>();
+  while (cutter.result === null) for (const { name, bytes } of cutter.step(2 ** 20)) parts.set(name, bytes);
+  return parts;
+}
+
+it('a field of a large hash changes few parts of a checkpoint', () => {
+  const machine = new KvMachine();
+  const hset = (items: readonly (readonly [string, string])[]) => {
+    return machine.apply({ op: 'hset', key: 'h', when: 'always', expiry: 'never', items }, { time: 0 });
+  };
+  hset(Array.from({ length: FIELDS }, (_, i) => [`user:${i}`, `the value of the user with number ${i}`]));
+  const before = partsOf(machine);
+  hset([[`user:${FIELDS >> 1}`, 'another']]);
+  const after = partsOf(machine);
+  const changed = [...after].filter(([name]) => !before.has(name)).map(([, bytes]) => bytes.length);
+  const all = [...after.values()].reduce((sum, { length }) => sum + length, 0);
+  expect(all).toBeGreaterThan(FIELDS * 40);
+  // Its leaf and that of the head of the hash, and what is above them.
+  expect(changed.length).toBeLessThan(12);
+  expect(changed.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(24 * 1024);
+});

@@ -1,0 +1,38 @@
+import { often } from '@smalti/config/thorough';
+import { expect, it } from 'vitest';
+import { Cluster, PATIENT } from '../../processes/cluster.ts';
+import { SteadyWrites } from '../../processes/steady-writes.ts';
+
+const ROUNDS = often(2, 4);
+
+it('a leader that is told to stop hands over: no election timeout passes without a write', {
+  timeout: 120_000,
+}, async () => {
+  await using cluster = await Cluster.start({ timing: PATIENT });
+  await using load = new SteadyWrites(cluster);
+  const gaps: number[] = [];
+  for (let round = 0; round < ROUNDS; round++) {
+    await load.more(200);
+    const leader = await cluster.leader();
+    const { term } = await leader.status();
+    load.takeLongest();
+    expect(await leader.stop()).toEqual({ code: 0, signal: null });
+    await load.more(200);
+    const { gapMs } = load.takeLongest();
+    // Without a hand-over nothing is written for longer.
+    expect(gapMs).toBeLessThan(PATIENT.electionMinMs);
+    gaps.push(gapMs);
+    const next = await cluster.leader(cluster.others(leader));
+    expect((await next.status()).term).toBe(term + 1);
+    leader.launch();
+    await leader.ready();
+  }
+  await load.stop();
+  expect(load.failed).toEqual([]);
+  for (const node of cluster.nodes) expect(await load.audit(node)).toEqual([]);
+  const { acknowledged, refused, unknown } = load.writes;
+  console.log(
+    `leader stopped: at most ${gaps.join(', ')} ms without a write; ` +
+      `${acknowledged} acknowledged, ${refused} refused, ${unknown} unknown: ${[...new Set(load.told)].join(' | ')}`,
+  );
+});

@@ -1,0 +1,77 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { FIRST } from '@smalti/config/certificates';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { CHROMIUM, TestBrowser } from '../../processes/browser.ts';
+import { Cluster, QUICK } from '../../processes/cluster.ts';
+import type { ClusterNode } from '../../processes/cluster-node.ts';
+import { PageHand, textOf } from '../../processes/page-hand.ts';
+import { PrefixProxy } from '../../processes/prefix-proxy.ts';
+import { until } from '../../processes/until.ts';
+
+const PASSWORD = 'a pässword';
+const TOKEN = 'the-token-of-the-operator';
+
+const isLeftOut = CHROMIUM === undefined || process.env.SMALTI_THOROUGH === undefined;
+
+describe.skipIf(isLeftOut)('the page of a node with TLS and a password', () => {
+  let cluster: Cluster;
+  let node: ClusterNode;
+  let browser: TestBrowser;
+
+  beforeAll(async () => {
+    cluster = await Cluster.plan({ nodes: 1, timing: QUICK });
+    const file = (name: string, text: string): string => {
+      const path = join(cluster.directory, name);
+      writeFileSync(path, text, { mode: 0o600 });
+      return path;
+    };
+    [node] = cluster.nodes as [ClusterNode];
+    node.launch([
+      '--bootstrap',
+      ...['--tls-cert-file', file('tls.crt', FIRST.cert), '--tls-key-file', file('tls.key', FIRST.key)],
+      ...['--password-file', file('password', PASSWORD), '--admin-token-file', file('token', TOKEN)],
+    ]);
+    browser = await TestBrowser.open();
+  }, 30_000);
+
+  afterAll(async () => {
+    await browser?.[Symbol.asyncDispose]();
+    await cluster?.[Symbol.asyncDispose]();
+  });
+
+  /** With what somebody answers whom the browser asks for a name and a password, and whether this machine is trusted. */
+  const known = { ignoreHTTPSErrors: true, httpCredentials: { username: 'default', password: PASSWORD } };
+
+  /** All that a page asks and does, as somebody sees it who has come by that address. */
+  async function works(url: string): Promise<void> {
+    const page = await until('it is served', () => browser.page(url, known));
+    const hand = new PageHand(page);
+    await hand.says('The only node is well');
+    await hand.press('Unlock changes');
+    expect(await hand.refused('Unlock', { Token: 'another-token' })).toMatch(/ is another/);
+    await hand.press('Unlock changes');
+    await hand.answer('Unlock', { Token: TOKEN });
+    await hand.press('Take a checkpoint');
+    await hand.answer('Take it');
+
+    await page.request.put(new URL('kv/greeting', url).href, { data: 'hello' });
+    await page.getByRole('link', { name: 'Data' }).click();
+    await page.getByRole('button', { name: /^greeting/ }).click();
+    await hand.press('Change greeting');
+    await hand.answer('Write it', { Value: 'good day' });
+    await until('it is changed', async () => (await textOf(page.locator('pre'))) === 'good day');
+    await page.close();
+  }
+
+  it('is reached by its own address', { timeout: 30_000 }, async () => {
+    await works(`https://${node.http}/`);
+    expect(browser.complaints).toEqual([]);
+  });
+
+  it('is reached through a proxy that has it under another path', { timeout: 30_000 }, async () => {
+    await using proxy = await PrefixProxy.start(node.http, '/clusters/one/');
+    await works(proxy.url);
+    expect(browser.complaints).toEqual([]);
+  });
+});

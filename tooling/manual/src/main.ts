@@ -1,9 +1,0 @@
-/** The command `generate` of this package: puts what is generated into the pages under docs. */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { repositoryRoot } from '@smalti/checks';
-import { pages } from './pages.ts';
-
-for (const { path, text, filled } of pages()) {
-  if (text !== filled) writeFileSync(join(repositoryRoot, path), filled);
-}

@@ -1,0 +1,139 @@
+/**
+ * The command `check`: is what has changed sound? Types, lint, and the tests that are nearest to it, as many as fit into
+ * two minutes. What was not run is said; the test command runs all.
+ *
+ * Usage: node run.js check [--since COMMIT]
+ */
+import { globSync, readFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { type Package, packageOf, readRepository, type TouchedTest, touchedTests } from '@smalti/repo-checks';
+import { lint, root, run, turbo } from './turbo.ts';
+
+const LIMIT_MS = 110_000;
+/** What a file of tests takes that was never run here, and what each package takes besides its tests. */
+const UNKNOWN_MS = 1_000;
+const START_MS = 3_000;
+
+const began = performance.now();
+const { values } = parseArgs({
+  args: process.argv.slice(2).filter((arg) => arg !== '--'),
+  options: { since: { type: 'string' } },
+});
+const since = values.since ?? commonWithMain();
+const changed = [
+  ...git('diff', '--name-only', '--diff-filter=d', since),
+  ...git('ls-files', '--others', '--exclude-standard'),
+];
+if (changed.length === 0) {
+  console.log(`nothing has changed since ${since}; --since COMMIT compares with another commit`);
+} else {
+  process.exitCode = check() ? 0 : 1;
+}
+
+function check(): boolean {
+  const filters = [
+    `--filter=...[${since}]`,
+    '--output-logs=errors-only',
+    '--continue=dependencies-successful',
+  ];
+  const isSound = [
+    step('lint', lint()),
+    step('rules', run(process.execPath, ['tooling/repo-checks/src/main.ts'], { output: 'inherit' })),
+    step('types', turbo(['run', 'build', 'typecheck', ...filters], { output: 'inherit' })),
+  ].every(Boolean);
+  return test() && isSound;
+}
+
+/** @returns false if one fails. */
+function test(): boolean {
+  const repository = readRepository();
+  const touched = touchedTests(repository, changed);
+  const chosen = choose(touched);
+  const packages = new Set(chosen.map(({ path }) => (packageOf(repository, path) as Package).folder));
+  let done = 0;
+  const passed = [...packages].map((folder) => {
+    const files = chosen.flatMap(({ path }) =>
+      path.startsWith(`${folder}/`) ? [path.slice(folder.length + 1)] : [],
+    );
+    const result = runTests(folder, files);
+    // It was interrupted: how much of it was run is not known.
+    if (result === null) return true;
+    done += files.length;
+    return step(`tests of ${folder}`, result);
+  });
+  const seconds = Math.round((performance.now() - began) / 1_000);
+  const rest = done === touched.length ? '' : '; there was no time for the others: pnpm test runs all';
+  console.log(`\n${done} of ${touched.length} files with tests that this touches, after ${seconds} s${rest}`);
+  return passed.every(Boolean);
+}
+
+/** @returns null if there was not enough time. */
+function runTests(folder: string, files: readonly string[]) {
+  const timeoutMs = Math.round(LIMIT_MS - (performance.now() - began));
+  if (timeoutMs <= 0) return null;
+  const cwd = join(root, folder);
+  const args = [join(cwd, 'node_modules/vitest/vitest.mjs'), 'run', ...files];
+  // As the package manager runs them: tests call tools of their package by name.
+  const env = { PATH: [join(cwd, 'node_modules/.bin'), process.env.PATH].join(delimiter) };
+  const result = run(process.execPath, args, { output: 'inherit', cwd, env, timeoutMs });
+  return (result.error as NodeJS.ErrnoException | undefined)?.code === 'ETIMEDOUT' ? null : result;
+}
+
+/** As many as there is time for, by how long they took last. */
+function choose(touched: readonly TouchedTest[]): readonly TouchedTest[] {
+  const durations = lastDurations();
+  const packages = new Set<string>();
+  let leftMs = LIMIT_MS - (performance.now() - began);
+  return touched.filter(({ path }) => {
+    const folder = path.split('/').slice(0, 2).join('/');
+    const ms = (durations.get(path) ?? UNKNOWN_MS) + (packages.has(folder) ? 0 : START_MS);
+    if (ms > leftMs) return false;
+    leftMs -= ms;
+    packages.add(folder);
+    return true;
+  });
+}
+
+/** Of the runs of Vitest on this machine. */
+function lastDurations(): ReadonlyMap<string, number> {
+  const durations = new Map<string, number>();
+  for (const path of globSync('*/*/node_modules/.vite/vitest/*/results.json', { cwd: root })) {
+    const folder = path.split(/[\\/]/).slice(0, 2).join('/');
+    try {
+      const { projects } = JSON.parse(readFileSync(join(root, path), 'utf8'));
+      for (const { files } of Object.values<{ files: Record<string, { duration: number }> }>(projects))
+        for (const [name, { duration }] of Object.entries(files))
+          durations.set(`${folder}/${name}`, duration);
+    } catch {
+      // Written by another version: then nothing is known.
+    }
+  }
+  return durations;
+}
+
+function step(
+  name: string,
+  { status, error }: { readonly status: number | null; readonly error?: Error },
+): boolean {
+  if (status === 0) return true;
+  console.log(`\n${name} failed${error === undefined ? '' : `: ${error.message}`}`);
+  return false;
+}
+
+/** Where this branch left `main`; on `main` itself, what was pushed of it. */
+function commonWithMain(): string {
+  const [branch] = git('rev-parse', '--abbrev-ref', 'HEAD');
+  const main = branch === 'main' ? 'origin/main' : 'main';
+  try {
+    return git('merge-base', 'HEAD', main)[0] ?? 'HEAD';
+  } catch {
+    return 'HEAD';
+  }
+}
+
+function git(...args: readonly string[]): readonly string[] {
+  const { status, stdout, stderr } = run('git', args, { output: 'pipe' });
+  if (status !== 0) throw new Error(`git ${args.join(' ')}: ${stderr}`);
+  return stdout.split('\n').filter((line) => line !== '');
+}

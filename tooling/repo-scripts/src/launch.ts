@@ -1,0 +1,65 @@
+/**
+ * Builds the packages that a command of the root package.json needs, then runs its program. The table holds what would
+ * otherwise be shell syntax, so the commands are the same in sh and in cmd.exe.
+ *
+ * Usage: node run.js launch <command> <arguments of the command>
+ */
+import { join } from 'node:path';
+import { buildQuietly } from './build-quietly.ts';
+import { replaceProcess } from './replace-process.ts';
+import { root } from './turbo.ts';
+
+interface Command {
+  /** The packages to build first, as Turborepo filters. */
+  readonly build: readonly string[];
+  /** The arguments of Node.js. */
+  readonly args: readonly string[];
+  /** The working directory, relative to the root. */
+  readonly cwd?: string;
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+const CLUSTER = '@smalti/node-cluster';
+const SEEDS = '@smalti/simulation...';
+
+function thoroughTests(...args: readonly string[]): Command {
+  return {
+    build: [CLUSTER],
+    args: ['node_modules/vitest/vitest.mjs', 'run', ...args],
+    cwd: 'tooling/integration-tests',
+    env: { SMALTI_THOROUGH: '1' },
+  };
+}
+
+const COMMANDS: Readonly<Record<string, Command>> = {
+  start: { build: [CLUSTER], args: ['apps/node-cluster/dist/main.js', 'start'] },
+  smalti: { build: [CLUSTER], args: ['apps/node-cluster/dist/main.js'] },
+  sim: {
+    build: [SEEDS],
+    args: ['--min-semi-space-size=64', '--max-semi-space-size=64', 'tooling/simulation/src/main.ts'],
+  },
+  'sim:mutants': { build: [SEEDS], args: ['--no-warnings', 'tooling/simulation/src/mutants-main.ts'] },
+  'sim:drawn': { build: [SEEDS], args: ['--no-warnings', 'tooling/simulation/src/drawn-main.ts'] },
+  chaos: { build: [CLUSTER, '@smalti/simulator'], args: ['tooling/chaos/src/main.ts'] },
+  soak: { build: [CLUSTER, '@smalti/simulator'], args: ['tooling/chaos/src/soak/main.ts'] },
+  'page-test': thoroughTests('test/processes/page'),
+  'deploy-test': thoroughTests('test/deploy', '--no-file-parallelism'),
+  site: { build: ['./packages/*'], args: ['tooling/docs-site/src/main.ts'] },
+  bench: { build: [CLUSTER, '@smalti/benchmarks...'], args: ['tooling/benchmarks/src/main.ts'] },
+  'old-beside-new': {
+    build: [CLUSTER, '@smalti/compatibility...', 'create-smalti-plugin'],
+    args: ['tooling/compatibility/src/old-beside-new.ts'],
+  },
+};
+
+const [name = '', ...args] = process.argv.slice(2);
+const command = COMMANDS[name];
+if (command === undefined) {
+  console.error(`unknown command "${name}"; use one of: ${Object.keys(COMMANDS).join(', ')}`);
+  process.exitCode = 2;
+} else if (await buildQuietly(command.build)) {
+  process.chdir(join(root, command.cwd ?? '.'));
+  replaceProcess([...command.args, ...args], { ...process.env, ...command.env });
+} else {
+  process.exitCode = 1;
+}

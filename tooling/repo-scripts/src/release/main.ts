@@ -1,0 +1,66 @@
+/**
+ * Packs all packages as they are published, into `.release`, and tries them: published to a registry on this machine, and
+ * installed from there in empty folders, with each package manager. Nothing leaves this machine. The last lines say what to type
+ * to publish them.
+ *
+ * Usage: node run.js release/main
+ */
+import { dirname, join, relative } from 'node:path';
+import { readRepository } from '@smalti/repo-checks';
+import { Machine, withPath } from '../machine.ts';
+import { root, turbo } from '../turbo.ts';
+import { LocalRegistry } from './local-registry.ts';
+import { nameIn, packFolders, publishTo } from './pack.ts';
+import { ADD, installIn, installManagers, type PackageManager } from './package-managers.ts';
+import { stagePackages } from './stage.ts';
+import { tryPlugins } from './try-plugins.ts';
+import { tryProgram } from './try-program.ts';
+
+if (turbo(['run', 'build', '--output-logs=errors-only'], { output: 'inherit' }).status !== 0) process.exit(1);
+
+using machine = new Machine('release');
+const repository = readRepository();
+const packages = join(machine.place, 'packages');
+const folders = stagePackages(root, repository, packages);
+const tarballs = await packFolders(machine, folders, join(root, '.release'));
+console.log(`${tarballs.length} packages are in .release`);
+
+const names = new Set(folders.map(nameIn));
+const managers = withPath(installManagers(machine, ['pnpm@10', 'yarn@1']), dirname(process.execPath));
+await using registry = await LocalRegistry.start(machine.env.npm_config_registry ?? '', (name) =>
+  names.has(name),
+);
+const env = await publishTo(registry, machine, packages, managers);
+try {
+  for (const manager of Object.keys(ADD) as PackageManager[]) {
+    const project = await installIn(machine, manager, manager, ['smalti'], env);
+    await tryProgram(project, env);
+    console.log(`${manager} installs smalti, and the program of its README runs`);
+  }
+  await tryPlugins(machine, env);
+  sayHowToPublish();
+} catch (error) {
+  machine.keep = true;
+  console.log(`FAILED: ${(error as Error).message}\nall of it is in ${machine.place}`);
+  process.exitCode = 1;
+}
+
+function sayHowToPublish(): void {
+  const hasAddress = repository.root.repository !== undefined;
+  const flag = process.env.CI === undefined || !hasAddress ? ' --provenance=false' : '';
+  console.log(`
+To publish them, log in as somebody who may publish smalti and @smalti/*, and type:
+
+  npm login
+  for tarball in ${relative(process.cwd(), join(root, '.release')) || '.'}/*.tgz; do npm publish "$tarball"${flag}; done
+`);
+  if (!hasAddress) {
+    console.log(
+      'The root package.json has no "repository": the packages name none, and npm cannot prove where they come from.',
+    );
+  } else if (flag !== '') {
+    console.log(
+      'npm can prove where packages come from only if the CI of the repository publishes them, without that flag.',
+    );
+  }
+}

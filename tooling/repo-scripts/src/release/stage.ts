@@ -1,0 +1,99 @@
+/**
+ * Lays packages out as they are published: with the versions of what they depend on, the address of the repository, the
+ * license, and their documents.
+ */
+import { cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { type Manifest, type Package, publishedPackages, type Repository } from '@smalti/repo-checks';
+import { documentsOf, type Links } from './documents.ts';
+
+/** Fields that mean nothing to those who install a package. */
+const OWN = ['scripts', 'devDependencies'];
+const RANGES = ['dependencies', 'peerDependencies', 'optionalDependencies'] as const;
+
+/** Lays all published packages out in folders of a folder, and gives these. */
+export function stagePackages(root: string, repository: Repository, to: string): readonly string[] {
+  const published = publishedPackages(repository);
+  return published.map((each) => {
+    const folder = join(to, each.folder.split('/')[1] ?? '');
+    mkdirSync(folder, { recursive: true });
+    for (const name of filesOf(each))
+      cpSync(join(root, each.folder, name), join(folder, name), { recursive: true });
+    cpSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
+    const changes = join(root, each.folder, 'CHANGELOG.md');
+    if (existsSync(changes)) cpSync(changes, join(folder, 'CHANGELOG.md'));
+    for (const [path, text] of documentsOf(each.folder, isShipped(root, each), linksOf(root, repository))) {
+      mkdirSync(dirname(join(folder, path)), { recursive: true });
+      writeFileSync(join(folder, path), text);
+    }
+    const manifest = {
+      ...publicManifest(repository, each),
+      files: [...filesOf(each), 'docs', 'CHANGELOG.md'],
+    };
+    writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
+    return folder;
+  });
+}
+
+/** What is known of a package where it is installed. */
+export function publicManifest(
+  { root, catalogs, packages }: Repository,
+  { folder, manifest }: Package,
+): object {
+  const versions = new Map(packages.map((each) => [each.manifest.name, each.manifest.version]));
+  const rangeOf = (name: string, range: string): string => {
+    if (range.startsWith('catalog:')) return found(name, catalogs.get(range)?.get(name));
+    return range.startsWith('workspace:') ? `^${found(name, versions.get(name))}` : range;
+  };
+  const resolved = RANGES.flatMap((field) => {
+    const ranges = Object.entries((manifest[field] ?? {}) as Record<string, string>);
+    if (ranges.length === 0) return [];
+    return [[field, Object.fromEntries(ranges.map(([name, range]) => [name, rangeOf(name, range)]))]];
+  });
+  const own = Object.entries(manifest).filter(([field]) => !OWN.includes(field));
+  return { ...Object.fromEntries([...own, ...resolved]), ...addressesOf(root, folder) };
+}
+
+/** Where people find the package, if this repository has an address. */
+function addressesOf(root: Manifest, folder: string): object {
+  const { repository, homepage, bugs } = root;
+  if (repository === undefined) return {};
+  const at = typeof repository === 'string' ? { type: 'git', url: repository } : repository;
+  const web = webOf(root);
+  return {
+    repository: { ...at, directory: folder },
+    homepage: homepage ?? `${web}${folder}#readme`,
+    ...(bugs ? { bugs } : {}),
+  };
+}
+
+/** Where files of this repository are read, e.g. `https://example.com/owner/name/blob/HEAD/`. */
+function webOf({ repository }: Manifest): string | null {
+  const url = typeof repository === 'string' ? repository : (repository as { url?: string } | undefined)?.url;
+  return url === undefined ? null : `${url.replace(/^git\+/, '').replace(/\.git$/, '')}/blob/HEAD/`;
+}
+
+export function linksOf(root: string, repository: Repository): Links {
+  const names = new Map(publishedPackages(repository).map(({ folder, manifest }) => [folder, manifest.name]));
+  return {
+    read: (path) => (existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : null),
+    packageIn: (folder) => (folder === '' ? repository.root.name : names.get(folder)) ?? null,
+    web: webOf(repository.root),
+  };
+}
+
+export function isShipped(root: string, each: Package): (path: string) => boolean {
+  return (path) => {
+    const file = join(root, each.folder, path);
+    return filesOf(each).includes(path.split('/')[0] ?? '') && existsSync(file) && statSync(file).isFile();
+  };
+}
+
+function filesOf({ manifest }: Package): readonly string[] {
+  return manifest.files as readonly string[];
+}
+
+function found<T>(name: string, value: T | undefined): T {
+  if (value === undefined) throw new Error(`no version of ${name} is known: pnpm-workspace.yaml has none`);
+  return value;
+}

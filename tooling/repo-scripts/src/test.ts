@@ -1,0 +1,113 @@
+/**
+ * The test command of the repository: builds, checks and tests everything, goes on after a failure so that one run
+ * shows all of them, and closes with the line `N passed, N failed`.
+ */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { add, type Counts, countReport, failuresOf, summaryLine } from './report.ts';
+import { reportName, testedPackages } from './tested-packages.ts';
+import { lint, root, turbo, turboBeside } from './turbo.ts';
+
+/** Tests of real processes and real time: they run last and one at a time, so that the others do not starve them. */
+const timed = [
+  { name: '@smalti/integration-tests', folder: 'tooling/integration-tests', others: true },
+  { name: '@smalti/compatibility', folder: 'tooling/compatibility', others: true },
+  { name: '@smalti/chaos', folder: 'tooling/chaos', others: false },
+] as const;
+
+const reports = mkdtempSync(join(tmpdir(), 'smalti-test-reports-'));
+const checking = { output: 'inherit' } as const;
+const task = (name: string) => ['run', name, '--continue=dependencies-successful'];
+
+const steps: { readonly name: string; readonly run: () => { readonly status: number | null } }[] = [
+  { name: 'build', run: () => turbo([...task('build'), '--output-logs=errors-only'], checking) },
+  { name: 'typecheck', run: () => turbo([...task('typecheck'), '--output-logs=errors-only'], checking) },
+  { name: 'lint', run: lint },
+];
+/** Which packages are tested in a step, and which of their tests: see the Vitest settings of the house. */
+interface TestStep {
+  readonly name: string;
+  /** Packages that are tested beside each other: of each list so many at once as there are cores. */
+  readonly filters: readonly (readonly string[])[];
+  readonly which: 'others' | 'processes' | 'all';
+  /** The folders of the packages, relative to the root. */
+  readonly folders: readonly string[];
+}
+
+const apart = timed.filter(({ others }) => !others);
+/** They take longest, and Turborepo would begin with what they depend on: all others would be done, and cores idle. */
+const longest = ['@smalti/simulation', '@smalti/integration-tests'];
+const testSteps: readonly TestStep[] = [
+  {
+    name: 'test',
+    filters: [longest, [...longest, ...apart.map(({ name }) => name)].map((name) => `!${name}`)],
+    which: 'others',
+    folders: testedPackages(root).filter((folder) => !apart.some((each) => each.folder === folder)),
+  },
+  ...timed.map(
+    ({ name, folder, others }): TestStep => ({
+      name: `test of ${name}`,
+      filters: [[name]],
+      which: others ? 'processes' : 'all',
+      folders: [folder],
+    }),
+  ),
+];
+const reportsOf = ({ which }: TestStep) => join(reports, which);
+
+let counts: Counts = { passed: 0, failed: 0 };
+const failures: string[] = [];
+function fail(what: string): void {
+  failures.push(what);
+  counts = add(counts, { passed: 0, failed: 1 });
+}
+
+for (const step of steps) {
+  console.log(`\n=== ${step.name}`);
+  if (step.run().status !== 0) fail(`${step.name} failed`);
+}
+
+let testStepFailed = false;
+for (const step of testSteps) {
+  console.log(`\n=== ${step.name}`);
+  const env = {
+    SMALTI_TEST_REPORTS: reportsOf(step),
+    SMALTI_TESTS: step.which,
+    // Tests start hundreds of processes, most of them of the same programs.
+    NODE_COMPILE_CACHE: join(reports, 'compiled'),
+  };
+  const how = [...task('test'), `--concurrency=${availableParallelism()}`, '--output-logs=new-only'];
+  const codes = await Promise.all(
+    step.filters.map((names) => turboBeside([...how, ...names.map((name) => `--filter=${name}`)], env)),
+  );
+  if (codes.some((code) => code !== 0)) testStepFailed = true;
+}
+
+for (const step of testSteps) {
+  for (const folder of step.folders) {
+    const report = readReport(join(reportsOf(step), reportName(folder)));
+    if (report === undefined) {
+      fail(`${folder} did not report on its tests`);
+      continue;
+    }
+    const result = countReport(report);
+    if (result.failed > 0) failures.push(`${folder}: ${summaryLine(result)}`, ...failuresOf(report));
+    counts = add(counts, result);
+  }
+}
+rmSync(reports, { recursive: true });
+if (testStepFailed && failures.length === 0) fail('the tests failed without a failed test');
+
+console.log(`\n=== summary`);
+for (const failure of failures) console.log(failure);
+console.log(summaryLine(counts));
+process.exitCode = counts.failed === 0 ? 0 : 1;
+
+function readReport(file: string) {
+  try {
+    return JSON.parse(readFileSync(file, 'utf8'));
+  } catch {
+    return undefined;
+  }
+}

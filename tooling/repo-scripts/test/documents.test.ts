@@ -1,0 +1,58 @@
+import { posix } from 'node:path';
+import { publishedPackages, readRepository } from '@smalti/repo-checks';
+import { describe, expect, it } from 'vitest';
+import { documentsOf, type Links } from '../src/release/documents.ts';
+import { isShipped, linksOf } from '../src/release/stage.ts';
+import { root } from '../src/turbo.ts';
+
+const repository = readRepository();
+
+it.each(publishedPackages(repository).map((each) => [each.manifest.name, each] as const))(
+  '%s has documents whose links lead somewhere',
+  (_, each) => {
+    const shipped = isShipped(root, each);
+    const documents = documentsOf(each.folder, shipped, linksOf(root, repository));
+    expect([...documents.keys()]).toContain('README.md');
+    for (const [path, text] of documents) {
+      const prose = text.replace(/^```[\s\S]*?^```$/gm, '');
+      const links = [...prose.matchAll(/\]\(([^()\s]+)\)/g)].map(([, link = '']) => link);
+      const inside = links.filter((link) => !/^(https?:|#)/.test(link));
+      const targets = inside.map((link) => posix.join(posix.dirname(path), link.replace(/#.*/, '')));
+      expect(targets.filter((target) => !documents.has(target) && !shipped(target))).toEqual([]);
+    }
+  },
+);
+
+describe('a link of a packed document', () => {
+  const texts: Readonly<Record<string, string>> = {
+    'packages/a/README.md':
+      '[guide](../../docs/guide.md#one) [b](../b) [source](src/a.ts) [tool](../../tooling/x.ts)',
+    'docs/guide.md': '[a](../packages/a) [other](other.md) [up](#one)\n```ts of x.ts\n[code](x)\n```\n',
+    'docs/other.md': '',
+  };
+  const packed = (web: string | null): readonly (string | undefined)[] => {
+    const links: Links = {
+      read: (path) => texts[path] ?? null,
+      packageIn: (folder) => (folder.startsWith('packages/') ? `@smalti/${folder.slice(9)}` : null),
+      web,
+    };
+    const documents = documentsOf('packages/a', (path) => path === 'src/a.ts', links);
+    return [documents.get('README.md'), documents.get('docs/guide.md')];
+  };
+
+  it('leads to what the package has, and to the pages of others', () => {
+    const [readme, guide] = packed(null);
+    expect(readme).toBe(
+      '[guide](docs/guide.md#one) [b](https://www.npmjs.com/package/@smalti/b) [source](src/a.ts) tool',
+    );
+    expect(guide).toBe(
+      '[a](https://www.npmjs.com/package/@smalti/a) other [up](#one)\n```ts\n[code](x)\n```\n',
+    );
+  });
+
+  it('leads to the repository, where that has an address', () => {
+    const [readme, guide] = packed('https://example.com/house/blob/HEAD/');
+    expect(readme).toContain('[tool](https://example.com/house/blob/HEAD/tooling/x.ts)');
+    expect(guide).toContain('[other](https://example.com/house/blob/HEAD/docs/other.md)');
+  });
+});

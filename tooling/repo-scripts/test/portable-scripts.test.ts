@@ -1,0 +1,84 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { Machine, withPath } from '../src/machine.ts';
+import { root } from '../src/turbo.ts';
+
+const read = (path: string) => readFileSync(join(root, path), 'utf8');
+
+it('no script uses syntax that cmd.exe lacks', () => {
+  const manifests = globSync(['package.json', '{packages,apps,tooling}/*/package.json'], { cwd: root });
+  const scripts = manifests.flatMap((path) => Object.values<string>(JSON.parse(read(path)).scripts ?? {}));
+  expect(scripts.filter((script) => /[$'`;]|(^|&& )(\w+=|(exec|rm|cp|export) )/.test(script))).toEqual([]);
+});
+
+it('Node.js 24 is pinned for Linux, macOS and Windows', () => {
+  const pins = Object.keys(JSON.parse(read('tooling/node-24/package.json')).optionalDependencies);
+  for (const system of ['linux', 'darwin', 'win']) expect(pins).toContain(`node-24-${system}-x64`);
+});
+
+describe('a program that a root script launches', () => {
+  // This repository's pnpm hook and shell, with a run.js that launches a program which exits with 7 on a signal.
+  const clone = mkdtempSync(join(tmpdir(), 'smalti clone '));
+  mkdirSync(join(clone, 'tooling/repo-scripts/src'), { recursive: true });
+  for (const file of ['.pnpmfile.cjs', 'tooling/repo-scripts/src/script-shell.sh'])
+    copyFileSync(join(root, file), join(clone, file));
+  const program = `
+    for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(7));
+    console.log(JSON.stringify(process.argv.slice(1)));
+    setTimeout(() => {}, 30_000);`;
+  writeFileSync(
+    join(clone, 'tooling/repo-scripts/src/run.js'),
+    `import { replaceProcess } from '${pathToFileURL(join(root, 'tooling/repo-scripts/src/replace-process.ts'))}';
+     Object.defineProperty(process, 'platform', { value: process.env.PLATFORM });
+     replaceProcess(['--eval', ${JSON.stringify(program)}, ...process.argv.slice(2)], process.env);`,
+  );
+  const scripts = { start: 'node tooling/repo-scripts/src/run.js start' };
+  writeFileSync(join(clone, 'package.json'), JSON.stringify({ type: 'module', scripts }));
+  afterAll(() => rmSync(clone, { recursive: true }));
+
+  it.each([
+    { platform: 'linux', signal: 'SIGTERM', receiver: 'pnpm' },
+    { platform: 'linux', signal: 'SIGINT', receiver: 'the process group' },
+    { platform: 'win32', signal: 'SIGINT', receiver: 'the process group' },
+  ] as const)(
+    'on $platform, receives $signal sent to $receiver, and sets the exit code',
+    async ({ platform, signal, receiver }) => {
+      const pnpm = spawn('pnpm', ['--silent', 'start', "it's $HOME"], {
+        cwd: clone,
+        // pnpm itself must not run behind the `node` wrapper of node_modules/.bin, which would take the signal.
+        env: withPath(
+          { PATH: process.env.PATH, HOME: process.env.HOME, PLATFORM: platform },
+          dirname(process.execPath),
+        ),
+        detached: true,
+        stdio: ['ignore', 'pipe', 'inherit'],
+      });
+      const [line] = await once(pnpm.stdout, 'data');
+      process.kill((receiver === 'pnpm' ? 1 : -1) * Number(pnpm.pid), signal);
+      expect(await once(pnpm, 'close')).toEqual([7, null]);
+      expect(JSON.parse(line)).toEqual(['start', "it's $HOME"]);
+    },
+  );
+});
+
+describe('the clean environment', () => {
+  afterEach(() => vi.unstubAllEnvs());
+
+  it("keeps the user's registry, proxy and CA settings, and nothing that turns off certificate checks", () => {
+    const kept = {
+      NODE_EXTRA_CA_CERTS: '/dev/null',
+      HTTPS_PROXY: 'http://127.0.0.1:1',
+      npm_config_registry: 'https://mirror.invalid/',
+    };
+    const dropped = { NODE_TLS_REJECT_UNAUTHORIZED: '0', npm_config_strict_ssl: 'false', SMALTI_KEY: 'key' };
+    for (const [name, value] of Object.entries({ ...kept, ...dropped })) vi.stubEnv(name, value);
+    using machine = new Machine('environment');
+    expect(machine.env).toMatchObject(kept);
+    for (const name of Object.keys(dropped)) expect(machine.env).not.toHaveProperty(name);
+  });
+});

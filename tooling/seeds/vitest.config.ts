@@ -1,8 +1,0 @@
-import { join } from 'node:path';
-import base from '@smalti/vitest-config';
-import { mergeConfig } from 'vitest/config';
-
-/** Packages have limits that a run can set: this comes before them. */
-const limits = join(import.meta.dirname, 'src/limits/load.ts');
-
-export default mergeConfig(base, { test: { setupFiles: [limits] } });

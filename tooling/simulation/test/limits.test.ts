@@ -1,0 +1,95 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { MAX_SESSIONS, SESSION_IDLE_MS } from '@smalti/core';
+import { afterEach, describe, expect, it } from 'vitest';
+import { lostLimits, setLimits } from '../src/limits/adjustable.ts';
+import { LIMITS } from '../src/limits/catalogue.ts';
+import { FIXED } from '../src/limits/fixed.ts';
+import { draw } from '../src/run/plan.ts';
+// All that a run needs is loaded.
+import '../src/run/run-plan.ts';
+
+const IDLE = 'core/session-limits:SESSION_IDLE_MS';
+
+afterEach(() => setLimits({}));
+
+describe('limits of a run', () => {
+  it('hold for whoever has imported them, until they are set again', () => {
+    const usual = SESSION_IDLE_MS;
+    setLimits({ [IDLE]: 5 });
+    expect(SESSION_IDLE_MS).toBe(5);
+    expect(MAX_SESSIONS).toBe(65_536);
+    setLimits({});
+    expect(SESSION_IDLE_MS).toBe(usual);
+  });
+
+  it('are all there', () => {
+    expect(lostLimits(), 'to be changed in tooling/simulation/src/limits/catalogue.ts').toEqual([]);
+  });
+
+  it('have to be in the list', () => {
+    expect(() => setLimits({ 'core/session-limits:NONE': 5 })).toThrow('is no limit');
+  });
+
+  it('are each drawn by some seed, and none by many', () => {
+    const plans = Array.from({ length: 300 }, (_, seed) => draw(seed).settings.limits ?? {});
+    const drawn = new Set(plans.flatMap((limits) => Object.keys(limits)));
+    const all = Object.entries(LIMITS).flatMap(([file, some]) => some.map(({ name }) => `${file}:${name}`));
+    expect(all.filter((id) => !drawn.has(id))).toEqual([]);
+    expect(plans.filter((limits) => Object.keys(limits).length === 0).length).toBeGreaterThan(60);
+  });
+});
+
+/** Packages whose bounds matter to a cluster. */
+const PACKAGES = [
+  'core',
+  'raft',
+  'sync-kit',
+  'log-replay',
+  'snapshot-sync',
+  'auto-sync',
+  'storage-chunks',
+  'storage-wal',
+];
+const NUMBER =
+  /^(?:export )?const ([A-Z][A-Z0-9_]*)(?:: number)? = (?:-?[0-9][^;{[]*|[A-Z][A-Z0-9_]* [*/+-] [^;{[]*);/gm;
+
+function numbersOf(name: string): readonly { readonly file: string; readonly id: string }[] {
+  const folder = join(import.meta.dirname, '../../../packages', name, 'src');
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((path) =>
+    path.endsWith('.ts'),
+  );
+  return files.flatMap((path) => {
+    const file = `${name}/${basename(path, '.ts')}`;
+    const text = readFileSync(join(folder, path), 'utf8');
+    return [...text.matchAll(NUMBER)].map(([, constant]) => ({ file, id: `${file}:${constant}` }));
+  });
+}
+
+/** As constants are called that bound or delay something, and some others. */
+const BOUND = /:(MAX_|MOST)|_(MS|BYTES)$/;
+
+/** What is said of numbers, each as `package/file:NAME`, or of all of a file. */
+const KNOWN = new Set([
+  ...Object.entries(LIMITS).flatMap(([file, some]) =>
+    some.flatMap(({ name, shares = {} }) =>
+      [name, ...Object.keys(shares)].map((constant) => `${file}:${constant}`),
+    ),
+  ),
+  ...Object.values(FIXED).flat(),
+]);
+
+it('every bound of the product is a limit that runs change, or it is said why they do not', () => {
+  const numbers = PACKAGES.flatMap(numbersOf).filter(({ id }) => BOUND.test(id));
+  expect(numbers.length).toBeGreaterThan(100);
+  const forgotten = numbers.filter(({ file, id }) => !KNOWN.has(id) && !KNOWN.has(file)).map(({ id }) => id);
+  expect(forgotten, 'to be added to tooling/simulation/src/limits/catalogue.ts, or else to fixed.ts').toEqual(
+    [],
+  );
+});
+
+it('nothing is said of files that are gone', () => {
+  const there = new Set(PACKAGES.flatMap(numbersOf).map(({ file }) => file));
+  const files = [...KNOWN].map((known) => known.replace(/:.*/, ''));
+  expect(files.filter((file) => !there.has(file))).toEqual([]);
+});
