@@ -8,18 +8,20 @@ import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
 
 await runCommand({
-  // The Raft log, the term and the vote are stored in a write-ahead log.
-  openLog: openWal,
+  plugins: {
+    // The Raft log, the term and the vote are stored in a write-ahead log.
+    logStore: openWal,
 
-  // Checkpoints are stored as content-addressed chunks, so unchanged data is stored once.
-  openCheckpoints: openChunks,
+    // Checkpoints are stored as content-addressed chunks, so unchanged data is stored once.
+    checkpointStore: openChunks,
 
-  // Nodes exchange messages over WebSockets.
-  openTransport: wsTransport,
+    // Nodes exchange messages over WebSockets.
+    transport: wsTransport,
 
-  // A lagging node either replays the missing entries or fetches the changed chunks of a checkpoint.
-  // The strategies are part of the group id, so all nodes need the same ones.
-  strategies: { replay: logReplay, snapshot: snapshotSync },
+    // A lagging node either replays the missing entries or fetches the changed chunks of a checkpoint.
+    // It tries any other strategy in this list first.
+    strategies: [logReplay(), snapshotSync()],
+  },
 
   // Clients use the Redis protocol, HTTP and the dashboard.
   loadProtocols: async () => protocols,

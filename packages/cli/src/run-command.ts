@@ -1,6 +1,4 @@
-import { SmaltiError } from '@smalti/core';
 import type { NodeParts } from '@smalti/node';
-import { replacedParts } from '@smalti/node/internal';
 import { runBackup, runRestore, runVerify } from './backup/index.ts';
 import { runBench } from './bench/index.ts';
 import { runClient } from './client/index.ts';
@@ -34,13 +32,11 @@ export async function runCommand(parts: NodeParts): Promise<void> {
       start: (settings) => runStart(settings, program, lastingOutput()),
       client: (settings) => runClient(settings, output),
       bench: (settings) => runBench(settings, output, interrupted()),
-      doctor: (settings) => withDefaultParts('doctor', parts, () => runDoctor(settings, output)),
+      doctor: (settings) => runDoctor(settings, output),
       backup: (settings) => runBackup(settings, output),
       verify: (settings) => runVerify(settings, output),
-      restore: (settings, keys) =>
-        withDefaultParts('restore', parts, () => runRestore(settings, keys, output)),
-      recover: (settings, keys) =>
-        withDefaultParts('recover', parts, () => runRecover(settings, keys, output, terminal())),
+      restore: (settings, keys) => runRestore(settings, keys, output),
+      recover: (settings, keys) => runRecover(settings, keys, output, terminal()),
     },
     output,
   );
@@ -49,21 +45,6 @@ export async function runCommand(parts: NodeParts): Promise<void> {
   // Everything has been closed, and a leaked handle must not keep the process alive.
   if (process.connected === true) process.disconnect();
   setTimeout(() => process.exit(), FLUSH_MS).unref();
-}
-
-/** Runs a command that opens a data directory with the default parts. A node with other parts would not find what it writes. */
-async function withDefaultParts(
-  command: string,
-  parts: NodeParts,
-  run: () => Promise<number>,
-): Promise<number> {
-  const replaced = replacedParts(parts);
-  if (replaced.length === 0) return await run();
-  throw new SmaltiError(
-    'BAD_OPTION',
-    `${command} supports only the default parts, and this program replaces ${replaced.join(', ')}; ` +
-      'run it with the standard smalti command, on a directory that uses the default parts',
-  );
 }
 
 /** Returns a signal that aborts when the process is asked to stop. Repeating the OS signal terminates the process at once. */

@@ -18,6 +18,16 @@ export {
   type ProtocolServer,
   type Protocols,
 } from './node/index.ts';
+export type {
+  CheckpointStoreContext,
+  LogStoreContext,
+  PluginFactory,
+  PluginStatus,
+  Plugins,
+  StoreContext,
+  TransportContext,
+  TransportHub,
+} from './plugins/index.ts';
 export type { KvGroup, KvHandle, KvService, KvTracer } from './service/index.ts';
 export type { MemberSettings, NodeSettings, ServerLimits } from './settings/index.ts';
 export { type SettingNames, settingNames } from './settings/schema.ts';

@@ -59,7 +59,7 @@ export type {
 } from '@smalti/collections';
 export { cborCodec } from '@smalti/collections';
 export { bytesCodec, type Codec, SmaltiError, textCodec } from '@smalti/core';
-export type { MemberOptions as SmaltiOptions } from '@smalti/node';
+export type { MemberOptions as SmaltiOptions, Plugins } from '@smalti/node';
 export { type CollectionsPlatform, openCollections } from './open-collections.ts';
 export { openSmalti } from './open-smalti.ts';
 export type { Smalti, SmaltiServers } from './smalti.ts';

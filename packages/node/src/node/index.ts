@@ -6,7 +6,7 @@ export { NodeServers } from './node-servers.ts';
 export { OnlineTracker } from './online-tracker.ts';
 export { openCheckpoints } from './open-checkpoints.ts';
 export { type GroupNaming, type GroupsNamed, groupsNamed, groupsOf } from './open-node.ts';
-export { type NodeParts, replacedParts } from './parts.ts';
+export type { NodeParts } from './parts.ts';
 export type {
   LoadProtocols,
   ProtocolDeps,

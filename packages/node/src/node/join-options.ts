@@ -1,8 +1,8 @@
 import { CHECKPOINT_VERSION, type CheckpointFormat, type SnapshotStore } from '@smalti/core';
 import type { KvCommand, KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import { autopilot, type JoinOptions, type Order } from '@smalti/raft';
+import type { NodePlugins } from '../plugins/index.ts';
 import type { AllSettings } from '../settings/index.ts';
-import type { Plugins } from './parts.ts';
 import { strategies } from './strategies.ts';
 
 /**
@@ -24,7 +24,7 @@ export function joinOptions(
   machine: KvMachine,
   store: SnapshotStore,
   ordered: (order: Order) => void,
-  plugins: Plugins,
+  plugins: NodePlugins,
 ): JoinOptions<KvCommand, KvQuery, KvResult> {
   const { id: self, bootstrap, join, preference, cluster, group, timing, limits } = settings;
   // A node that bootstraps without peers is the group's only member.

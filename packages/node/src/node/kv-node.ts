@@ -2,13 +2,13 @@ import type { Logger, SmaltiError } from '@smalti/core';
 import { KvMachine } from '@smalti/keyspace';
 import { NodeScheduler, nodePlatform } from '@smalti/platform-node';
 import type { Order, Platform } from '@smalti/raft';
-import type { WsTransport } from '@smalti/transport-ws';
 import { AuditLog } from '../audit/index.ts';
 import { gatewayOf, TypedCalls } from '../gateway/index.ts';
 import { NodeMemory, processHeap } from '../memory/index.ts';
 import { NodeMetrics } from '../metrics/index.ts';
 import { ClusterOverview } from '../overview/cluster-overview.ts';
 import { CommandTimes } from '../overview/command-times.ts';
+import { NodePlugins } from '../plugins/index.ts';
 import type { KvGroup, KvRehearsal, KvService, KvTracer, KvTraffic } from '../service/index.ts';
 import { type MemberSettings, settingName } from '../settings/index.ts';
 import {
@@ -25,8 +25,8 @@ import { refuseGivenUp } from './given-up-directory.ts';
 import { joinOptions } from './join-options.ts';
 import { NodeServers } from './node-servers.ts';
 import { OnlineTracker } from './online-tracker.ts';
-import { openNode, openTransport } from './open-node.ts';
-import { DEFAULT_PLUGINS, type NodeParts, type Plugins } from './parts.ts';
+import { type NodeTransport, openNode, openTransport } from './open-node.ts';
+import type { NodeParts } from './parts.ts';
 import { refuseItself } from './refuse-itself.ts';
 import { refuseUnreachable } from './refuse-unreachable.ts';
 import { refuseUnfinished } from './restored-directory.ts';
@@ -82,10 +82,11 @@ export class KvNode implements KvService {
   failed: Promise<SmaltiError> = new Promise(() => {});
   /** Resolves when the group has removed this node, which then serves nothing and can be closed. */
   removed: Promise<SmaltiError> = new Promise(() => {});
-  readonly #parts: NodeParts & Plugins;
+  readonly plugins: NodePlugins;
+  readonly #parts: NodeParts;
   #online: OnlineTracker | null = null;
   #servers: NodeServers | null = null;
-  #transport: WsTransport | null = null;
+  #transport: NodeTransport | null = null;
   /** Returns the time since the log was opened. */
   #aliveMs = (): number => 0;
   /** Cleanup functions, which run in reverse order of creation. */
@@ -94,9 +95,10 @@ export class KvNode implements KvService {
   /** The callers that wait for the log to open. */
   readonly #early = new Set<() => void>();
 
-  protected constructor({ id, listen, resp, http, timing }: MemberSettings, parts: NodeParts) {
+  protected constructor({ id, listen, resp, http, timing, plugins }: MemberSettings, parts: NodeParts) {
     this.electionMinMs = timing.electionMinMs;
-    this.#parts = { ...DEFAULT_PLUGINS, ...parts };
+    this.#parts = parts;
+    this.plugins = new NodePlugins(parts.plugins, plugins);
     this.node = { id, version: VERSION, listen, resp: resp ?? '', http: http ?? '' };
   }
 
@@ -207,7 +209,7 @@ export class KvNode implements KvService {
 
   /** Simulates a network partition: isolates this node from all others until it is called with false. */
   cutOff(isCutOff: boolean): void {
-    this.#transport?.cutOff(isCutOff);
+    this.#transport?.cutOff?.(isCutOff);
   }
 
   /** This runs while clients are still served, so their requests are forwarded to the next leader. */
@@ -234,7 +236,7 @@ export class KvNode implements KvService {
     const servers = await this.#serve(settings, logger);
     const { scheduler } = this;
     const platform = { ...nodePlatform({ logger, meter: this.metrics.meter }), scheduler };
-    const transport = await openTransport(settings, platform, servers.tls, this.#parts);
+    const transport = await openTransport(settings, platform, servers.tls, this.plugins);
     this.#transport = transport;
     this.#closers.push(() => transport.close());
     const room: InRoom = (work) => whenRoom(work, platform, signal);
@@ -250,7 +252,7 @@ export class KvNode implements KvService {
       platform,
       room,
       (done, all) => events.reading?.(done, all),
-      this.#parts,
+      this.plugins,
     );
     const checkpoints = new WatchedLeases(store, platform.clock);
     // The node closes the transport that it was given.
@@ -268,7 +270,14 @@ export class KvNode implements KvService {
       await refuseGivenUp(settings.data, dataName);
       const group = await room(() =>
         node.join(
-          joinOptions({ ...settings, group: groupId }, keys, this.machine, checkpoints, ordered, this.#parts),
+          joinOptions(
+            { ...settings, group: groupId },
+            keys,
+            this.machine,
+            checkpoints,
+            ordered,
+            this.plugins,
+          ),
         ),
       );
       this.#serveGroup(group, checkpoints, platform, events);

@@ -2,8 +2,9 @@ import { join } from 'node:path';
 import type { GroupId, SnapshotStore, StoreIdentity } from '@smalti/core';
 import { openDisk } from '@smalti/platform-node';
 import type { Platform } from '@smalti/raft';
+import { openChunks } from '@smalti/storage-chunks';
+import { NodePlugins } from '../plugins/index.ts';
 import { makeDirectory } from './data-directory.ts';
-import { DEFAULT_PLUGINS, type Plugins } from './parts.ts';
 import { CHECKPOINTS } from './restored-directory.ts';
 
 /**
@@ -16,13 +17,15 @@ export async function openCheckpoints(
   identity: StoreIdentity,
   group: GroupId,
   platform: Platform,
-  plugins: Plugins = DEFAULT_PLUGINS,
+  plugins = new NodePlugins(),
 ): Promise<SnapshotStore> {
   const directory = join(data, CHECKPOINTS);
   await makeDirectory(directory);
   const { node, incarnation } = identity;
-  return await plugins.openCheckpoints({
+  return await plugins.open('checkpointStore', plugins.given.checkpointStore ?? openChunks, {
     ...platform,
+    directory,
+    file: join(directory, 'checkpoints.db'),
     disk: await openDisk(directory),
     owner: { node, incarnation, group },
   });

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import {
   deriveGroupId,
   type GroupId,
@@ -12,14 +13,18 @@ import {
 import { KvMachine } from '@smalti/keyspace';
 import { openDisk } from '@smalti/platform-node';
 import { createNode, type Platform, type SmaltiNode } from '@smalti/raft';
-import type { WsTransport } from '@smalti/transport-ws';
+import { openWal } from '@smalti/storage-wal';
+import { type WsTransport, wsTransport } from '@smalti/transport-ws';
+import { isHub, NodePlugins, type TransportContext } from '../plugins/index.ts';
 import type { NodeTls } from '../service/index.ts';
 import { type MemberSettings, type SettingsOrigin, settingName } from '../settings/index.ts';
 import { MIN_KEY_BYTES } from '../settings/key-file.ts';
 import { openCheckpoints } from './open-checkpoints.ts';
-import { DEFAULT_PLUGINS, type Plugins } from './parts.ts';
 import { strategies } from './strategies.ts';
 import type { InRoom } from './when-room.ts';
+
+/** A transport, with the methods that only some transports have. */
+export type NodeTransport = Transport & Partial<Pick<WsTransport, 'renewCertificate' | 'cutOff'>>;
 
 /**
  * Opens the transport between nodes. Peers are authenticated by the group key, so certificates need not name them, and an expired
@@ -30,22 +35,29 @@ export async function openTransport(
   settings: MemberSettings,
   platform: Platform,
   tls: NodeTls | null,
-  plugins: Plugins,
-): Promise<WsTransport> {
+  plugins: NodePlugins,
+): Promise<NodeTransport> {
   const { id, listen, advertise, peers } = settings;
   const namedAt = peers[id];
+  const given = plugins.given.transport ?? wsTransport;
+  const factory = isHub(given) ? () => given.transport(advertise ?? listen, platform) : given;
   try {
-    const transport = await plugins.openTransport({
+    const transport = await plugins.open<TransportContext, NodeTransport>('transport', factory, {
       ...platform,
       listen,
       ...(advertise === null ? {} : { advertise }),
       ...(namedAt === undefined ? {} : { namedAt }),
       ...(tls === null ? { followTls: true } : { tls: { ...tls.certificate, verify: false } }),
     });
-    tls?.follow((certificate) => transport.renewCertificate(certificate));
+    if (tls !== null && transport.renewCertificate === undefined) {
+      await transport.close();
+      const message = `the transport ${transport.descriptor.name} does not support TLS, so peers would talk unencrypted; use another transport, or remove ${settingName(settings, 'tlsCertFile')}`;
+      throw new SmaltiError('BAD_OPTION', message);
+    }
+    tls?.follow((certificate) => transport.renewCertificate?.(certificate));
     return transport;
   } catch (error) {
-    if (!(error instanceof SmaltiError)) throw error;
+    if (!(error instanceof SmaltiError) || error.code === 'PLUGIN_MISMATCH') throw error;
     throw new SmaltiError(error.code, `${settingName(settings, 'listen')} ${listen}: ${error.message}`, {
       cause: error,
       retryable: error.retryable,
@@ -75,7 +87,7 @@ export async function openNode(
   platform: Platform,
   room: InRoom,
   progress: (done: number, all: number) => void,
-  plugins: Plugins,
+  plugins: NodePlugins,
 ): Promise<OpenNode> {
   const { data } = settings;
   const { named, fromComments, accept } = groupsNamed(
@@ -86,8 +98,10 @@ export async function openNode(
     plugins,
   );
   const openLog = async () =>
-    plugins.openLog({
+    plugins.open('logStore', plugins.given.logStore ?? openWal, {
       ...platform,
+      directory: data,
+      file: join(data, 'log.db'),
       disk: await openDisk(data),
       node: toPeerId(settings.id),
       accept,
@@ -138,7 +152,7 @@ export function groupsNamed(
   where: string,
   keys: readonly Uint8Array[],
   hasher: Hasher,
-  plugins: Plugins = DEFAULT_PLUGINS,
+  plugins = new NodePlugins(),
 ): GroupsNamed {
   const { data, network, keyFile, keyComments = [], group } = naming;
   const derived = groupsOf(toNetworkId(network), keys, hasher, plugins);
@@ -169,7 +183,7 @@ export function groupsOf(
   network: NetworkId,
   keys: readonly Uint8Array[],
   hasher: Hasher,
-  plugins: Plugins = DEFAULT_PLUGINS,
+  plugins = new NodePlugins(),
 ): GroupId[] {
   return keys.map((key) =>
     deriveGroupId(hasher, {

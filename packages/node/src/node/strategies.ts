@@ -1,14 +1,21 @@
 import { autoSync } from '@smalti/auto-sync';
-import type { JoinOptions } from '@smalti/raft';
+import { logReplay } from '@smalti/log-replay';
+import type { AnyStateSync } from '@smalti/raft';
+import { snapshotSync } from '@smalti/snapshot-sync';
+import type { NodePlugins } from '../plugins/index.ts';
 import type { SyncChoice } from '../settings/index.ts';
-import type { Plugins } from './parts.ts';
 
-/** Returns the node's sync strategies. The set is part of the group id, so all nodes share it, but each may prefer another strategy. */
-export function strategies(
-  plugins: Plugins,
-  choice: SyncChoice = 'auto',
-): JoinOptions<never, never, never>['sync'] {
-  const [replay, snapshot] = [plugins.strategies.replay(), plugins.strategies.snapshot()];
-  if (choice === 'auto') return [autoSync([replay, snapshot])];
-  return [autoSync(choice === 'replay' ? [replay, snapshot] : [snapshot, replay], { choose: 'first' })];
+/**
+ * Returns the node's sync strategies in order of preference: the configured ones, and then the two built-in ones, combined. A configured
+ * strategy with the name of a built-in one takes its place, which is how a program sets its options.
+ */
+export function strategies(plugins: NodePlugins, choice: SyncChoice = 'auto'): readonly AnyStateSync[] {
+  const given = (plugins.given.strategies ?? []).map((each) => (typeof each === 'function' ? each() : each));
+  const builtIn = [logReplay(), snapshotSync()].map(
+    (strategy: AnyStateSync) => given.find(({ name }) => name === strategy.name) ?? strategy,
+  );
+  const added = given.filter((strategy) => !builtIn.includes(strategy));
+  plugins.use('strategies', [...added, ...builtIn]);
+  const ordered = choice === 'snapshot' ? builtIn.toReversed() : builtIn;
+  return [...added, autoSync(ordered, { choose: choice === 'auto' ? 'cheapest' : 'first' })];
 }

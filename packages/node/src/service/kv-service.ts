@@ -4,6 +4,7 @@ import type { Group, GroupHandle } from '@smalti/raft';
 import type { AuditEntry } from '../audit/audit-entry.ts';
 import type { CommandTimes } from '../overview/command-times.ts';
 import type { Misfortune, RehearsalView } from '../overview/view.ts';
+import type { PluginStatus } from '../plugins/index.ts';
 import type { KvCheckpoints } from './kv-checkpoints.ts';
 import type { KvMemory } from './kv-memory.ts';
 import type { KvTraffic } from './kv-traffic.ts';
@@ -53,6 +54,8 @@ export interface KvService {
   readonly traffic?: KvTraffic | null;
   /** The audit log. Null until the Raft log is open; null or absent if the node keeps none. */
   readonly audit?: KvAudit | null;
+  /** The plugins in use; absent if the caller composed the node itself. */
+  readonly plugins?: { readonly status: readonly PluginStatus[] };
   /** Null or absent if tracing is off. */
   readonly tracer?: KvTracer | null;
   /** Null or absent unless `smalti start` runs this node. */

@@ -3,6 +3,7 @@
  * options of `openSmalti` and the reference pages are derived from these rows. After a change, run `pnpm generate`.
  */
 import { MAX_PAYLOAD_BYTES } from '@smalti/core';
+import { PLUGIN_CHECKS, type Plugins } from '../plugins/kinds.ts';
 import * as checks from './checks.ts';
 
 /** The kind of value that a setting takes. */
@@ -15,7 +16,7 @@ export interface ValueType<T = unknown> {
   /** Combines the values of a repeated flag. Without it, the last value counts. */
   readonly combine?: (earlier: string, later: string) => string;
   /** The fields of a section, which is an object in the config file and in the options. */
-  readonly fields?: Readonly<Record<string, checks.Check<number>>>;
+  readonly fields?: Readonly<Record<string, checks.Check<unknown>>>;
 }
 
 export interface Setting {
@@ -352,6 +353,13 @@ export const SETTINGS = {
     default: {},
     help: 'When checkpoints are taken, and how fast they are written.',
   },
+  plugins: {
+    fileKey: 'plugins',
+    option: 'plugins',
+    type: { check: checks.object as checks.Check<Plugins>, fields: PLUGIN_CHECKS, ts: 'Plugins' },
+    default: {},
+    help: 'Replaces the stores or the transport, and adds sync strategies.',
+  },
   logLevel: {
     flag: 'log-level',
     type: valueType(checks.logLevel, 'level'),
@@ -392,7 +400,7 @@ export const SETTINGS = {
   config: {
     flag: 'config',
     type: file,
-    help: 'A JSON file with the names of these flags as keys, and with timing, limits and checkpoints. Flags and variables override it.',
+    help: 'A JSON file or a JavaScript module with the names of these flags as keys, and with timing, limits, checkpoints and plugins. Flags and variables override it.',
   },
 } as const satisfies Record<string, Setting>;
 

@@ -102,7 +102,7 @@ export class SettingsSource implements SettingsOrigin {
     const entries = Object.entries(parsed as object).flatMap(([field, each]: [string, unknown]) => {
       const checkField = Object.hasOwn(fields, field) ? fields[field] : undefined;
       if (checkField === undefined) throw unknownKey(where(field), field, Object.keys(fields));
-      return this.origin === 'options' && isUnset(each)
+      return each === undefined || (this.origin === 'options' && isUnset(each))
         ? []
         : [[field, checked(where(field), each, checkField)]];
     });

@@ -1,5 +1,6 @@
 import type { GroupId, Preference } from '@smalti/core';
 import type { AutopilotOptions, CheckpointOptions, Limits, Timing } from '@smalti/raft';
+import type { Plugins } from '../plugins/index.ts';
 import type { LogLevel } from './checks.ts';
 import type { SettingsOrigin, SettingValues } from './schema.ts';
 
@@ -66,6 +67,7 @@ export interface MemberSettings extends SettingsOrigin {
   readonly maxMemoryBytes?: number | null;
   readonly checkpoints: CheckpointSettings;
   readonly sync: SyncChoice;
+  readonly plugins?: Plugins;
   /** Applies only to a standalone process. An embedding program passes a logger instead. */
   readonly logLevel?: LogLevel;
 }

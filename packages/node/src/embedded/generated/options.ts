@@ -1,6 +1,7 @@
 // Generated from settings/schema.ts by `pnpm generate`. Do not edit.
 import type { Preference } from '@smalti/core';
 import type { LoggerLike } from '@smalti/platform-node';
+import type { Plugins } from '../../plugins/index.ts';
 import type { Section } from '../../settings/schema.ts';
 import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../../telemetry/index.ts';
 
@@ -34,6 +35,8 @@ export interface MemberOptions extends ServerOptions {
   readonly limits?: Section<'limits'>;
   /** When checkpoints are taken, and how fast they are written. */
   readonly checkpoints?: Section<'checkpoints'>;
+  /** Replaces the stores or the transport, and adds sync strategies. */
+  readonly plugins?: Plugins;
   /** Receives the log: `console`, pino, winston, or any object with some of their methods. Default: warnings and errors on stderr. */
   readonly logger?: LoggerLike;
   /** A `Meter` of `@opentelemetry/api`. It receives the metrics that a node exports to Prometheus. */

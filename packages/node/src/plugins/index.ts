@@ -1,0 +1,11 @@
+export {
+  type CheckpointStoreContext,
+  isHub,
+  type LogStoreContext,
+  type PluginFactory,
+  type Plugins,
+  type StoreContext,
+  type TransportContext,
+  type TransportHub,
+} from './kinds.ts';
+export { NodePlugins, type PluginStatus } from './node-plugins.ts';

@@ -1,0 +1,141 @@
+/** Every kind of plugin is one row of `PLUGIN_KINDS`. The type of the `plugins` option, its validation and the status follow from the rows. */
+import {
+  type ContractName,
+  checkDescriptor,
+  type Disk,
+  type GroupId,
+  type Incarnation,
+  type LogStore,
+  type PeerId,
+  type PluginDescriptor,
+  type SnapshotStore,
+  type Transport,
+} from '@smalti/core';
+import type { AnyStateSync, Platform } from '@smalti/raft';
+import type { WsTransportOptions } from '@smalti/transport-ws';
+
+/** Where a store keeps its data. A store uses whichever of the three suits it. */
+export interface StoreContext extends Platform {
+  readonly directory: string;
+  /** The same directory, through the `Disk` port. */
+  readonly disk: Disk;
+  /** A path in that directory, for a store that needs one file. It may add suffixes to the name. */
+  readonly file: string;
+}
+
+/** The argument of `plugins.logStore`. */
+export interface LogStoreContext extends StoreContext {
+  /** The node that owns the store. */
+  readonly node: PeerId;
+  /** Throws if the store's groups are not this node's. The node checks this too, but a store can call it before it changes anything. */
+  readonly accept: (groups: readonly GroupId[]) => void;
+  /** Reports the bytes of the log read so far, and the total. */
+  readonly progress: (done: number, all: number) => void;
+}
+
+/** The argument of `plugins.checkpointStore`. */
+export interface CheckpointStoreContext extends StoreContext {
+  readonly owner: { readonly node: PeerId; readonly incarnation: Incarnation; readonly group: GroupId };
+}
+
+/** The argument of `plugins.transport`. */
+export interface TransportContext
+  extends Platform,
+    Pick<WsTransportOptions, 'advertise' | 'namedAt' | 'tls' | 'followTls'> {
+  readonly listen: string;
+}
+
+/** A function or class that creates a plugin. The node calls it once, and closes the result when it stops. */
+export type PluginFactory<Context, Plugin> =
+  | ((context: Context) => Plugin | Promise<Plugin>)
+  | (new (
+      context: Context,
+    ) => Plugin);
+
+/** Connects the nodes of one process, as `memoryHub` does. */
+export interface TransportHub {
+  transport(address: string, ports: Platform): Transport;
+}
+
+/** A row of `PLUGIN_KINDS`. */
+interface PluginKind<Given> {
+  /** The contract that a plugin of this kind declares in its descriptor. */
+  readonly contract: ContractName;
+  /** Validates the value of the option. @throws RangeError with the rule. */
+  readonly check: (value: unknown) => Given;
+}
+
+export const PLUGIN_KINDS = {
+  /** Opens the store of the Raft log, such as `openSqlite`. Default: `openWal`. */
+  logStore: factoryKind<PluginFactory<LogStoreContext, LogStore>>('log-store', 'openSqlite'),
+  /** Opens the store of the checkpoints. Default: `openChunks`. */
+  checkpointStore: factoryKind<PluginFactory<CheckpointStoreContext, SnapshotStore>>(
+    'snapshot-store',
+    'openChunks',
+  ),
+  /** Opens the transport between nodes, or is a `memoryHub`. Default: `wsTransport`. */
+  transport: factoryKind<PluginFactory<TransportContext, Transport> | TransportHub>(
+    'transport',
+    'wsTransport',
+    isHub,
+  ),
+  /** The sync strategies that a lagging node tries, in this order, before the built-in `logReplay` and `snapshotSync`. */
+  strategies: { contract: 'state-sync', check: checkStrategies },
+} as const satisfies Record<string, PluginKind<unknown>>;
+
+export type PluginKindName = keyof typeof PLUGIN_KINDS;
+
+/** The `plugins` option. A kind that is left out has its default. */
+export type Plugins = {
+  readonly [Kind in keyof typeof PLUGIN_KINDS]?: ReturnType<(typeof PLUGIN_KINDS)[Kind]['check']> | undefined;
+};
+
+/** The check of each field of the `plugins` option. */
+export const PLUGIN_CHECKS = Object.fromEntries(
+  Object.entries(PLUGIN_KINDS).map(([kind, { check }]) => [kind, check]),
+);
+
+export function isHub(value: unknown): value is TransportHub {
+  return typeof Reflect.get(Object(value), 'transport') === 'function';
+}
+
+export function descriptorOf(value: unknown): PluginDescriptor | undefined {
+  return Reflect.get(Object(value), 'descriptor');
+}
+
+/** Returns the row of a kind that is given as a factory, because the plugin needs the node's directory, address or ports. */
+function factoryKind<Given>(
+  contract: ContractName,
+  example: string,
+  alsoAccepts = (_: unknown) => false,
+): PluginKind<Given> {
+  const check = (value: unknown): Given => {
+    if (typeof value === 'function' || alsoAccepts(value)) return value as Given;
+    const rule = `must be a function that opens a ${contract} plugin, such as ${example}`;
+    if (typeof value === 'string') throw new RangeError(`${rule}: import the package, and pass its export`);
+    if (!(value instanceof Promise) && descriptorOf(value) === undefined) throw new RangeError(rule);
+    // A factory that was called with too few arguments rejects, and that must not hide this error.
+    if (value instanceof Promise) value.catch(() => {});
+    throw new RangeError(`${rule}: pass the function itself, without calling it`);
+  };
+  return { contract, check };
+}
+
+/** Creates the strategies that are given as functions, so that a mistake is reported before the node touches its directory. */
+function checkStrategies(value: unknown): readonly (AnyStateSync | (() => AnyStateSync))[] {
+  if (!Array.isArray(value)) throw new RangeError('must be a list of sync strategies, such as [mirror()]');
+  const strategies = value.map((each: unknown, position) => {
+    const strategy: unknown = typeof each === 'function' ? each() : each;
+    const descriptor = descriptorOf(strategy);
+    if (descriptor === undefined) {
+      throw new RangeError(
+        `item ${position} must be a sync strategy, or a function that returns one: it has no descriptor`,
+      );
+    }
+    checkDescriptor(descriptor, 'state-sync');
+    return strategy as AnyStateSync;
+  });
+  const twice = strategies.find(({ name }, at) => strategies.findIndex((each) => each.name === name) < at);
+  if (twice !== undefined) throw new RangeError(`has two strategies named ${twice.name}; remove one`);
+  return strategies;
+}

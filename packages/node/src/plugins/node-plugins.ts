@@ -1,0 +1,76 @@
+import { checkDescriptor, type PluginDescriptor, SmaltiError } from '@smalti/core';
+import {
+  descriptorOf,
+  PLUGIN_KINDS,
+  type PluginFactory,
+  type PluginKindName,
+  type Plugins,
+} from './kinds.ts';
+
+/** A plugin that a node uses, as the status lists it. */
+export interface PluginStatus {
+  /** The field of the `plugins` option, such as `logStore`. */
+  readonly kind: string;
+  /** The name of the package. */
+  readonly name: string;
+  readonly version: string;
+}
+
+/** The plugins of one node: the configured values, and the descriptors of the plugins in use. */
+export class NodePlugins {
+  readonly given: Plugins;
+  readonly #inUse = new Map<string, readonly unknown[]>();
+
+  /** A later layer overrides an earlier one, kind by kind. */
+  constructor(...layers: readonly (Plugins | undefined)[]) {
+    const entries = layers.flatMap((layer) => Object.entries(layer ?? {}));
+    this.given = Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+  }
+
+  /**
+   * Calls a factory, checks the contract of the result, and lists the result in the status.
+   * @throws SmaltiError `PLUGIN_MISMATCH`, or what the factory throws.
+   */
+  async open<Context, Plugin>(
+    kind: PluginKindName,
+    factory: PluginFactory<Context, Plugin>,
+    context: Context,
+  ): Promise<Plugin> {
+    try {
+      const isClass = /^class\b/.test(Function.prototype.toString.call(factory));
+      const plugin: Plugin = isClass
+        ? Reflect.construct(factory, [context])
+        : await Reflect.apply(factory, undefined, [context]);
+      checkDescriptor(descriptorOf(plugin), PLUGIN_KINDS[kind].contract);
+      this.use(kind, [plugin]);
+      return plugin;
+    } catch (error) {
+      throw failureOf(kind, factory, error);
+    }
+  }
+
+  /** Lists these plugins in the status, in place of the configured value. */
+  use(kind: PluginKindName, plugins: readonly unknown[]): void {
+    this.#inUse.set(kind, plugins);
+  }
+
+  /** A configured value that has a descriptor is listed as it is. */
+  get status(): readonly PluginStatus[] {
+    return (Object.keys(PLUGIN_KINDS) as PluginKindName[]).flatMap((kind) =>
+      (this.#inUse.get(kind) ?? [this.given[kind]].flat())
+        .map(descriptorOf)
+        .filter((descriptor): descriptor is PluginDescriptor => descriptor !== undefined)
+        .map(({ name, version }) => ({ kind, name, version })),
+    );
+  }
+}
+
+/** Names the option in an error that would not lead the user to it. */
+function failureOf(kind: PluginKindName, factory: { name: string; length: number }, error: unknown): unknown {
+  if (error instanceof SmaltiError && error.code !== 'PLUGIN_MISMATCH') return error;
+  const reason = error instanceof Error ? error.message : String(error);
+  const advice =
+    factory.length > 2 ? `. It takes ${factory.length} arguments, but is called with one object` : '';
+  const message = `plugins.${kind}: ${factory.name || 'the function'} failed: ${reason}${advice}`;
+  return new SmaltiError('PLUGIN_MISMATCH', message, { cause: error, details: { kind } });
+}
