@@ -126,6 +126,15 @@ export interface StateMachine<Command, Query, Result> {
    * @throws only on a bug. An error stops applying on this node, as in `apply`.
    */
   tick?(context: ApplyContext): void;
+
+  /**
+   * Called before the `tick` of an entry at which group time jumped: it may have advanced up to `ms` further than real time, because a clock
+   * was wrong or the group was down. A machine with leases extends them by `ms`, so that no wall clock can end one early. `ms` is never too
+   * low, but can exceed all the time since the last command. The method must be deterministic, like `apply`.
+   *
+   * Leaders log jumps only for a machine that has this method. To add it to a running machine, raise `version`.
+   */
+  timeJumped?(ms: number, context: ApplyContext): void;
 }
 
 /**

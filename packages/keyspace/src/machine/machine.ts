@@ -8,6 +8,7 @@ import {
 import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../changes/changes.ts';
 import { type KeyFilter, listKeys } from '../keys/list-keys.ts';
 import { KvStream, smallResult } from '../reads/stream.ts';
+import { extendLeases } from '../system/leases.ts';
 import { KeyWatch } from '../watch/key-watch.ts';
 import { Budget, type KvLimits } from './budget.ts';
 import { KvCapture } from './capture.ts';
@@ -39,6 +40,9 @@ const KV_VERSION = 4;
  */
 const REMOVED_BY_COMMAND = 8;
 const REMOVED_BY_TICK = 4_096;
+
+/** A jump may be overestimated without bound. A lease then has at most this much more time left than it had at the last command. */
+const MAX_EXTRA_LEASE_MS = 100;
 
 /** The part of a log entry's context that the machine needs. */
 export interface KvContext {
@@ -173,6 +177,13 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   #moveTo(time: number, most: number): void {
     this.#state.moveTo(time, most);
     this.#system.moveTo(time, most);
+  }
+
+  /** Extends all locks by a jump of group time. Keys and jobs follow the wall clock. */
+  timeJumped(ms: number, { time, at, version }: KvContext & Pick<ApplyContext, 'version'>): void {
+    if (version < 4) return;
+    this.#turn.begin(at?.index ?? this.#turn.index + 1);
+    extendLeases(this.#database.system, Math.min(ms, time - this.time + MAX_EXTRA_LEASE_MS));
   }
 
   tick({ time, at }: KvContext): void {

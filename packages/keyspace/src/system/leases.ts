@@ -1,13 +1,16 @@
 import { MAX_COLLECTION_KEY_BYTES } from '../limits.ts';
+import type { Database } from '../machine/database.ts';
 import { atLeast, integer, natural, oneOf, text } from '../machine/fields.ts';
 import { addIntegers } from '../machine/integer.ts';
-import { textOf } from '../machine/item.ts';
+import { expiryOf, textOf } from '../machine/item.ts';
 import { operation } from '../machine/operation.ts';
-import { error, type KvScored, NO, NONE, TOO_LATE, TOO_MUCH, YES } from '../machine/result.ts';
+import { error, type KvResult, type KvScored, NO, NONE, TOO_LATE, TOO_MUCH, YES } from '../machine/result.ts';
 import { newToken, TOKEN_BYTES, tokenIn, tokenText } from './token.ts';
 
 /** The maximum length of a lock's name. The key of its holders adds a one-byte prefix. */
 export const MAX_LOCK_NAME_BYTES = MAX_COLLECTION_KEY_BYTES - 1;
+
+const LOCKS_PER_PAGE = 1_000;
 
 const NAME_TOO_LONG = error(`ERR the name of a lock has at most ${MAX_LOCK_NAME_BYTES} bytes`);
 
@@ -83,6 +86,26 @@ const holders = operation({
     });
   },
 });
+
+/** Moves the end of every lease by `ms`. Holders renew through the log, so its throughput bounds their number. */
+export function extendLeases(system: Database, ms: number): void {
+  const prefix = leaseKey('');
+  const extend = (key: string): KvResult =>
+    system.change(key, 'hash', (held) => {
+      for (const [holder, item] of [...held.walk()]) {
+        const end = expiryOf(item);
+        const at = end === null ? null : addIntegers(end, ms);
+        if (at !== null) held.set(holder, { value: textOf(item), at });
+      }
+      return YES;
+    });
+  extend(prefix);
+  for (let after: string | null = prefix; after?.startsWith(prefix); ) {
+    const page = system.page(after, LOCKS_PER_PAGE);
+    for (const key of page.keys) if (key.startsWith(prefix)) extend(key);
+    after = page.next;
+  }
+}
 
 export const leaseCommands = [acquire, release] as const;
 export const leaseQueries = [holders] as const;

@@ -174,3 +174,28 @@ it('a transaction can have it as a condition that a token is still valid', () =>
   machine.apply({ op: 'release', name: 'x', holder: 'a' }, { time: 100 });
   expect(write('a', second, 100)).toBe(false);
 });
+
+describe('a jump of group time', () => {
+  function jumped(version: number, ms: number, names: readonly string[] = ['x']): KvMachine {
+    const machine = new KvMachine();
+    for (const name of names) machine.apply(acquire('a', { name }), { time: 1_000 });
+    machine.timeJumped(ms, { time: 6_020, version });
+    machine.tick({ time: 6_020 });
+    return machine;
+  }
+
+  it('does not count against any lease', () => {
+    const names = ['', ...Array.from({ length: 2_500 }, (_, i) => `lock ${i}`)];
+    const machine = jumped(4, 5_000, names);
+    expect(machine.nextDeadline()).toBe(6_100);
+    for (const name of names) expect(holders(machine, name)).toEqual([['a', '']]);
+  });
+
+  it('does not make a lease much longer than it was, however far it is overestimated', () => {
+    expect(jumped(4, 1e12).nextDeadline()).toBe(6_220);
+  });
+
+  it('ends leases at machine version 3, as on the released replicas of such a group', () => {
+    expect(holders(jumped(3, 5_000))).toEqual([]);
+  });
+});

@@ -51,6 +51,8 @@ export interface EngineOptions {
   readonly awaitVotersMs?: number;
   /** True if no other node can lead or have a longer log. The node then campaigns immediately. */
   readonly isAlone?: boolean;
+  /** True if the state machine has leases, so that jumps of group time must be logged. */
+  readonly logsTimeJumps?: boolean;
 }
 
 /** The state that was recovered from disk. */
@@ -100,6 +102,8 @@ export interface Core {
   commit: Index;
   lastStamp: number;
   pace: Pace;
+  /** The highest stamp that the next entry may have without a logged jump, and when that was so. */
+  stampCeiling: Pace;
   readonly clocks: Clocks;
   /** Leader only: the group time of the newest committed entry. Valid once an entry of this term is committed. */
   committedStamp: number;
@@ -227,6 +231,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     commit: Math.max(hardState.commit, shape.base.index) as Index,
     lastStamp: recovered.lastStamp,
     pace: { time: recovered.lastStamp, at: now },
+    stampCeiling: { time: recovered.lastStamp, at: now },
     clocks: newClocks(),
     committedStamp: 0,
     role: 'follower',

@@ -4,12 +4,13 @@ import { isDoubtful, neededBy, standsIn } from './doubt.ts';
 import { forgetClocks, groupTime, noteClock } from './group-time.ts';
 import { isBoundByLease, leaderIsAlive } from './lease.ts';
 import type { PreVote, Vote, VoteReply } from './messages.ts';
-import { stageEntries } from './persistence.ts';
-import { hasQuorum, quorumIsLost } from './quorum.ts';
+import { nextStamp, stageEntries } from './persistence.ts';
+import { hasQuorum, quorumIsLost, votersOf } from './quorum.ts';
 import { forgetReads } from './reads.ts';
 import { broadcastAppends, newPeer, trackedPeers } from './replication.ts';
 import { endSession, forgetKept } from './session-state.ts';
 import { beginMeasuring, noteSuccession } from './slow-leader.ts';
+import { excuseJump } from './time-jumps.ts';
 import { isHeard, successors } from './transfer.ts';
 
 /** Becomes a follower in `term`, of `leader` if one is known (Raft §5.1). */
@@ -192,9 +193,11 @@ function becomeLeader(core: Core): void {
   for (const key of trackedPeers(core)) newPeer(core, key);
   // Raft §8: commits and reads must wait for an entry of the new term.
   core.termStart = (core.log.last.index + 1) as Index;
-  const stamp = groupTime(core, core.now, core.wall);
+  // A sole voter has only its own clock, and so believes it about the time for which it was down. Its leases end during an outage.
+  if (votersOf(core.log.configuration).length === 1) excuseJump(core, groupTime(core, core.now, core.wall));
+  const stamp = nextStamp(core);
   const empty = { kind: EntryKind.empty, payload: new Uint8Array(0) };
-  stageEntries(core, core.options.framer.seal([empty], core.termStart, core.term, stamp));
+  stageEntries(core, core.options.framer.seal([empty], (core.log.last.index + 1) as Index, core.term, stamp));
   // This value is not used before that entry is committed.
   core.committedStamp = stamp;
   core.heartbeatAt = core.now;

@@ -20,7 +20,14 @@ import { receive } from './inbox.ts';
 import { beginRepair, install, mayInstall } from './install.ts';
 import type { Effect, EngineRole, Input, LogShape } from './io.ts';
 import { makeEager } from './observers.ts';
-import { completeWrite, flushOutbox, flushWrites, stageEntries, voidWrites } from './persistence.ts';
+import {
+  completeWrite,
+  flushOutbox,
+  flushWrites,
+  nextStamp,
+  stageEntries,
+  voidWrites,
+} from './persistence.ts';
 import { quorumValue } from './quorum.ts';
 import { expireReads, handleRead, startRound } from './reads.ts';
 import { change, settleConfiguration, tellRemoved } from './reconfiguration.ts';
@@ -292,8 +299,8 @@ export class Engine {
 
   #propose(drafts: Extract<Input, { type: 'propose' }>['drafts']): void {
     const core = this.#core;
+    const stamp = nextStamp(core);
     const first = (core.log.last.index + 1) as Index;
-    const stamp = groupTime(core, core.now, core.wall);
     const entries = core.options.framer.seal(drafts, first, core.term, stamp);
     stageEntries(core, entries);
     timeWrite(core);

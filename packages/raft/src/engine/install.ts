@@ -6,6 +6,7 @@ import { stageReset } from './persistence.ts';
 import { openUnder } from './session-requests.ts';
 import { addAnchor } from './session-state.ts';
 import { TermTable } from './term-table.ts';
+import { noteLastStamp } from './time-jumps.ts';
 
 /*
  * Installs checkpoints, which replace the log up to their marker. This file decides whether an install is allowed, and updates the log and
@@ -52,6 +53,7 @@ export function install(
   stageReset(core, at, { index, configuration: inForce }, configuration, held);
   core.lastStamp = Math.max(core.lastStamp, stamp);
   noteTime(core, stamp);
+  noteLastStamp(core, stamp);
   if (at.index > session.end.index) session.end = at;
   session.repairs = false;
   note(core, 'info', `installs the checkpoint at ${at.index}`);

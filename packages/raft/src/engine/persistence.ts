@@ -1,10 +1,11 @@
 import { type Cursor, type Entry, type Index, invariant, SmaltiError } from '@smalti/core';
 import { raiseCommit } from './commit.ts';
 import { type Core, note } from './core.ts';
-import { noteTime } from './group-time.ts';
+import { groupTime, noteTime } from './group-time.ts';
 import type { LogShape } from './io.ts';
 import { type ConfigurationAt, EngineLog } from './log.ts';
 import { endSession } from './session-state.ts';
+import { noteLastStamp, sealJump } from './time-jumps.ts';
 
 /** The maximum number of messages that wait for the term and vote to reach the disk. A leader's never wait, so none carries entries. */
 const MAX_WAITING = 1024;
@@ -21,6 +22,15 @@ export function stageEntries(core: Core, entries: readonly Entry[]): void {
   if (last === undefined) return;
   core.lastStamp = Math.max(core.lastStamp, last.stamp);
   noteTime(core, last.stamp);
+  noteLastStamp(core, last.stamp);
+}
+
+/** Leader only: returns the stamp for new entries. If group time has jumped, this first appends the tick that records the jump. */
+export function nextStamp(core: Core): number {
+  const stamp = groupTime(core, core.now, core.wall);
+  const jump = sealJump(core, stamp);
+  if (jump !== null) stageEntries(core, [jump]);
+  return stamp;
 }
 
 /**
@@ -156,6 +166,8 @@ export function voidWrites(core: Core, seq: number, shape: LogShape): boolean {
   if (disk.hardSeq >= seq) disk.hardDirty = true;
   core.outbox = [];
   core.log = new EngineLog(shape, core.options.windowBytes);
+  // The stamp of the last entry on disk is not known here.
+  noteLastStamp(core, 0);
   disk.durable = shape.last.index;
   disk.staged = { truncateFrom: null, entries: [] };
   endSession(core, 'disk-full');

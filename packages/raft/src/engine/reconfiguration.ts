@@ -10,7 +10,6 @@ import {
 } from '@smalti/core';
 import { type Core, isRemoved, isSelfVoter, note, outweighs, send } from './core.ts';
 import { handOver } from './election.ts';
-import { groupTime } from './group-time.ts';
 import {
   type ChangeRefusal,
   entering,
@@ -23,7 +22,7 @@ import {
 import type { Removed } from './messages.ts';
 import { takenName, unclearName } from './namesakes.ts';
 import { outdated } from './own-request.ts';
-import { stageEntries } from './persistence.ts';
+import { nextStamp, stageEntries } from './persistence.ts';
 import { hasQuorum, isObserver, isVoter } from './quorum.ts';
 import { broadcastAppends, broadcastCommit, newPeer, trackedPeers } from './replication.ts';
 import { liftQuotas } from './send-quota.ts';
@@ -130,7 +129,7 @@ function farewell(core: Core, target: Configuration): ChangeRefusal | null {
 
 function appendConfiguration(core: Core, configuration: Configuration): void {
   const draft = { kind: EntryKind.configuration, payload: encodeConfiguration(configuration) };
-  const stamp = groupTime(core, core.now, core.wall);
+  const stamp = nextStamp(core);
   const first = (core.log.last.index + 1) as Index;
   stageEntries(core, core.options.framer.seal([draft], first, core.term, stamp));
   adoptPeers(core);

@@ -85,6 +85,7 @@ export class Replica implements ReplicaParts {
       leaseMs,
       commitDelayMs: timing.heartbeatMs * COMMIT_DELAY,
       awaitVotersMs: 2 * timing.electionMinMs,
+      logsTimeJumps: options.machine.timeJumped !== undefined,
       isAlone: ownCluster.isFoundedAlone,
     };
     return new Driver(engine, log, lastStamp, platform.clock, {

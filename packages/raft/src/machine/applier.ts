@@ -38,6 +38,7 @@ import { resultBy, resultIn } from '../calls/command-results.ts';
 import type { Commands } from '../calls/commands.ts';
 import type { CommandResult, Request } from '../calls/request.ts';
 import type { Loaded } from '../checkpoints/load.ts';
+import { jumpIn } from '../engine/time-jumps.ts';
 import type { Driver } from '../group/driver.ts';
 import { resultsFor } from './handed-out.ts';
 import { applyAll } from './machine-calls.ts';
@@ -313,7 +314,10 @@ export class Applier {
   }
 
   #tick(entry: Entry): void {
-    this.#machine.tick?.(this.#context(entry.index, entry));
+    const context = this.#context(entry.index, entry);
+    const jumpMs = jumpIn(payloadOf(entry));
+    if (jumpMs > 0) this.#machine.timeJumped?.(jumpMs, context);
+    this.#machine.tick?.(context);
   }
 
   #applyEnvelope(entry: Entry, skip: SkipAt | null): boolean {

@@ -1,7 +1,8 @@
-import { EntryKind, type Term } from '@smalti/core';
+import { EntryKind, payloadOf, type Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../src/engine/io.ts';
 import type { Message } from '../../src/engine/messages.ts';
+import { jumpIn } from '../../src/engine/time-jumps.ts';
 import { ack, Bench, type BenchOptions, heartbeat, messages, persists, to } from './support/bench.ts';
 
 /** What every clock shows that is right, when the monotonic one shows 0. */
@@ -83,5 +84,62 @@ describe('H18: group time', () => {
     const effects = bench.after(1);
     expect(to(effects, 'b').map(({ type }) => type)).toContain('heartbeat');
     expect(Math.abs(aheadOf(bench))).toBeLessThan(50);
+  });
+});
+
+describe('a jump of group time', () => {
+  const LEASES = { tune: { logsTimeJumps: true } };
+
+  /** Proposes a command, and returns the jumps that the leader logs before it. */
+  function jumpsBefore(bench: Bench): number[] {
+    const effects = bench.step({ type: 'propose', drafts: [DRAFT], writers: [] });
+    const entries = persists(effects).flatMap((write) => write.entries);
+    expect(effects).toContainEqual({ type: 'proposed', entries: entries.slice(-1) });
+    return entries.slice(0, -1).map((entry) => jumpIn(payloadOf(entry)));
+  }
+
+  /** The leader knows only its own clock and one that is 7 s behind. Then the third voter reports the right time. */
+  function lagThenCatchUp(options: BenchOptions): Bench {
+    const bench = elected(0, [-7_000], options);
+    expect(jumpsBefore(bench)).toEqual([]);
+    bench.hear('c', {
+      type: 'heartbeat-reply',
+      term: 2 as Term,
+      round: 0,
+      clock: RIGHT + bench.now,
+    } as Message);
+    expect(Math.abs(aheadOf(bench))).toBeLessThan(2);
+    return bench;
+  }
+
+  it('is logged once, before the next entry, when a correct clock ends a lag', () => {
+    const bench = lagThenCatchUp(LEASES);
+    const jumps = jumpsBefore(bench);
+    expect(jumps).toHaveLength(1);
+    expect(jumps[0]).toBeGreaterThanOrEqual(7_000);
+    expect(jumps[0]).toBeLessThan(7_010);
+    expect(jumpsBefore(bench)).toEqual([]);
+  });
+
+  it('is not logged for a machine without leases', () => {
+    expect(jumpsBefore(lagThenCatchUp({}))).toEqual([]);
+  });
+
+  it('is not logged while time runs normally, even with many entries per millisecond', () => {
+    const bench = elected(0, [0], LEASES);
+    for (let i = 0; i < 500; i++) {
+      bench.now += 0.07;
+      expect(jumpsBefore(bench)).toEqual([]);
+    }
+  });
+
+  it('is logged if it comes in many small steps', () => {
+    const bench = elected(0, [], { ...LEASES, voters: ['a'] });
+    let logged = 0;
+    for (let i = 0; i < 100; i++) {
+      bench.wallAhead += 2;
+      for (const ms of jumpsBefore(bench)) logged += ms;
+    }
+    expect(logged).toBeGreaterThanOrEqual(195);
   });
 });

@@ -17,6 +17,8 @@ export interface Entry {
   readonly time: number;
   readonly command?: KvCommand;
   readonly result?: KvResult;
+  /** The part of the time since the previous entry that leases do not count. */
+  readonly jumpMs?: number;
 }
 
 /** Liveness checks fail after this much virtual time. */
@@ -31,6 +33,7 @@ class ObservedMachine extends KvMachine {
   /** The first index from which this machine has applied every entry; infinite until it has applied one after its last snapshot. */
   appliedFrom = Number.POSITIVE_INFINITY;
   observe = (_: Entry): void => {};
+  #jumpMs = 0;
 
   override apply(command: KvCommand, context: KvContext): KvResult {
     const result = super.apply(command, context);
@@ -38,9 +41,15 @@ class ObservedMachine extends KvMachine {
     return result;
   }
 
+  override timeJumped(ms: number, context: KvContext & { readonly version: number }): void {
+    if (context.version >= 4) this.#jumpMs = Math.min(ms, context.time - this.time + 100);
+    super.timeJumped(ms, context);
+  }
+
   override tick(context: KvContext): void {
     super.tick(context);
-    this.#applied(context, {});
+    this.#applied(context, { jumpMs: this.#jumpMs });
+    this.#jumpMs = 0;
   }
 
   override installSnapshot(snapshot: Snapshot): void {
@@ -48,7 +57,7 @@ class ObservedMachine extends KvMachine {
     this.appliedFrom = Number.POSITIVE_INFINITY;
   }
 
-  #applied({ at, time }: KvContext, rest: Pick<Entry, 'command' | 'result'>): void {
+  #applied({ at, time }: KvContext, rest: Pick<Entry, 'command' | 'result' | 'jumpMs'>): void {
     const index = at?.index ?? 0;
     this.appliedFrom = Math.min(this.appliedFrom, index);
     this.observe({ index, time, ...rest });
@@ -179,7 +188,7 @@ export class AppCluster extends KvCluster {
   codeVersion: number;
   /** When the cluster last recovered from a fault; infinite during one. */
   calmSince = Number.POSITIVE_INFINITY;
-  /** When group time last jumped ahead, which ends leases early. */
+  /** When group time last jumped ahead, which ends job leases early. */
   jumpedAt = Number.NEGATIVE_INFINITY;
   /** When the first operation of machine version 4 was applied; infinite before. */
   upgradedAt = Number.POSITIVE_INFINITY;

@@ -34,7 +34,8 @@ export class LockLedger {
     return [...this.#grants.values()].filter((grant) => grant.lock === lock).length;
   }
 
-  observe({ command, result, time }: Entry): void {
+  observe({ command, result, time, jumpMs = 0 }: Entry): void {
+    for (const grant of this.#grants.values()) grant.until += jumpMs;
     for (const [holder, { until }] of this.#grants) if (until <= time) this.#end(holder, 'expired');
     if (command === undefined || result === undefined) return;
     if (command.op === 'acquire' || command.op === 'lock') this.#acquired(command, result, time);

@@ -41,7 +41,7 @@ interface Work {
 
 /** Every process contends for a mutex, a semaphore and an election, through `run`, `acquire`, `tryAcquire` and `elect`. */
 export class LockWorkload implements Workload {
-  readonly troubles = [() => this.#setClocks(), () => this.#killWaiter()];
+  readonly troubles = [() => this.#setClocks(), () => this.#advanceClocks(), () => this.#killWaiter()];
   readonly #cluster: AppCluster;
   readonly #locks: readonly LockState[];
   readonly #ledger: LockLedger;
@@ -179,9 +179,10 @@ export class LockWorkload implements Workload {
     });
   }
 
-  /** True if the work runs and has not learned of a loss. After a jump of group time only the fencing token protects a resource. */
+  /** True if the work runs and has not learned of a loss. Before machine version 4, a jump of group time ends leases early. */
   #believes({ app, lock, held }: Work): boolean {
-    if (!app.isRunning || this.#cluster.sim.now < this.#cluster.jumpedAt + lock.ttlMs) return false;
+    const { sim, jumpedAt, upgradedAt } = this.#cluster;
+    if (!app.isRunning || (jumpedAt <= upgradedAt && sim.now < jumpedAt + lock.ttlMs)) return false;
     try {
       held.check();
     } catch {
@@ -256,6 +257,17 @@ export class LockWorkload implements Workload {
     await cluster.recover();
     await cluster.sim.runFor(4_000);
     return `${app.name} was killed while it waited for a lock`;
+  }
+
+  /** Makes group time jump by more than any lease, several times, so that a jump hits a holder that has work left. */
+  async #advanceClocks(): Promise<string> {
+    const cluster = this.#cluster;
+    for (let i = 0; i < 5; i++) {
+      cluster.disturb();
+      for (const { member } of cluster.apps) member.sim.wall.offset += 20_000;
+      await cluster.sim.runFor(500);
+    }
+    return 'all wall clocks were set ahead five times';
   }
 
   async #setClocks(): Promise<string> {

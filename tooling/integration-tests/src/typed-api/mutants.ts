@@ -35,6 +35,16 @@ export const MUTANTS: readonly TypedMutant[] = [
     symptom: /at once|token that is not valid/,
   },
   {
+    id: 'time-jump-ends-leases',
+    of: 'leases',
+    workload: 'locks',
+    what: 'A leader does not log a jump of group time',
+    file: 'packages/raft/src/engine/time-jumps.ts',
+    find: 'if (stamp <= ceiling) return null;',
+    replace: 'if (stamp <= ceiling + 3_600_000) return null;',
+    symptom: /at once/,
+  },
+  {
     id: 'tokens-begin-anew',
     of: 'leases',
     workload: 'locks',

@@ -70,6 +70,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'a share of something else that is drawn, or of the times of elections': [
     'raft/group-time:MONOTONIC_RATE',
     'raft/group-time:JUMP_MS',
+    'raft/time-jumps',
     'raft/rest',
     'raft/slow-leader',
     'raft/last-to-cut',
