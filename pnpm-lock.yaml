@@ -539,6 +539,37 @@ importers:
         specifier: 'catalog:'
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(yaml@2.9.1))
 
+  packages/machine:
+    dependencies:
+      '@smalti/keyspace':
+        specifier: workspace:^
+        version: link:../keyspace
+    devDependencies:
+      '@smalti/compliance':
+        specifier: workspace:^
+        version: link:../compliance
+      '@smalti/config':
+        specifier: workspace:^
+        version: link:../../tooling/config
+      '@smalti/core':
+        specifier: workspace:^
+        version: link:../core
+      '@smalti/simulator':
+        specifier: workspace:^
+        version: link:../simulator
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      typescript:
+        specifier: 'catalog:'
+        version: 7.0.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(yaml@2.9.1))
+
   packages/node:
     dependencies:
       '@smalti/auto-sync':
@@ -761,6 +792,9 @@ importers:
       '@smalti/core':
         specifier: workspace:^
         version: link:../core
+      '@smalti/machine':
+        specifier: workspace:^
+        version: link:../machine
       '@smalti/node':
         specifier: workspace:^
         version: link:../node
@@ -1542,6 +1576,9 @@ importers:
       '@smalti/log-replay':
         specifier: workspace:^
         version: link:../../packages/log-replay
+      '@smalti/machine':
+        specifier: workspace:^
+        version: link:../../packages/machine
       '@smalti/node':
         specifier: workspace:^
         version: link:../../packages/node

@@ -59,6 +59,14 @@ export type {
 } from '@smalti/collections';
 export { cborCodec } from '@smalti/collections';
 export { bytesCodec, type Codec, SmaltiError, textCodec } from '@smalti/core';
+export {
+  type CommandContext,
+  defineMachine,
+  type MachineDefinition,
+  type MachineMap,
+  mapOf,
+  type ReadonlyMachineMap,
+} from '@smalti/machine';
 export type { MemberOptions as SmaltiOptions, Plugins } from '@smalti/node';
 export { type CollectionsPlatform, openCollections } from './open-collections.ts';
 export { openSmalti } from './open-smalti.ts';

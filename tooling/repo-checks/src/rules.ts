@@ -40,6 +40,7 @@ export const zones: readonly Zone[] = [
   // Walks over a capture yield by the host's clock. `apply` never calls them.
   { folder: 'packages/keyspace/src/inspect', portsOnly: false, mayImport: [core, 'packages/keyspace/src'] },
   { folder: 'packages/keyspace/src', portsOnly: true, mayImport: [core, 'packages/keyspace/src/inspect'] },
+  { folder: 'packages/machine/src', portsOnly: true, mayImport: [core, '@smalti/keyspace'] },
   { folder: 'packages/collections/src', portsOnly: true, mayImport: [core, '@smalti/keyspace', anyLibrary] },
   {
     folder: 'packages/compliance/src',

@@ -1,0 +1,66 @@
+// A binary string has one byte in each character. It is immutable, needs far less memory than a Uint8Array, and `<` compares its bytes.
+
+/** The number of characters that one call of `String.fromCharCode` receives, which must fit on the stack. */
+const CHUNK_LENGTH = 4096;
+const NON_ASCII = /[\u0080-\uffff]/;
+
+/** Returns the bytes, or UTF-16 code units, as a string. */
+export function stringOf(units: Uint8Array | Uint16Array): string {
+  if (units.length <= CHUNK_LENGTH) return Reflect.apply(String.fromCharCode, null, units);
+  const chunks: string[] = [];
+  for (let at = 0; at < units.length; at += CHUNK_LENGTH)
+    chunks.push(stringOf(units.subarray(at, at + CHUNK_LENGTH)));
+  return chunks.join('');
+}
+
+/** Returns the bytes of a binary string in a new array. */
+export function bytesOf(binary: string): Uint8Array {
+  const bytes = new Uint8Array(binary.length);
+  for (let i = 0; i < binary.length; i++) bytes[i] = binary.charCodeAt(i);
+  return bytes;
+}
+
+/**
+ * Encodes text as a binary string in WTF-8. That is UTF-8, except that a lone surrogate keeps its own three bytes instead of becoming
+ * U+FFFD, so different strings always have different bytes.
+ */
+export function encodeText(text: string): string {
+  if (!NON_ASCII.test(text)) return text;
+  const bytes = new Uint8Array(3 * text.length);
+  let length = 0;
+  for (let i = 0; i < text.length; i++) {
+    const point = text.codePointAt(i) as number;
+    if (point < 0x80) {
+      bytes[length++] = point;
+      continue;
+    }
+    const following = point < 0x800 ? 1 : point < 0x1_0000 ? 2 : 3;
+    bytes[length++] = (0xff80 >> following) | (point >> (6 * following));
+    for (let shift = 6 * (following - 1); shift >= 0; shift -= 6)
+      bytes[length++] = 0x80 | ((point >> shift) & 0x3f);
+    if (following === 3) i++;
+  }
+  return stringOf(bytes.subarray(0, length));
+}
+
+/** Decodes the result of {@link encodeText}. @throws RangeError for any other binary string. */
+export function decodeText(binary: string): string {
+  if (!NON_ASCII.test(binary)) return binary;
+  const units = new Uint16Array(binary.length);
+  let length = 0;
+  for (let i = 0; i < binary.length; ) {
+    const first = binary.charCodeAt(i++);
+    const following = first < 0x80 ? 0 : first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3;
+    let point = following === 0 ? first : first & (0x3f >> following);
+    for (let n = 0; n < following; n++) point = (point << 6) | (binary.charCodeAt(i++) & 0x3f);
+    if (point > 0xffff) {
+      units[length++] = 0xd7c0 + (point >> 10);
+      point = 0xdc00 | (point & 0x3ff);
+    }
+    units[length++] = point;
+  }
+  const text = stringOf(units.subarray(0, length));
+  // One comparison finds truncated and overlong sequences, and surrogate pairs that were encoded separately.
+  if (encodeText(text) !== binary) throw new RangeError('the text is not valid WTF-8');
+  return text;
+}

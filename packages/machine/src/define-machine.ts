@@ -1,0 +1,76 @@
+import { codecsOf, encodeCall, operationNamed } from './call-codecs.ts';
+import { HandlerMachine } from './handler-machine.ts';
+import { handlerTable } from './handler-table.ts';
+import type {
+  CallsOf,
+  MachineCommand,
+  MachineDeclaration,
+  MachineDefinition,
+  MachineQuery,
+  MapDeclaration,
+  StateDeclaration,
+} from './types.ts';
+
+/** Names the encoding of values, commands and snapshot items in the signature. */
+const FORMAT = 'defined/1';
+
+/** Declares a sorted map from strings to values of the type `V`, for the `state` of {@link defineMachine}. */
+export function mapOf<V>(): MapDeclaration<V> {
+  return { kind: 'map' };
+}
+
+/**
+ * Defines a replicated state machine from handlers over sorted maps. Smalti provides the codecs and the snapshots.
+ *
+ * Every replica runs each command, and runs it again when it replays its log. So a handler must be deterministic, and must not be edited
+ * once it has run: add a handler for a new `version` instead. An exception other than a rejection stops the replica.
+ *
+ * @throws SmaltiError `BAD_OPTION` if the declaration is invalid.
+ * @example
+ * ```ts
+ * import { defineMachine, mapOf } from '@smalti/machine';
+ *
+ * export const votes = defineMachine({
+ *   name: 'example.com/votes',
+ *   state: { counts: mapOf<number>() },
+ *   commands: { vote: ({ counts }, choice: string) => counts.update(choice, (count = 0) => count + 1) },
+ *   queries: { tally: ({ counts }) => [...counts] },
+ * });
+ * ```
+ */
+export function defineMachine<State extends StateDeclaration, Commands, Queries = Record<never, never>>(
+  declaration: MachineDeclaration<State, Commands, Queries>,
+): MachineDefinition<Commands, Queries> {
+  const table = handlerTable(declaration as MachineDeclaration<unknown, unknown, unknown>);
+  // The signature is part of the group id, so it names neither the version nor the handlers.
+  const signature = `${table.name}/${FORMAT}`;
+  const codecs = codecsOf(table);
+  return Object.assign(() => new HandlerMachine(table, signature, codecs), {
+    signature,
+    codecs,
+    commandNames: [...table.commands.keys()] as (keyof Commands & string)[],
+    queryNames: [...table.queries.keys()] as (keyof Queries & string)[],
+    command: (name: string, input: unknown): MachineCommand => ({
+      ...encodeCall(table, 'command', name, input),
+      since: operationNamed(table, 'command', name).since,
+    }),
+    query: (name: string, input: unknown): MachineQuery => encodeCall(table, 'query', name, input),
+  });
+}
+
+/** Returns true for the result of {@link defineMachine}, and false for a function that creates a hand-written machine. */
+export function isMachineDefinition(create: unknown): create is MachineDefinition {
+  return typeof create === 'function' && 'commandNames' in create && 'codecs' in create;
+}
+
+/** Returns one async function for each name. `send` is called synchronously, which preserves the order of calls. */
+export function callsOf<Declarations, Options>(
+  names: readonly (keyof Declarations & string)[],
+  send: (name: keyof Declarations & string, input: never, options: Options | undefined) => Promise<unknown>,
+): CallsOf<Declarations, Options> {
+  const calls = names.map((name) => [
+    name,
+    async (input: never, options?: Options) => send(name, input, options),
+  ]);
+  return Object.freeze(Object.fromEntries(calls));
+}

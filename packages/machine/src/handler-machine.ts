@@ -1,0 +1,110 @@
+import {
+  type ApplyContext,
+  type Codec,
+  type PluginDescriptor,
+  RejectCommand,
+  type Snapshot,
+} from '@smalti/core';
+import { operationNamed } from './call-codecs.ts';
+import type { Handler, HandlerTable } from './handler-table.ts';
+import { HandlerScope, MapReader, MapWriter } from './machine-map.ts';
+import { Store } from './store.ts';
+import type { DefinedMachine, MachineCommand, MachineDefinition, MachineQuery } from './types.ts';
+import { inputCodec } from './value-codec.ts';
+
+/** Rejections are stored in client sessions, and so in checkpoints. This text must never change, or replicas would differ. */
+const NEEDS_VERSION = 'the command needs a newer version of the state machine: upgrade all members first';
+
+/** Runs the handlers of a defined machine on one replica. */
+export class HandlerMachine implements DefinedMachine {
+  readonly descriptor: PluginDescriptor;
+  readonly signature: string;
+  readonly version: number;
+  readonly oldestVersion: number;
+  readonly commands: Codec<MachineCommand>;
+  readonly queries: Codec<MachineQuery>;
+  readonly results: Codec<unknown>;
+  readonly #table: HandlerTable;
+  #store = new Store();
+
+  constructor(table: HandlerTable, signature: string, codecs: MachineDefinition['codecs']) {
+    const { name, version } = table;
+    this.descriptor = { name, version: String(version), contract: 'state-machine', contractVersion: 1 };
+    this.signature = signature;
+    this.version = version;
+    this.oldestVersion = table.oldestVersion;
+    this.commands = codecs.commands;
+    this.queries = codecs.queries;
+    this.results = codecs.results;
+    this.#table = table;
+  }
+
+  get memory(): number {
+    return this.#store.bytes;
+  }
+
+  versionFor({ since }: MachineCommand): number {
+    return since;
+  }
+
+  grows({ name }: MachineCommand): boolean {
+    return this.#table.commands.get(name)?.grows ?? true;
+  }
+
+  apply({ name, since, input }: MachineCommand, { time, at, version }: ApplyContext): unknown {
+    // This comes before the lookup, so that code with and without the command gives the same result.
+    if (since > version) throw new RejectCommand('version', NEEDS_VERSION);
+    const run = this.#handlerOf('command', name, version);
+    const scope = new HandlerScope(this.#store);
+    let rejection: RejectCommand | null = null;
+    const reject = (reason: string, message: string = reason): never => {
+      rejection ??= new RejectCommand(String(reason), String(message));
+      throw rejection;
+    };
+    try {
+      const context = { time, at: { ...at }, version, reject };
+      const result = run(this.#stateOf(MapWriter, scope), inputCodec.decode(input), context);
+      if (rejection !== null) throw rejection;
+      return result;
+    } catch (error) {
+      scope.rollBack();
+      throw error;
+    } finally {
+      scope.close();
+    }
+  }
+
+  query({ name, input }: MachineQuery): unknown {
+    const run = this.#handlerOf('query', name, this.version);
+    const scope = new HandlerScope(this.#store);
+    try {
+      return run(this.#stateOf(MapReader, scope), inputCodec.decode(input));
+    } finally {
+      scope.close();
+    }
+  }
+
+  createSnapshot(): Snapshot {
+    return this.#store.clone();
+  }
+
+  emptySnapshot(): Snapshot {
+    return new Store();
+  }
+
+  installSnapshot(snapshot: Snapshot): void {
+    if (!(snapshot instanceof Store)) throw new TypeError('the snapshot belongs to another kind of machine');
+    // The runtime releases the snapshot after this call.
+    this.#store = snapshot.clone();
+  }
+
+  #handlerOf(kind: 'command' | 'query', name: string, version: number): Handler {
+    const handler = operationNamed(this.#table, kind, name).handlers.find((each) => each.since <= version);
+    if (handler === undefined) throw new RangeError(`${name} has no handler at version ${version}`);
+    return handler.run;
+  }
+
+  #stateOf(View: typeof MapReader, scope: HandlerScope): object {
+    return Object.fromEntries(this.#table.maps.map((name) => [name, new View(scope, name)]));
+  }
+}

@@ -1,0 +1,129 @@
+import { SmaltiError, versionsOf } from '@smalti/core';
+import type { CommandContext, InputSchema, MachineDeclaration } from './types.ts';
+
+export type Handler = (state: object, input: unknown, context?: CommandContext) => unknown;
+
+/** A declared command or query, checked. */
+export interface Operation {
+  /** The handlers, newest first, each with the machine version from which it runs. */
+  readonly handlers: readonly { readonly since: number; readonly run: Handler }[];
+  /** The version of the oldest handler. */
+  readonly since: number;
+  readonly schema: InputSchema | undefined;
+  readonly grows: boolean;
+}
+
+/** The checked declaration of a machine, which all its replicas in a process share. */
+export interface HandlerTable {
+  readonly name: string;
+  readonly version: number;
+  readonly oldestVersion: number;
+  readonly maps: readonly string[];
+  readonly commands: ReadonlyMap<string, Operation>;
+  readonly queries: ReadonlyMap<string, Operation>;
+}
+
+const MACHINE_NAME = /^[\x21-\x7e]{1,128}$/;
+const MEMBER_NAME = /^[\p{L}_$][\p{L}\p{N}_$.:-]{0,127}$/u;
+
+/** Checks a declaration, also for programs without type checking. @throws SmaltiError `BAD_OPTION`. */
+export function handlerTable(declaration: MachineDeclaration<unknown, unknown, unknown>): HandlerTable {
+  checkKeys('the argument', declaration, [
+    'name',
+    'version',
+    'oldestVersion',
+    'state',
+    'commands',
+    'queries',
+  ]);
+  const { name, state, commands, queries = {} } = declaration;
+  if (typeof name !== 'string' || !MACHINE_NAME.test(name))
+    throw invalid('name must be 1 to 128 ASCII characters without spaces, such as example.com/bank');
+  const { newest: version, oldest: oldestVersion } = checkedVersions(declaration);
+  const maps = membersOf('state', state).map(([map, declared]) => {
+    if (!isObject(declared) || declared.kind !== 'map')
+      throw invalid(`state.${map} must be declared with mapOf(); a map always starts empty`);
+    return map;
+  });
+  const operations = (kind: 'commands' | 'queries', declared: unknown) =>
+    new Map(membersOf(kind, declared).map(([key, each]) => [key, operationOf(kind, key, each, version)]));
+  return {
+    name,
+    version,
+    oldestVersion,
+    maps,
+    commands: operations('commands', commands),
+    queries: operations('queries', queries),
+  };
+}
+
+function checkedVersions(declaration: Parameters<typeof versionsOf>[0]) {
+  try {
+    return versionsOf(declaration);
+  } catch (error) {
+    throw invalid(`invalid version or oldestVersion: ${(error as Error).message}`);
+  }
+}
+
+function operationOf(
+  kind: 'commands' | 'queries',
+  name: string,
+  declared: unknown,
+  newest: number,
+): Operation {
+  const path = `${kind}.${name}`;
+  // `await` would call a `then` method of the object of typed calls.
+  if (name === 'then') throw invalid(`${path} is a reserved name`);
+  const options = isObject(declared) ? declared : { run: declared };
+  checkKeys(path, options, kind === 'commands' ? ['run', 'schema', 'grows'] : ['run', 'schema']);
+  const { run, schema, grows = true } = options;
+  if (typeof grows !== 'boolean') throw invalid(`${path}.grows must be true or false`);
+  if (schema !== undefined && !isSchema(schema))
+    throw invalid(`${path}.schema must be a Standard Schema, as those of Zod, Valibot and ArkType are`);
+  const handlers = Object.entries(kind === 'commands' && isObject(run) ? run : { 1: run })
+    .map(([version, handler]) => {
+      const since = Number(version);
+      if (!/^[1-9]\d*$/.test(version) || since > newest)
+        throw invalid(`${path} has a handler for version ${version}, but the machine's version is ${newest}`);
+      return { since, run: checkedHandler(path, handler) };
+    })
+    .sort((a, b) => b.since - a.since);
+  const oldest = handlers.at(-1);
+  if (oldest === undefined) throw invalid(`${path}.run has no handler`);
+  return { handlers, since: oldest.since, schema, grows };
+}
+
+function checkedHandler(path: string, handler: unknown): Handler {
+  if (typeof handler !== 'function')
+    throw invalid(`${path} must be a function, or an object with one in run`);
+  if (/Async|Generator/.test(handler.constructor.name))
+    throw invalid(`${path} must be synchronous, and not a generator: do asynchronous work before the call`);
+  return handler as Handler;
+}
+
+function membersOf(path: string, members: unknown): [string, unknown][] {
+  if (!isObject(members)) throw invalid(`${path} must be an object`);
+  const bad = Object.keys(members).find((name) => !MEMBER_NAME.test(name));
+  if (bad !== undefined)
+    throw invalid(`${path} has the invalid name ${JSON.stringify(bad)}: use a JavaScript identifier`);
+  return Object.entries(members);
+}
+
+function checkKeys(path: string, options: unknown, known: readonly string[]): void {
+  if (!isObject(options)) throw invalid(`${path} must be an object`);
+  const unknown = Object.keys(options).find((key) => !known.includes(key));
+  if (unknown !== undefined)
+    throw invalid(`${path} has the unknown option ${unknown}; the options are ${known.join(', ')}`);
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function isSchema(value: unknown): value is InputSchema {
+  return typeof (value as Partial<InputSchema> | null)?.['~standard']?.validate === 'function';
+}
+
+function invalid(text: string): SmaltiError {
+  return new SmaltiError('BAD_OPTION', `defineMachine: ${text}`);
+}

@@ -1,0 +1,21 @@
+export { callsOf, defineMachine, isMachineDefinition, mapOf } from './define-machine.ts';
+export type { Immutable, KeyRange, MachineMap, ReadonlyMachineMap } from './machine-map.ts';
+export type {
+  CallsOf,
+  CommandContext,
+  CommandDeclaration,
+  DefinedMachine,
+  InputOf,
+  InputSchema,
+  MachineCommand,
+  MachineDeclaration,
+  MachineDefinition,
+  MachineQuery,
+  MapDeclaration,
+  QueryDeclaration,
+  ReadableState,
+  ResultOf,
+  StateDeclaration,
+  WritableState,
+} from './types.ts';
+export { inputCodec, valueCodec } from './value-codec.ts';

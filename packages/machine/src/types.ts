@@ -1,0 +1,184 @@
+import type { Codec, Cursor, SnapshotStateMachine } from '@smalti/core';
+import type { MachineMap, ReadonlyMachineMap } from './machine-map.ts';
+
+/** Declares a map whose values have the type `V`. `mapOf` returns it. */
+export interface MapDeclaration<V> {
+  readonly kind: 'map';
+  /** Carries the type only, and is never set. */
+  readonly value?: V;
+}
+
+/** The maps of a machine, by name. */
+export type StateDeclaration = Readonly<Record<string, MapDeclaration<unknown>>>;
+
+/** The state that a command receives. */
+export type WritableState<State> = {
+  readonly [Name in keyof State]: State[Name] extends MapDeclaration<infer V> ? MachineMap<V> : never;
+};
+
+/** The state that a query receives. */
+export type ReadableState<State> = {
+  readonly [Name in keyof State]: State[Name] extends MapDeclaration<infer V> ? ReadonlyMachineMap<V> : never;
+};
+
+/** The context of a command. It is the same on every replica, and on every replay. */
+export interface CommandContext {
+  /** The group time in milliseconds since 1970. Use it instead of `Date.now()`. */
+  readonly time: number;
+  /** The log position of the command. Its `index` is unique, so it can serve as an id. */
+  readonly at: Cursor;
+  /** The machine version in force. */
+  readonly version: number;
+  /**
+   * Rolls back all writes of the command, even if the handler catches the exception that this throws. The caller gets the error `REJECTED`,
+   * whose `cause.reason` is `reason`.
+   */
+  reject(reason: string, message?: string): never;
+}
+
+/** A synchronous validator from any library that implements Standard Schema (https://standardschema.dev): Zod, Valibot, ArkType. */
+export interface InputSchema<Input = unknown, Output = Input> {
+  readonly '~standard': {
+    readonly version: 1;
+    readonly validate: (value: unknown) => Validation<Output> | Promise<Validation<Output>>;
+    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
+  };
+}
+
+type Validation<Output> =
+  | { readonly value: Output; readonly issues?: undefined }
+  | {
+      readonly issues: readonly {
+        readonly message: string;
+        readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+      }[];
+    };
+
+type CommandHandler<State> = (state: WritableState<State>, input: never, context: CommandContext) => unknown;
+type QueryHandler<State> = (state: ReadableState<State>, input: never) => unknown;
+
+/** A command: its handler, or an object with the handler and options. */
+export type CommandDeclaration<State> =
+  | CommandHandler<State>
+  | {
+      /**
+       * The handler, or one handler for each machine version that changed the command. The newest handler at or below the version in force
+       * runs, so all of them take the same input. The command does not exist before the lowest version.
+       */
+      readonly run: CommandHandler<State> | { readonly [version: number]: CommandHandler<State> };
+      /** Validates the input once, before it is logged. The handler receives the schema's output. */
+      readonly schema?: InputSchema;
+      /** Set this to false if the command never enlarges the state. It is then accepted while memory is full. Default: true. */
+      readonly grows?: boolean;
+    };
+
+/** A query: its handler, or an object with the handler and a schema for its input. */
+export type QueryDeclaration<State> =
+  | QueryHandler<State>
+  | { readonly run: QueryHandler<State>; readonly schema?: InputSchema };
+
+/** The argument of `defineMachine`. */
+export interface MachineDeclaration<State, Commands, Queries> {
+  /** Identifies the machine, such as `example.com/bank`. It is part of the group id, so it can never change. */
+  readonly name: string;
+  /** The newest machine version that this code supports. Raise it whenever you add or change a command. Default: 1. */
+  readonly version?: number;
+  /** The oldest machine version that this code supports. Default: 1. */
+  readonly oldestVersion?: number;
+  /** The maps of the state. Each starts empty. */
+  readonly state: State;
+  /** Handlers that change the state. They must be synchronous and deterministic. */
+  readonly commands: Commands & Readonly<Record<string, CommandDeclaration<State>>> & Checked<Commands>;
+  /** Handlers that read the state. They must be synchronous. */
+  readonly queries?: Queries & Readonly<Record<string, QueryDeclaration<State>>> & Checked<Queries>;
+}
+
+type AnyHandler = (...parameters: never) => unknown;
+type HandlerOf<Declared> = Declared extends AnyHandler
+  ? Declared
+  : Declared extends { readonly run: infer Run }
+    ? Run extends AnyHandler
+      ? Run
+      : Run[keyof Run]
+    : never;
+type HandlerInput<Declared> =
+  HandlerOf<Declared> extends (state: never, input: infer Input, context: never) => unknown ? Input : never;
+
+/** The result of a declared command or query. */
+export type ResultOf<Declared> = HandlerOf<Declared> extends (...parameters: never) => infer R ? R : never;
+
+/** The input that a caller passes to a declared command or query. It is `void` if the handler takes none. */
+export type InputOf<Declared> = Declared extends { readonly schema: InputSchema<infer Input, unknown> }
+  ? Input
+  : unknown extends HandlerInput<Declared>
+    ? HandlerOf<Declared> extends (state: never) => unknown
+      ? // biome-ignore lint/suspicious/noConfusingVoidType: only `void` lets a caller omit the argument
+        void
+      : unknown
+    : HandlerInput<Declared>;
+
+/** Makes an async handler, or a schema whose output does not fit the handler, a type error. */
+type Checked<Declarations> = NoInfer<{
+  readonly [Name in keyof Declarations]: [
+    Extract<ResultOf<Declarations[Name]>, PromiseLike<unknown>>,
+  ] extends [never]
+    ? Declarations[Name] extends { readonly schema: InputSchema<unknown, infer Output> }
+      ? [Output] extends [HandlerInput<Declarations[Name]>]
+        ? unknown
+        : 'the output of the schema must fit the input of the handler'
+      : unknown
+    : 'a handler must be synchronous';
+}>;
+
+/** A call of a query, with its input validated and encoded. */
+export interface MachineQuery {
+  readonly name: string;
+  readonly input: Uint8Array;
+}
+
+/** A call of a command, with its input validated and encoded. */
+export interface MachineCommand extends MachineQuery {
+  /** The machine version that introduced the command. It is logged, so that code without the command can reject it too. */
+  readonly since: number;
+}
+
+/** One replica of a defined machine. */
+export interface DefinedMachine extends SnapshotStateMachine<MachineCommand, MachineQuery, unknown> {
+  readonly version: number;
+  readonly oldestVersion: number;
+  /** An estimate of the memory of the state, in bytes. */
+  readonly memory: number;
+  /** Returns the machine version that a command needs. */
+  versionFor(command: MachineCommand): number;
+  /** Returns false if the command is declared with `grows: false`. */
+  grows(command: MachineCommand): boolean;
+}
+
+/** The result of `defineMachine`. Calling it creates an empty replica; each node needs its own. */
+export interface MachineDefinition<Commands = unknown, Queries = unknown> {
+  (): DefinedMachine;
+  readonly signature: string;
+  readonly commandNames: readonly (keyof Commands & string)[];
+  readonly queryNames: readonly (keyof Queries & string)[];
+  /** The codecs of every replica. They need no Node.js built-ins. */
+  readonly codecs: {
+    readonly commands: Codec<MachineCommand>;
+    readonly queries: Codec<MachineQuery>;
+    readonly results: Codec<unknown>;
+  };
+  /**
+   * Validates and encodes a call of a command, for `group.execute`.
+   * @throws SmaltiError `BAD_OPTION` for an unknown name or an invalid input; `ENCODING` if the input cannot be encoded.
+   */
+  command<Name extends keyof Commands & string>(name: Name, input: InputOf<Commands[Name]>): MachineCommand;
+  /** Validates and encodes a call of a query, for `group.query`. It throws like {@link command}. */
+  query<Name extends keyof Queries & string>(name: Name, input: InputOf<Queries[Name]>): MachineQuery;
+}
+
+/** One async function for each declared command or query. */
+export type CallsOf<Declarations, Options> = {
+  readonly [Name in keyof Declarations]: (
+    input: InputOf<Declarations[Name]>,
+    options?: Options,
+  ) => Promise<ResultOf<Declarations[Name]>>;
+};
