@@ -126,8 +126,10 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
   protected *scan({ prefix = '', from, reverse = false }: KeyRange = {}): Iterable<[string, string]> {
     const low = this.storeKey(prefix);
     const high = low + AFTER_ALL;
-    const wanted = from === undefined ? (reverse ? high : low) : this.storeKey(from);
-    const start = reverse ? (wanted < high ? wanted : high) : wanted > low ? wanted : low;
+    const edge = reverse ? high : low;
+    const wanted = from === undefined ? edge : this.storeKey(from);
+    const isBeforeEdge = reverse ? wanted > edge : wanted < edge;
+    const start = isBeforeEdge ? edge : wanted;
     for (const entry of this.scope.store.entries(start, reverse)) {
       if (!entry[0].startsWith(low)) return;
       yield entry;
