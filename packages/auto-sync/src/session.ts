@@ -28,7 +28,7 @@ interface Way {
 }
 
 /** The order of preference, and the arguments for creating child sessions. */
-export interface AutoSessionParts {
+export interface AutoSessionDeps {
   /** The children, indexed as in messages. */
   readonly strategies: readonly AnyStrategy[];
   /** Indices into `strategies`, most preferred first. */
@@ -44,7 +44,7 @@ export interface AutoSessionParts {
  * the session falls back to another.
  */
 export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
-  readonly #parts: AutoSessionParts;
+  readonly #parts: AutoSessionDeps;
   readonly #began: number;
   /** The candidates, or only the chosen child once there is one. */
   #ways: Way[];
@@ -52,7 +52,7 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
   readonly #failures: string[] = [];
   readonly #tried = new Set<number>();
 
-  constructor(parts: AutoSessionParts, cx: Context) {
+  constructor(parts: AutoSessionDeps, cx: Context) {
     this.#parts = parts;
     this.#began = cx.clock.now();
     this.#ways = parts.order.flatMap((child) => this.#open(child, cx) ?? []);
@@ -95,8 +95,8 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
       if (way.child === child) atOnce(way.session.completed?.(own, outcome, way.cx));
   }
 
-  close(farewell: SyncFarewell<ChildMessage>): void {
-    for (const way of this.#ways) close(way, farewell);
+  close(closeContext: SyncFarewell<ChildMessage>): void {
+    for (const way of this.#ways) close(way, closeContext);
     this.#ways = [];
   }
 
@@ -168,13 +168,13 @@ function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-function close({ life, session, child }: Way, farewell: SyncFarewell<ChildMessage>): void {
+function close({ life, session, child }: Way, closeContext: SyncFarewell<ChildMessage>): void {
   if (life.over) return;
   life.over = true;
   let isHeard = true;
   const sendTo = (peer: PeerId, message: unknown): boolean => {
     if (!isHeard) throw new SmaltiError('CONTEXT_REVOKED', 'this way to catch up has said its last word');
-    return farewell.sendTo(peer, { child, message });
+    return closeContext.sendTo(peer, { child, message });
   };
   try {
     atOnce(session.close?.({ sendTo }));

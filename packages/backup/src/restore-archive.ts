@@ -66,7 +66,7 @@ async function putAll(
   source: ByteSource,
   store: SnapshotStore,
   hasher: Hasher,
-  tell: (done: number) => void,
+  onProgress: (done: number) => void,
 ): Promise<void> {
   const reader = await ArchiveReader.open(source, hasher);
   let batch = new Map<PartName, Uint8Array>();
@@ -83,7 +83,7 @@ async function putAll(
     bytes += part.bytes.length;
     if (bytes < BATCH_BYTES) continue;
     await put();
-    tell(part.offset);
+    onProgress(part.offset);
   }
   await put();
 }

@@ -78,7 +78,7 @@ async function walk(
   manifest: Manifest,
   parts: PartsAtPlaces,
   hasher: Hasher,
-  tell: () => void,
+  onProgress: () => void,
 ): Promise<CheckpointRoot> {
   const search = verifyCheckpoint(manifest.root, hasher);
   try {
@@ -92,7 +92,7 @@ async function walk(
       for (const name of step.value.get) {
         bytes.push(await parts.take(name));
         gets += 1;
-        if (gets % PROGRESS_EVERY_PARTS === 0) tell();
+        if (gets % PROGRESS_EVERY_PARTS === 0) onProgress();
       }
       step = search.next(bytes);
     }

@@ -26,7 +26,7 @@ const MAKERS: Record<string, () => Tree> = {
 /** Operations between two looks at the clock; their keys are made before. */
 const BATCH = 50_000;
 /** Small trees are made again and again, until there are so many operations. */
-const LEAST_OPERATIONS = 1_000_000;
+const MIN_OPERATIONS = 1_000_000;
 
 interface Figures {
   readonly insert: number;
@@ -54,7 +54,7 @@ function mixed(number: number): number {
 
 function measure(make: () => Tree, kind: string, keys: number): Figures {
   const textOf = textsOf(kind);
-  const trees = Math.ceil(LEAST_OPERATIONS / keys);
+  const trees = Math.ceil(MIN_OPERATIONS / keys);
   const timed = (indexOf: (i: number) => number, work: (key: string, value: string) => void): number => {
     let spent = 0;
     for (let from = 0; from < keys; from += BATCH) {

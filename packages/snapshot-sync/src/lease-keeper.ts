@@ -33,8 +33,8 @@ export class LeaseKeeper {
   }
 
   /** Releases the session's leases. A lease on an unreachable peer expires by itself. */
-  release(farewell: SyncFarewell<SnapshotSyncMessage>): void {
-    for (const [peer, { anchor }] of this.#sent) this.#send(peer, anchor, true, farewell);
+  release(closeContext: SyncFarewell<SnapshotSyncMessage>): void {
+    for (const [peer, { anchor }] of this.#sent) this.#send(peer, anchor, true, closeContext);
     this.#sent.clear();
   }
 

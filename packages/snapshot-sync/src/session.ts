@@ -84,8 +84,8 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
   }
 
   /** Releases the leases on peers however the session ends. Usually the engine ends it right after the install. */
-  close(farewell: SyncFarewell<SnapshotSyncMessage>): void {
-    this.#leases.release(farewell);
+  close(closeContext: SyncFarewell<SnapshotSyncMessage>): void {
+    this.#leases.release(closeContext);
   }
 
   poll(cx: SessionContext): SessionPoll {

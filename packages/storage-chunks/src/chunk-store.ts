@@ -179,7 +179,7 @@ export class ChunkStore implements SnapshotStore {
   *#checkWhole({ anchor, root }: Manifest): Steps<void> {
     const { env, index, files } = this.#deps;
     const { generation } = index;
-    const stint = new Stint(env.clock, env.scheduler, { ms: TURN_MS, most: SLICE });
+    const timeSlice = new Stint(env.clock, env.scheduler, { ms: TURN_MS, most: SLICE });
     // Keep rows rather than names: there can be hundreds of thousands. No row is reused meanwhile, because no put can run.
     const named: Row[] = [];
     try {
@@ -191,7 +191,7 @@ export class ChunkStore implements SnapshotStore {
             if (row === null) throw notWhole(anchor, name, 'is missing');
             named.push(row);
           }
-          if (stint.did(step.value.names.length)) yield* stint.rest();
+          if (timeSlice.did(step.value.names.length)) yield* timeSlice.rest();
           step = search.next();
         } else {
           const { get } = step.value;
@@ -199,7 +199,7 @@ export class ChunkStore implements SnapshotStore {
           const missing = get[answers.indexOf(null)];
           if (missing !== undefined) throw notWhole(anchor, missing, 'is damaged');
           // Verifying the parts just read has already used up this turn.
-          yield* stint.rest();
+          yield* timeSlice.rest();
           step = search.next(answers);
         }
       }
@@ -209,7 +209,7 @@ export class ChunkStore implements SnapshotStore {
       throw error;
     }
     for (const row of named) {
-      if (stint.did(1)) yield* stint.rest();
+      if (timeSlice.did(1)) yield* timeSlice.rest();
       if (index.packOf(row) === null) throw notWhole(anchor, index.nameOf(row), 'is damaged');
       index.setWhole(row, generation);
     }

@@ -152,21 +152,21 @@ export class Collector {
   *#markTree(root: PartName, isStale: () => boolean): Steps<boolean> {
     const { env, index, files } = this.#deps;
     const search = reach(root, env.hasher, (name) => index.isMarked(name, this.#round));
-    const stint = this.#stint();
+    const timeSlice = this.#timeSlice();
     let all = true;
     try {
       for (let step = search.next(); step.done !== true; ) {
         if (isStale()) return true;
         if ('names' in step.value) {
           for (const name of step.value.names) if (!index.mark(name, this.#round)) all = false;
-          if (stint.did(step.value.names.length)) yield* stint.rest();
+          if (timeSlice.did(step.value.names.length)) yield* timeSlice.rest();
           step = search.next();
         } else {
           const answers = yield* files.read(step.value.get);
           all &&= !answers.includes(null);
           yield* this.#pace(answers.reduce((sum, bytes) => sum + (bytes?.length ?? 0), 0));
           // Verifying the parts just read has already used up this turn.
-          yield* stint.rest();
+          yield* timeSlice.rest();
           step = search.next(answers);
         }
       }
@@ -188,7 +188,7 @@ export class Collector {
     const { index, files } = this.#deps;
     const contents = new Map<Pack, Content>();
     for (const pack of files.packs) contents.set(pack, { unneeded: [], needed: [], neededBytes: 0 });
-    const stint = this.#stint();
+    const timeSlice = this.#timeSlice();
     for (const row of index.rows()) {
       const pack = index.packOf(row);
       const content = pack === null ? undefined : contents.get(pack);
@@ -200,7 +200,7 @@ export class Collector {
         // A commit during this round must not assume that this part's subtree is complete.
         index.setWhole(row, 0);
       }
-      if (stint.did(1)) yield* stint.rest();
+      if (timeSlice.did(1)) yield* timeSlice.rest();
     }
     return contents;
   }
@@ -260,7 +260,7 @@ export class Collector {
     if (pack.parts === 0) yield* this.#deps.files.remove(pack);
   }
 
-  #stint(): Stint {
+  #timeSlice(): Stint {
     const { clock, scheduler } = this.#deps.env;
     return new Stint(clock, scheduler, { ms: TURN_MS, most: SLICE });
   }

@@ -157,14 +157,14 @@ export class Journal {
   /** Returns false if a name is not the hash of its bytes. Hashing a batch takes milliseconds, so it is spread over several turns. */
   *#verify(put: Put): Steps<boolean> {
     const { clock, scheduler, hasher } = this.#env;
-    const stint = new Stint(clock, scheduler, { ms: TURN_MS, most: TURN_BYTES });
+    const timeSlice = new Stint(clock, scheduler, { ms: TURN_MS, most: TURN_BYTES });
     for (const [name, bytes] of put.parts) {
       if (isVerified(name, bytes)) continue;
       if (!isNameOf(name, bytes, hasher)) {
         put.refusal = misnamed(name, nameOfPart(bytes, hasher));
         return false;
       }
-      if (stint.did(bytes.length)) yield* stint.rest();
+      if (timeSlice.did(bytes.length)) yield* timeSlice.rest();
     }
     return true;
   }

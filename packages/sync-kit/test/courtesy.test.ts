@@ -5,12 +5,12 @@ import { SETTINGS } from './settings.ts';
 
 it('batches are small in a busy group, and full-sized in an idle one', () => {
   const settings = { ...SETTINGS, busyBytesPerSecond: 1024 * 1024 };
-  const courtesy = new Courtesy(settings, 100, { heartbeatMs: 50, electionMs: 500 }, 0);
+  const throttle = new Courtesy(settings, 100, { heartbeatMs: 50, electionMs: 500 }, 0);
   // 8 KiB of them, of which nothing is known.
-  expect(courtesy.batchEntries(0)).toBe(32);
-  expect(courtesy.batchEntries(50)).toBe(SETTINGS.batchEntries);
-  courtesy.received(10, 10 * 1024, 0);
-  expect(courtesy.batchEntries(0)).toBe(8);
+  expect(throttle.batchEntries(0)).toBe(32);
+  expect(throttle.batchEntries(50)).toBe(SETTINGS.batchEntries);
+  throttle.received(10, 10 * 1024, 0);
+  expect(throttle.batchEntries(0)).toBe(8);
 });
 
 const KIB = 1024;
@@ -20,23 +20,23 @@ const BATCH = 64 * KIB;
 
 /** One who fetches from one peer, a request at a time, while the group commits. */
 class Fetching {
-  readonly courtesy: Courtesy;
+  readonly throttle: Courtesy;
   readonly commitsPerSecond: number;
   now = 0;
 
   constructor(fetches: 'entries' | 'parts', commitsPerSecond = 100) {
     this.commitsPerSecond = commitsPerSecond;
-    this.courtesy = new Courtesy({ ...SETTINGS, busyBytesPerSecond: 16 * MIB }, 0, TIMING, 0, fetches);
+    this.throttle = new Courtesy({ ...SETTINGS, busyBytesPerSecond: 16 * MIB }, 0, TIMING, 0, fetches);
   }
 
   /** An answer of entries of 4 KiB, and the pause after it. Gives how long both took. */
   ask(tookMs: number, bytes = BATCH, peer = 'a'): number {
-    const { courtesy, now: sentAt } = this;
+    const { throttle, now: sentAt } = this;
     this.now += tookMs;
-    courtesy.notice(Math.floor((this.now * this.commitsPerSecond) / 1_000), this.now);
-    courtesy.received(bytes / (4 * KIB), bytes, this.now);
-    courtesy.answered({ peer: toPeerId(peer), sentAt }, bytes, this.now);
-    this.now += courtesy.waitMs(this.now);
+    throttle.notice(Math.floor((this.now * this.commitsPerSecond) / 1_000), this.now);
+    throttle.received(bytes / (4 * KIB), bytes, this.now);
+    throttle.answered({ peer: toPeerId(peer), sentAt }, bytes, this.now);
+    this.now += throttle.waitMs(this.now);
     return this.now - sentAt;
   }
 
@@ -83,23 +83,23 @@ describe('delayed responses', () => {
 });
 
 it('responses requested while the group was idle share one slow-start pause', () => {
-  const { courtesy } = new Fetching('entries');
-  courtesy.notice(10, 0);
-  for (let i = 0; i < 16; i++) courtesy.received(16, BATCH, 0);
+  const { throttle } = new Fetching('entries');
+  throttle.notice(10, 0);
+  for (let i = 0; i < 16; i++) throttle.received(16, BATCH, 0);
   // Beside the pause they take what a MiB takes at the full rate.
-  expect(courtesy.waitMs(0)).toBeGreaterThan(400);
-  expect(courtesy.waitMs(0)).toBeLessThan(400 + 1_000 / 16 + 1);
+  expect(throttle.waitMs(0)).toBeGreaterThan(400);
+  expect(throttle.waitMs(0)).toBeLessThan(400 + 1_000 / 16 + 1);
 });
 
 describe('the rate of parts', () => {
   it('starts at 64 KiB per second, and reaches its limit after two seconds', () => {
-    const { courtesy } = new Fetching('parts');
-    courtesy.notice(10, 0);
-    courtesy.received(1, 16 * KIB, 0);
-    expect(courtesy.waitMs(0)).toBeCloseTo(230);
-    courtesy.notice(20, 1_500);
-    courtesy.received(1, 4 * MIB, 2_000);
-    expect(courtesy.waitMs(2_000)).toBeCloseTo(230);
+    const { throttle } = new Fetching('parts');
+    throttle.notice(10, 0);
+    throttle.received(1, 16 * KIB, 0);
+    expect(throttle.waitMs(0)).toBeCloseTo(230);
+    throttle.notice(20, 1_500);
+    throttle.received(1, 4 * MIB, 2_000);
+    expect(throttle.waitMs(2_000)).toBeCloseTo(230);
   });
 
   it('does not grow with the commit rate, unlike that of entries', () => {
@@ -109,7 +109,7 @@ describe('the rate of parts', () => {
 
   it('is doubled by hurry, whatever the delay', () => {
     const fetching = new Fetching('parts').warm();
-    fetching.courtesy.hurry();
+    fetching.throttle.hurry();
     expect(fetching.rate(1)).toBeCloseTo(32, 0);
     expect(fetching.ask(10)).toBe(10);
   });

@@ -6,7 +6,7 @@ import type { SimClusterOptions } from './sim-cluster.ts';
 import { WireTap } from './wire-tap.ts';
 
 /** A window of the newest entry alone: whatever else is committed has to be fetched. */
-const LEAST_WINDOW_BYTES = 1;
+const MIN_WINDOW_BYTES = 1;
 
 const NOTHING_YET: SyncStatus = {
   session: null,
@@ -25,7 +25,7 @@ export class CatchUpCluster extends CounterCluster {
   readonly tap: WireTap;
 
   constructor(options: Options = {}) {
-    const { windowBytes = LEAST_WINDOW_BYTES, readMs = 0, ...rest } = options;
+    const { windowBytes = MIN_WINDOW_BYTES, readMs = 0, ...rest } = options;
     const taps: WireTap[] = [];
     super({
       sync: () => [logReplay()],

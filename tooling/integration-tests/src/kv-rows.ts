@@ -5,12 +5,12 @@ import { KvCluster, type KvClusterOptions, type KvMember } from './kv-cluster.ts
 
 /** What an item of these rows has in a checkpoint, about, and what an answer may be, in bytes. */
 const ITEM_BYTES = 32;
-const LEAST_BATCH = 4 * 1024;
-const MOST_BATCH = 16 * 1024 * 1024;
+const MIN_BATCH_BYTES = 4 * 1024;
+const MAX_BATCH_BYTES = 16 * 1024 * 1024;
 
 /** The bytes of answers that carry about so many items of the usual length. */
 export function batchBytesFor(count: number): number {
-  return Math.min(MOST_BATCH, Math.max(LEAST_BATCH, count * ITEM_BYTES));
+  return Math.min(MAX_BATCH_BYTES, Math.max(MIN_BATCH_BYTES, count * ITEM_BYTES));
 }
 
 /** A cluster that holds this, and has nothing of its log but what comes after a checkpoint. */

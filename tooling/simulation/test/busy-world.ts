@@ -4,7 +4,7 @@ import { Clients } from '../src/workloads/clients.ts';
 import { World } from '../src/world/world.ts';
 
 /** Many times what any test takes. */
-const MOST_STEPS = 40_000;
+const MAX_STEPS = 40_000;
 
 /** Five voters to whom nothing happens but writes, and who make a checkpoint every few of them. */
 export class BusyWorld {
@@ -25,7 +25,7 @@ export class BusyWorld {
   /** Goes on until that holds. @throws Error if it does not come about. */
   async until(holds: () => boolean): Promise<void> {
     for (let steps = 0; !holds(); steps++) {
-      if (steps > MOST_STEPS) throw new Error(`not within ${this.world.sim.now} ms: ${holds}`);
+      if (steps > MAX_STEPS) throw new Error(`not within ${this.world.sim.now} ms: ${holds}`);
       if (this.#clients.open === 0) this.#clients.writeMany(60);
       this.world.sim.step();
       await this.world.sim.settle();

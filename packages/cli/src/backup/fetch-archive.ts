@@ -13,7 +13,7 @@ import {
   understand,
   unreachable,
 } from '../client/index.ts';
-import type { Tell } from '../progress/index.ts';
+import type { ProgressCallback } from '../progress/index.ts';
 import type { BackupFile } from './backup-file.ts';
 
 /** A download fails if no data arrives for this long. */
@@ -32,7 +32,7 @@ export interface ArchiveRequest {
   readonly credentials: Credentials;
   /** How long the checkpoint may make no progress, or the node may be silent. */
   readonly timeoutMs: number;
-  readonly progress: Tell;
+  readonly progress: ProgressCallback;
 }
 
 interface CheckpointSize {
@@ -127,7 +127,7 @@ async function receive(
   address: string,
   response: IncomingMessage,
   into: BackupFile,
-  progress: Tell,
+  progress: ProgressCallback,
 ): Promise<Failure | null> {
   const all = Number(response.headers['smalti-bytes'] ?? 0);
   const chunks: AsyncIterator<Buffer> = response[Symbol.asyncIterator]();

@@ -1,6 +1,6 @@
 import { type VerifiedArchive, verifyArchive } from '@smalti/backup';
 import { nodeHasher } from '@smalti/platform-node';
-import { type Failure, tellFailure } from '../client/index.ts';
+import { type Failure, printFailure } from '../client/index.ts';
 import { ExitCode, type Output } from '../program/index.ts';
 import { showTime, withProgress } from '../progress/index.ts';
 import type { BackupSettings, VerifySettings } from '../settings/index.ts';
@@ -38,7 +38,7 @@ export async function runBackup(
   const messages = destination.isStdout ? { ...output, out: output.error } : output;
   try {
     const { failure, stale } = await download(settings, destination.staged, messages);
-    if (failure !== null && !stale) return tellFailure(failure, json, messages);
+    if (failure !== null && !stale) return printFailure(failure, json, messages);
     const summary = summaryOf(file, await verify(destination.staged, json, messages));
     await withProgress('writing', json ? null : messages, (progress) => destination.deliver(progress));
     if (failure === null) print(summary, 'backed up and verified', json, messages);

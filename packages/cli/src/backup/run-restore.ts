@@ -71,7 +71,7 @@ export async function runRestore(
   } finally {
     for (const release of held) await release();
   }
-  tell(settings, restored, output);
+  printResult(settings, restored, output);
   return ExitCode.done;
 }
 
@@ -86,7 +86,7 @@ function checkMachine(file: string, { machine }: CheckpointRoot): void {
   throw new SmaltiError('STORAGE_FOREIGN', message, { details: { file } });
 }
 
-function tell(settings: RestoreSettings, { node, checkpoint }: Restored, output: Output): void {
+function printResult(settings: RestoreSettings, { node, checkpoint }: Restored, output: Output): void {
   const { file, data, id, network, json } = settings;
   const { cluster, group, member } = node.founder;
   const { index } = checkpoint.manifest.anchor;

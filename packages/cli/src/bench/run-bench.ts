@@ -1,4 +1,4 @@
-import { type Failure, tellFailure } from '../client/index.ts';
+import { type Failure, printFailure } from '../client/index.ts';
 import { ExitCode, type Output } from '../program/index.ts';
 import { showBytes } from '../progress/index.ts';
 import type { BenchSettings } from '../settings/index.ts';
@@ -22,7 +22,7 @@ export async function runBench(
   const { password = null, tls = null, timeoutMs, json } = settings;
   const { ids, resp, failures } = await findNodes(settings);
   const [failure] = failures;
-  if (resp.length === 0 && failure !== undefined) return tellFailure(withAdvice(failure), json, output);
+  if (resp.length === 0 && failure !== undefined) return printFailure(withAdvice(failure), json, output);
   const say = (text: string): void => (json ? undefined : output.error(text));
   for (const { code, message } of failures) say(`${code} ${message}; the others are measured\n`);
 
@@ -44,10 +44,10 @@ export async function runBench(
   } catch (error) {
     wrong = failureOf(error as Error);
   }
-  if (wrong !== null && measured.length === 0) return tellFailure(wrong, json, output);
+  if (wrong !== null && measured.length === 0) return printFailure(wrong, json, output);
   if (json) output.out(`${JSON.stringify({ nodes: ids, prefix: keys.prefix, measured }, null, 2)}\n`);
   else if (measured.length > 0) output.out(showMeasured(measured));
-  return wrong === null ? ExitCode.done : tellFailure(wrong, false, output);
+  return wrong === null ? ExitCode.done : printFailure(wrong, false, output);
 }
 
 /** Writes the keys, runs all trials, and removes the keys even after a failure. */

@@ -10,4 +10,4 @@ export {
   understand,
   unreachable,
 } from './ask-node.ts';
-export { runClient, tellFailure } from './run-client.ts';
+export { printFailure, runClient } from './run-client.ts';

@@ -7,17 +7,17 @@ import { showAudit, showMembers, showStatuses } from './views.ts';
 
 /** Runs an operator's command against a running group, and prints the outcome. Returns the exit code. */
 export async function runClient(settings: ClientSettings, output: Output): Promise<number> {
-  if (settings.command.name === 'status') return tellAll(settings, output, 'status', showStatuses);
-  if (settings.command.name === 'audit') return tellAll(settings, output, 'audit', showAudit);
+  if (settings.command.name === 'status') return queryAllNodes(settings, output, 'status', showStatuses);
+  if (settings.command.name === 'audit') return queryAllNodes(settings, output, 'audit', showAudit);
   const answer = await askAny(settings);
-  if (!answer.ok) return tellFailure(answer.failure, settings.json, output);
+  if (!answer.ok) return printFailure(answer.failure, settings.json, output);
   if (settings.json) output.out(`${JSON.stringify(answer.body, null, 2)}\n`);
   else output.out(`${summary(settings.command, answer.body)}${showMembers(answer.body)}`);
   return ExitCode.done;
 }
 
 /** Queries all nodes, even if some of them fail. */
-async function tellAll(
+async function queryAllNodes(
   settings: ClientSettings,
   output: Output,
   what: string,
@@ -85,7 +85,7 @@ const ELSEWHERE: ReadonlySet<string> = new Set([
 ]);
 
 /** Prints a failure, and returns the exit code. */
-export function tellFailure(failure: Failure, json: boolean, output: Output): number {
+export function printFailure(failure: Failure, json: boolean, output: Output): number {
   if (json) output.out(`${JSON.stringify(failure, null, 2)}\n`);
   output.error(lineOf(failure));
   return failure.code === 'BAD_REQUEST' || failure.code === 'BAD_OPTION' ? ExitCode.usage : ExitCode.failed;

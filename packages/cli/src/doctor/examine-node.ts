@@ -3,7 +3,7 @@ import type { LogStore } from '@smalti/core';
 import { NODE_LOCK, refuseUnfinished, type Successor, successorOf } from '@smalti/node/internal';
 import { findHolder } from '@smalti/platform-node';
 import { called } from '../backup/index.ts';
-import type { Tell } from '../progress/index.ts';
+import type { ProgressCallback } from '../progress/index.ts';
 import { damageOf, type Finding, note } from './finding.ts';
 import { type CheckpointReport, type ReadCheckpoints, readCheckpoints } from './read-checkpoints.ts';
 import { type GroupReport, readGroup, readLog, readOwner } from './read-log.ts';
@@ -32,9 +32,9 @@ const READS_OF_LOG = 2;
  * meanwhile.
  * @throws the system's error if the directory cannot be read.
  */
-export async function examineNode(directory: string, tell: Tell): Promise<NodeReport> {
+export async function examineNode(directory: string, onProgress: ProgressCallback): Promise<NodeReport> {
   const before = await findHolder(directory, NODE_LOCK);
-  const first = await look(directory, tell);
+  const first = await look(directory, onProgress);
   const holder = before ?? (await findHolder(directory, NODE_LOCK));
   if (holder === null) return first;
   const usedBy = holder.name;
@@ -45,11 +45,11 @@ export async function examineNode(directory: string, tell: Tell): Promise<NodeRe
   if (!first.findings.some(({ weight }) => weight === 'damage')) return { ...first, usedBy };
   // Data that is being written can look corrupt, so keep only the findings that a second pass confirms.
   const seen = new Set(first.findings.map(({ message }) => message));
-  const second = await look(directory, tell);
+  const second = await look(directory, onProgress);
   return { ...second, usedBy, findings: second.findings.filter(({ message }) => seen.has(message)) };
 }
 
-async function look(directory: string, tell: Tell): Promise<NodeReport> {
+async function look(directory: string, onProgress: ProgressCallback): Promise<NodeReport> {
   const findings: Finding[] = [];
   const [space, successor] = [await spaceOf(directory), await successorOf(directory)];
   await refuseUnfinished(directory).catch((error: unknown) => findings.push(damageOf(error)));
@@ -59,7 +59,7 @@ async function look(directory: string, tell: Tell): Promise<NodeReport> {
   let done = 0;
   const wasRead = (bytes: number): void => {
     done += bytes;
-    tell(Math.min(done, all), all);
+    onProgress(Math.min(done, all), all);
   };
   let log: LogStore | null = null;
   let checkpoints: ReadCheckpoints | null = null;

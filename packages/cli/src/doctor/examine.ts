@@ -7,7 +7,7 @@ import { byName, UsageError } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { BackupFile } from '../backup/backup-file.ts';
 import { type BackupSummary, summaryOf } from '../backup/summary.ts';
-import type { Tell } from '../progress/index.ts';
+import type { ProgressCallback } from '../progress/index.ts';
 import { isWritten } from '../start/is-written.ts';
 import { FileName } from '../start/layout.ts';
 import { type Marker, readMarker } from '../start/marker.ts';
@@ -15,7 +15,7 @@ import { examineNode, type NodeReport } from './examine-node.ts';
 import { damageOf, type Finding } from './finding.ts';
 
 /** Runs one phase of the examination, such as that of a node, and shows its progress under the label `what`. */
-export type Section = <T>(what: string, work: (tell: Tell) => Promise<T>) => Promise<T>;
+export type Section = <T>(what: string, work: (onProgress: ProgressCallback) => Promise<T>) => Promise<T>;
 
 /** The result of examining a path. */
 export interface Report {
@@ -56,7 +56,9 @@ function reportOf(path: string, parts: Partial<Report>): Report {
 }
 
 async function lookAtNode(folder: string, section: Section): Promise<NodeReport> {
-  return await readable(folder, () => section(`reading ${folder}`, (tell) => examineNode(folder, tell)));
+  return await readable(folder, () =>
+    section(`reading ${folder}`, (onProgress) => examineNode(folder, onProgress)),
+  );
 }
 
 async function foldersOfNodes(path: string, names: readonly Dirent[]): Promise<readonly string[]> {

@@ -20,7 +20,7 @@ export type WriteBytes = (
 ) => void;
 
 /** Called when output works again, with the number of lines lost since the process started and the reason for the last loss. */
-export type TellLost = (lines: number, because: string) => void;
+export type LostLinesCallback = (lines: number, because: string) => void;
 
 /**
  * A log destination that never blocks or crashes its process. Lines that cannot be written, because the disk is full or nothing reads them,
@@ -28,7 +28,7 @@ export type TellLost = (lines: number, because: string) => void;
  */
 export class LogOutput {
   readonly #writeBytes: WriteBytes;
-  readonly #tell: TellLost;
+  readonly #onLostLines: LostLinesCallback;
   readonly #clock: Clock;
   #waiting = '';
   #writing = false;
@@ -40,9 +40,9 @@ export class LogOutput {
   #because = '';
   #untold = false;
 
-  constructor(writeBytes: WriteBytes, tell: TellLost, clock: Clock = nodeClock) {
+  constructor(writeBytes: WriteBytes, onLostLines: LostLinesCallback, clock: Clock = nodeClock) {
     this.#writeBytes = writeBytes;
-    this.#tell = tell;
+    this.#onLostLines = onLostLines;
     this.#clock = clock;
   }
 
@@ -90,7 +90,7 @@ export class LogOutput {
     // The report of the loss belongs after the buffered lines, so it waits while the buffer is full.
     if (!this.#untold || this.#full) return;
     this.#untold = false;
-    this.#tell(this.#lost, this.#because);
+    this.#onLostLines(this.#lost, this.#because);
   }
 
   #failed(bytes: Uint8Array, at: number, error: SystemError): void {
@@ -108,11 +108,11 @@ export class LogOutput {
 }
 
 /** Returns a log destination for standard output or standard error. Lines that are still buffered are written at exit. */
-export function standardOutput(descriptor: 1 | 2, tell: TellLost): LogOutput {
+export function standardOutput(descriptor: 1 | 2, onLostLines: LostLinesCallback): LogOutput {
   // Creating the stream makes Node.js set a pipe to non-blocking. Otherwise a write to a full pipe would block a thread, and the process
   // could not even exit.
   void (descriptor === 1 ? process.stdout : process.stderr);
-  const output = new LogOutput((bytes, done) => write(descriptor, bytes, done), tell);
+  const output = new LogOutput((bytes, done) => write(descriptor, bytes, done), onLostLines);
   process.once('exit', () => {
     try {
       writeSync(descriptor, output.takeWaiting());

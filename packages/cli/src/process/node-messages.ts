@@ -53,7 +53,7 @@ export function isNodeMessage(value: unknown): value is NodeMessage {
 }
 
 /** Sends a message to the parent process, if there is an IPC channel. */
-export function tellParent(message: NodeMessage): void {
+export function sendToParent(message: NodeMessage): void {
   // The channel may close at any time, so send errors are ignored.
   if (process.connected === true) process.send?.(message, undefined, undefined, () => {});
 }

@@ -15,18 +15,18 @@ import { adaptLogger } from '@smalti/platform-node';
 import { pino } from 'pino';
 import { ExitCode, errorLine, exitCodeOf } from '../program/index.ts';
 import { lastLineHere } from '../progress/index.ts';
+import { IpcRehearsal } from './ipc-rehearsal.ts';
 import { type LogOutput, standardOutput } from './log-output.ts';
-import { tellParent } from './node-messages.ts';
+import { sendToParent } from './node-messages.ts';
 import { NodeSignals } from './signals.ts';
-import { StartTeller } from './start-teller.ts';
-import { ToldRehearsal } from './told-rehearsal.ts';
+import { StartupReporter } from './startup-reporter.ts';
 
 /** How long a shutdown may take before the process exits anyway. This is longer than the servers take to drain. */
 const STOP_MS = 8_000;
 /** How often an offline node reports the reason. */
 const WAITING_MS = 5_000;
 
-type Lines = Pick<LogOutput, 'write'>;
+type LineWriter = Pick<LogOutput, 'write'>;
 
 /** Runs a node until it is asked to stop, or fails. Returns the exit code. */
 export async function runNodeProcess(
@@ -47,7 +47,7 @@ export async function runNodeProcess(
     write: lastLine === undefined ? write : (line: string) => lastLine.above(() => write(line)),
   };
   const logger: Logger = pinoLogger(settings.logLevel, { node: settings.id }, lines);
-  const teller = new StartTeller(logger, lastLine);
+  const reporter = new StartupReporter(logger, lastLine);
   const signals = new NodeSignals();
   for (const warning of warnings) logger.warn(warning);
   if (keys.doubt !== null) logger.warn(keys.doubt, { file: settings.keyFile });
@@ -55,8 +55,8 @@ export async function runNodeProcess(
   let node: KvNode | null;
   try {
     const events: NodeEvents = {
-      online: (each, online) => told(each, logger, online),
-      reading: (done, all) => teller.tell({ what: 'reading the log', unit: 'bytes', done, all }),
+      online: (each, online) => reportOnline(each, logger, online),
+      reading: (done, all) => reporter.report({ what: 'reading the log', unit: 'bytes', done, all }),
     };
     const started = KvNode.start(
       { ...settings, keyComments: keys.comments ?? [] },
@@ -68,7 +68,7 @@ export async function runNodeProcess(
     );
     node = await Promise.race([started, signals.stop.then(tooLate)]);
   } catch (error) {
-    teller.end();
+    reporter.end();
     const isAborted = signals.stopping.aborted && error instanceof SmaltiError && error.code === 'ABORTED';
     if (!isAborted) return fail(error, output);
     logger.info('stopped', { because: await signals.stop });
@@ -78,11 +78,11 @@ export async function runNodeProcess(
     logger.error(`stopped before it had started: that took more than ${STOP_MS} ms; look at the disk`);
     return ExitCode.failed;
   }
-  teller.watch(node);
+  reporter.watch(node);
   try {
     return await runNode(node, settings, signals, logger, lines);
   } finally {
-    teller.end();
+    reporter.end();
   }
 }
 
@@ -92,23 +92,23 @@ async function runNode(
   settings: NodeSettings,
   signals: NodeSignals,
   logger: Logger,
-  output: Lines,
+  output: LineWriter,
 ): Promise<number> {
   const { id: _, ...facts } = node.node;
   logger.info('started', { ...facts, data: settings.data });
   const telemetry = openTelemetryOfProcess();
   if (telemetry !== null) node.reportTo(telemetry);
-  const rehearsal = new ToldRehearsal(node);
+  const rehearsal = new IpcRehearsal(node);
   node.rehearsal = rehearsal;
   rehearsal.listen();
-  tellParent({ type: 'started', pid: process.pid });
+  sendToParent({ type: 'started', pid: process.pid });
   signals.onReload(() => {
     logger.info(
       node.hasLiveFiles ? 'SIGHUP: reloading password and certificate files' : 'SIGHUP: nothing to reload',
     );
     void node.readFilesAgain();
   });
-  const waiting = setInterval(() => tellWhy(node), WAITING_MS);
+  const waiting = setInterval(() => reportWaitReason(node), WAITING_MS);
   const end = await Promise.race([signals.stop, node.failed, node.removed]);
   clearInterval(waiting);
   if (typeof end !== 'string' && end.code !== 'REMOVED') {
@@ -117,7 +117,7 @@ async function runNode(
     return code;
   }
   // Removal is intentional, so it is reported but is not a failure.
-  if (typeof end !== 'string') tellParent({ type: 'removed', line: errorLine(end).trim() });
+  if (typeof end !== 'string') sendToParent({ type: 'removed', line: errorLine(end).trim() });
   logger.info('stopping', { because: typeof end === 'string' ? end : end.message });
   const closed = await closeInTime(node, logger);
   logger.info('stopped');
@@ -145,22 +145,22 @@ async function closeInTime(node: KvNode, logger: Logger): Promise<boolean> {
   return false;
 }
 
-function told(node: KvNode, logger: Logger, online: boolean): void {
+function reportOnline(node: KvNode, logger: Logger, online: boolean): void {
   const status = node.group?.status();
   const leader = status?.leader ?? null;
   logger.info(online ? 'online' : 'offline', { leader, role: status?.role, term: status?.term });
-  tellParent({ type: 'online', online, leader, cluster: status?.cluster ?? null });
+  sendToParent({ type: 'online', online, leader, cluster: status?.cluster ?? null });
 }
 
-function tellWhy(node: KvNode): void {
+function reportWaitReason(node: KvNode): void {
   if (node.online) return;
-  tellParent({ type: 'waiting', why: node.waitsFor });
+  sendToParent({ type: 'waiting', why: node.waitsFor });
 }
 
-function fail(error: unknown, output: Lines): number {
+function fail(error: unknown, output: LineWriter): number {
   const line = errorLine(error);
   output.write(line);
-  tellParent({ type: 'failed', line: line.trim() });
+  sendToParent({ type: 'failed', line: line.trim() });
   return exitCodeOf(error);
 }
 

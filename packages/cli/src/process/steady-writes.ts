@@ -6,7 +6,7 @@ import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal'
 const EVERY_MS = 20;
 const AT_A_TIME = 12;
 /** The maximum number of writes in flight. */
-const MOST_OPEN = 240;
+const MAX_IN_FLIGHT = 240;
 const SESSIONS = 4_000;
 const USERS = 200;
 /** Every key expires this long after its last write. */
@@ -37,7 +37,7 @@ export class SteadyWrites {
     const { group } = this.#service;
     if (group === null) return;
     const handle = guardedHandle(group, gatewayOf(this.#service));
-    for (let left = AT_A_TIME; left > 0 && this.#open < MOST_OPEN; left--) {
+    for (let left = AT_A_TIME; left > 0 && this.#open < MAX_IN_FLIGHT; left--) {
       this.#open++;
       handle.submit(orderOf(this.#prefix, this.#sent++), () => {
         this.#open--;

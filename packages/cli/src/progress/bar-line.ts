@@ -9,7 +9,7 @@ export interface Stage {
   readonly all: number;
 }
 
-const LEAST_BAR = 8;
+const MIN_BAR_WIDTH = 8;
 const LONGEST_BAR = 40;
 
 /**
@@ -25,7 +25,7 @@ export function barLine({ what, unit, done, all }: Stage, perSecond: number, wid
   const left = perSecond > 0 ? `${showTime((1_000 * (all - done)) / perSecond)} left` : '';
   for (const facts of [joined(share, rate, left), joined(share, rate), share]) {
     const room = width - what.length - facts.length - '  []  '.length;
-    if (room >= LEAST_BAR) return joined(what, bar(done / all, Math.min(room, LONGEST_BAR)), facts);
+    if (room >= MIN_BAR_WIDTH) return joined(what, bar(done / all, Math.min(room, LONGEST_BAR)), facts);
   }
   return longest([joined(what, share), share.trim()], width);
 }

@@ -2,4 +2,4 @@ export { showBytes, showTime } from './amounts.ts';
 export { Bar } from './bar.ts';
 export type { Stage } from './bar-line.ts';
 export { type LastLine, lastLineHere } from './last-line.ts';
-export { type Tell, withProgress } from './progress.ts';
+export { type ProgressCallback, withProgress } from './progress.ts';

@@ -9,7 +9,7 @@ interface ProgressOutput {
 }
 
 /** Reports the bytes that are done and the estimated total, which is 0 if it is unknown. `stage` replaces the label. */
-export type Tell = (done: number, all: number, stage?: string) => void;
+export type ProgressCallback = (done: number, all: number, stage?: string) => void;
 
 /** How often a progress line is written when there is no interactive terminal. */
 const LINE_MS = 2_000;
@@ -21,7 +21,7 @@ const LINE_MS = 2_000;
 export async function withProgress<T>(
   what: string,
   output: ProgressOutput | null,
-  work: (tell: Tell) => Promise<T>,
+  work: (onProgress: ProgressCallback) => Promise<T>,
   now: () => number = () => performance.now(),
 ): Promise<T> {
   if (output === null) return await work(() => {});
@@ -36,7 +36,7 @@ export async function withProgress<T>(
 }
 
 /** Returns a reporter that periodically writes a progress line to `say`. */
-function progressLines(what: string, say: (text: string) => void, now: () => number): Tell {
+function progressLines(what: string, say: (text: string) => void, now: () => number): ProgressCallback {
   let last = now();
   return (done, all, stage = what) => {
     const at = now();

@@ -16,8 +16,8 @@ import { NewNode, startCommands } from '../backup/index.ts';
 import { ExitCode, type Output } from '../program/index.ts';
 import type { NewPlace, RecoverSettings } from '../settings/index.ts';
 import { type Findings, findingsOf, showFindings } from './findings.ts';
-import { OldNode } from './old-node.ts';
 import { callMembers, refuseRunning } from './running-members.ts';
+import { SurvivingNode } from './surviving-node.ts';
 
 /** Prompts the user and returns the answer; null if there is no terminal. */
 export type Ask = ((question: string) => Promise<string>) | null;
@@ -41,7 +41,7 @@ export async function runRecover(
     await refuseUsed(into.data);
   }
   const successor = await successorOf(data);
-  const old = await OldNode.open({ ...settings, keyComments: comments }, keys);
+  const old = await SurvivingNode.open({ ...settings, keyComments: comments }, keys);
   try {
     const remains = await findRemains(old, nodeHasher);
     const call = () => callMembers(remains, old.identity, settings.network, keys);
@@ -107,7 +107,7 @@ async function makeNode(
   { data: from, id, network }: RecoverSettings,
   { data, address }: NewPlace,
   keys: readonly Uint8Array[],
-  old: OldNode,
+  old: SurvivingNode,
   remains: Remains,
 ): Promise<NewNode> {
   const { log: folder, release } = await beginRestore(data);

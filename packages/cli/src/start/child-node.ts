@@ -81,7 +81,7 @@ export class ChildNode {
     if (this.alive) this.#process.kill(signal);
   }
 
-  tell(message: ParentMessage): void {
+  send(message: ParentMessage): void {
     // The child may exit at any time, so send errors are ignored.
     if (this.alive && this.#process.connected) this.#process.send(message, () => {});
   }
@@ -98,7 +98,7 @@ export class ChildNode {
     if (isPaused === this.paused) return;
     this.paused = isPaused;
     if (this.#hasSignals) this.kill(isPaused ? 'SIGSTOP' : 'SIGCONT');
-    else if (isPaused) this.tell({ type: 'pause' });
+    else if (isPaused) this.send({ type: 'pause' });
     else this.#process.stdin?.write('\n');
   }
 

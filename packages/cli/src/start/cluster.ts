@@ -13,7 +13,7 @@ const GRACE_MS = 10_000;
 /** Package managers forward the Ctrl-C that the terminal has sent too. Signals within this time count as one. */
 const SAME_SIGNAL_MS = 500;
 /** How often the nodes that are not online yet are listed. */
-const PATIENCE_MS = 10_000;
+const WAITING_REPORT_INTERVAL_MS = 10_000;
 
 /** Supervises the nodes of `smalti start`, and prints their status. */
 export class Cluster {
@@ -63,9 +63,9 @@ export class Cluster {
       this.#end = resolve;
     });
     for (const place of this.#layout.nodes) this.#launch(place);
-    const patience = setInterval(() => this.#tellWhoWaits(), PATIENCE_MS);
+    const waitingTimer = setInterval(() => this.#printWaitingNodes(), WAITING_REPORT_INTERVAL_MS);
     const code = await ended;
-    clearInterval(patience);
+    clearInterval(waitingTimer);
     return code;
   }
 
@@ -206,7 +206,7 @@ export class Cluster {
     this.stop();
   }
 
-  #tellWhoWaits(): void {
+  #printWaitingNodes(): void {
     if (this.#ready || this.#stopping) return;
     for (const node of this.#nodes) {
       if (node.alive && !node.online) this.#say(`${node.place.id}  waiting  ${whyWaiting(node)}`);

@@ -3,7 +3,7 @@ import type { Wish } from '../process/index.ts';
 import type { ChildNode } from './child-node.ts';
 
 /** The parts of the cluster that a {@link Rehearsal} needs. */
-export interface RehearsalParts {
+export interface RehearsalDeps {
   /** Returns all nodes, except those that the group has removed. */
   nodes(): readonly ChildNode[];
   /** Restarts a node whose process has exited. */
@@ -13,10 +13,10 @@ export interface RehearsalParts {
 
 /** Injects the faults that dashboard users request, to demonstrate how the other nodes react. */
 export class Rehearsal {
-  readonly #parts: RehearsalParts;
+  readonly #parts: RehearsalDeps;
   #writes = false;
 
-  constructor(parts: RehearsalParts) {
+  constructor(parts: RehearsalDeps) {
     this.#parts = parts;
   }
 
@@ -36,8 +36,8 @@ export class Rehearsal {
     // The writer must be able to reach its peers, so it may change each time.
     const writer = this.#writes ? nodes.find((node) => node.online && stateOf(node) === 'runs') : undefined;
     for (const node of nodes) {
-      node.tell({ type: 'rehearsal', view });
-      node.tell({ type: 'write', isWanted: node === writer });
+      node.send({ type: 'rehearsal', view });
+      node.send({ type: 'write', isWanted: node === writer });
     }
   }
 
@@ -57,7 +57,7 @@ export class Rehearsal {
 
   #cutOff(node: ChildNode, isCutOff: boolean): void {
     node.cutOff = isCutOff;
-    node.tell({ type: 'cut-off', isCutOff });
+    node.send({ type: 'cut-off', isCutOff });
   }
 }
 

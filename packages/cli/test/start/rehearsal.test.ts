@@ -26,7 +26,7 @@ class FakeNode {
     this.paused = isPaused;
   }
 
-  tell(message: ParentMessage): void {
+  send(message: ParentMessage): void {
     this.told.push(message);
   }
 }

@@ -58,13 +58,13 @@ it('--fresh deletes no file that it holds open, and retries files that another p
 });
 
 describe('a node without signals', () => {
-  const source = pathToFileURL(join(import.meta.dirname, '../../src/process/told-rehearsal.ts'));
+  const source = pathToFileURL(join(import.meta.dirname, '../../src/process/ipc-rehearsal.ts'));
   /** After a pause, it reports whether the file `resumed` existed when its event loop continued. */
   const program = `
     import { existsSync } from 'node:fs';
-    import { ToldRehearsal } from '${source}';
+    import { IpcRehearsal } from '${source}';
     process.on('message', () => process.send({ type: 'waiting', why: 'pausing' }));
-    new ToldRehearsal({}).listen();
+    new IpcRehearsal({}).listen();
     process.on('message', () => process.connected && process.send({ type: 'waiting', why: 'resumed: ' + existsSync(process.argv[1]) }, () => {}));
     process.on('disconnect', () => process.exit(0));`;
 

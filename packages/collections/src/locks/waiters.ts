@@ -2,7 +2,7 @@ import { leaseKey, waiterRefreshMs, waitersKey } from '@smalti/keyspace';
 import { execute, type KeyspaceClient } from '../typed/keyspace-client.ts';
 import { textIn } from '../typed/results.ts';
 import { aborting, type Deadline } from '../waiting/deadline.ts';
-import { Lines, type Place } from '../waiting/lines.ts';
+import { type Place, WaitQueues } from '../waiting/wait-queues.ts';
 import { type Claim, NOT_WAITING, type Permit, randomId } from './claim.ts';
 
 /** A waiter asks after a permit has been free for this long, which starts the eviction of the process that does not take its turn. */
@@ -30,7 +30,7 @@ interface Registration {
 export class Waiters {
   readonly #client: KeyspaceClient;
   readonly #track: (command: Promise<unknown>) => void;
-  readonly #lines = new Lines<Waiter, Registration>(() => ({ mayExist: false, known: null }));
+  readonly #lines = new WaitQueues<Waiter, Registration>(() => ({ mayExist: false, known: null }));
   #id: string | null = null;
 
   /** @param track receives the commands that are sent without being awaited. They never reject. */

@@ -15,8 +15,8 @@ import type { StoredKey } from '../typed/stored-key.ts';
 import { toText } from '../typed/texts.ts';
 import { onAbort } from '../waiting/abort.ts';
 import { abortedError, aborting, Deadline, type Listen } from '../waiting/deadline.ts';
-import { Lines } from '../waiting/lines.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
+import { WaitQueues } from '../waiting/wait-queues.ts';
 import { JobLease } from './job-lease.ts';
 import { type QueueState, stateOf } from './state.ts';
 
@@ -38,7 +38,7 @@ export class Taker {
   /** The worker's options. */
   readonly terms: JobTerms;
   readonly #shutdown: Shutdown;
-  readonly #lines = new Lines<null, null>(() => null);
+  readonly #lines = new WaitQueues<null, null>(() => null);
 
   constructor(at: StoredKey, terms: JobTerms, shutdown: Shutdown) {
     this.at = at;

@@ -5,7 +5,7 @@ import { Waiters } from '../locks/waiters.ts';
 import type { CallOptions, Condition, KeyspaceClient } from '../typed/keyspace-client.ts';
 import { textIn } from '../typed/results.ts';
 import { Deadline } from '../waiting/deadline.ts';
-import { Lines, type Place } from '../waiting/lines.ts';
+import { type Place, WaitQueues } from '../waiting/wait-queues.ts';
 
 /*
  * Contention control for optimistic writes. Within a process, callers that conflict on a key queue up and retry one at a time. Between
@@ -30,7 +30,7 @@ interface LineState {
 }
 
 interface Contention {
-  readonly lines: Lines<null, LineState>;
+  readonly lines: WaitQueues<null, LineState>;
   readonly waiters: Waiters;
 }
 
@@ -38,7 +38,7 @@ const contentions = new WeakMap<KeyspaceClient, Contention>();
 
 function contentionOf(client: KeyspaceClient): Contention {
   const found = contentions.get(client) ?? {
-    lines: new Lines<null, LineState>(() => ({ committedAt: 0, lock: null })),
+    lines: new WaitQueues<null, LineState>(() => ({ committedAt: 0, lock: null })),
     waiters: new Waiters(client),
   };
   contentions.set(client, found);

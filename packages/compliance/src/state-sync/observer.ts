@@ -179,9 +179,9 @@ export class Observer {
       ...(buffer && { buffer: (at, count, bytes, cx) => buffer.call(inner, at, count, bytes, observe(cx)) }),
       ...(unreadable && { unreadable: (sender, cx) => unreadable.call(inner, sender, observe(cx)) }),
       ...(completed && { completed: (tag, outcome, cx) => completed.call(inner, tag, outcome, observe(cx)) }),
-      close: (farewell) => {
+      close: (closeContext) => {
         this.#closes(seen, isAlive);
-        inner.close?.(farewell);
+        inner.close?.(closeContext);
       },
     };
   }

@@ -32,7 +32,7 @@ export class OpenCollection implements Draft {
   /** True if the key held no live collection when this was opened. */
   readonly isNew: boolean;
   readonly #time: number;
-  readonly #era: object;
+  readonly #generation: object;
   #entries: FewEntries | Tree;
   /** For a packed collection, this index is built on demand. */
   #order: FewEntries | Tree | null;
@@ -43,13 +43,13 @@ export class OpenCollection implements Draft {
 
   /**
    * @param found null for a new collection.
-   * @param era the copy-on-write generation in which the collection may be written.
+   * @param generation the copy-on-write generation in which the collection may be written.
    */
-  constructor(type: Type, found: Collection | null, time: number, era: object) {
+  constructor(type: Type, found: Collection | null, time: number, generation: object) {
     this.type = type;
     this.isNew = found === null;
     this.#time = time;
-    this.#era = era;
+    this.#generation = generation;
     this.#entries = found === null ? new FewEntries() : entriesOf(found);
     this.#order = found?.order ?? null;
     this.#bytes = found?.bytes ?? 0;
@@ -145,7 +145,7 @@ export class OpenCollection implements Draft {
   }
 
   #fill(all: Iterable<Entry>): void {
-    this.#entries = Tree.from(all, this.#era);
+    this.#entries = Tree.from(all, this.#generation);
     this.#bytes = 0;
     for (const [member, item] of this.#entries.walk()) {
       this.#bytes += bytesOf(member, item);
@@ -153,7 +153,7 @@ export class OpenCollection implements Draft {
     }
     this.#order = Tree.from(
       this.#places().map((place) => [place, '']),
-      this.#era,
+      this.#generation,
     );
   }
 
@@ -205,8 +205,8 @@ export class OpenCollection implements Draft {
     if (this.#written) return;
     this.#written = true;
     // Packed entries are private to this instance, but trees may be shared with a capture.
-    if (this.#entries instanceof Tree) this.#entries = this.#entries.of(this.#era);
-    if (this.#order instanceof Tree) this.#order = this.#order.of(this.#era);
+    if (this.#entries instanceof Tree) this.#entries = this.#entries.of(this.#generation);
+    if (this.#order instanceof Tree) this.#order = this.#order.of(this.#generation);
   }
 
   #remove(member: string): void {

@@ -3,27 +3,27 @@ import { OrderedTree, textOrder } from '../tree/index.ts';
 import type { Entries, Entry } from './types.ts';
 
 /**
- * The entries of a large collection. They are updated in place within one era (copy-on-write generation). A captured tree belongs to an
- * earlier era, and shares its nodes with the copy that receives later writes.
+ * The entries of a large collection. They are updated in place within one copy-on-write generation. A captured tree belongs to an
+ * earlier generation, and shares its nodes with the copy that receives later writes.
  */
 export class Tree implements Entries {
   readonly #items: OrderedTree<string, KvItem>;
 
-  constructor(era: object, items = new OrderedTree<string, KvItem>(textOrder, era)) {
+  constructor(generation: object, items = new OrderedTree<string, KvItem>(textOrder, generation)) {
     this.#items = items;
   }
 
   /** Builds a tree from sorted entries. */
-  static from(all: Iterable<Entry>, era: object): Tree {
-    const items = new OrderedTree<string, KvItem>(textOrder, era);
+  static from(all: Iterable<Entry>, generation: object): Tree {
+    const items = new OrderedTree<string, KvItem>(textOrder, generation);
     for (const [member, item] of all) if (!items.append(member, item)) items.set(member, item);
-    return new Tree(era, items);
+    return new Tree(generation, items);
   }
 
-  /** Returns this tree if it is writable in `era`, and otherwise a writable copy, in O(1). */
-  of(era: object): Tree {
-    const items = this.#items.of(era);
-    return items === this.#items ? this : new Tree(era, items);
+  /** Returns this tree if it is writable in `generation`, and otherwise a writable copy, in O(1). */
+  of(generation: object): Tree {
+    const items = this.#items.of(generation);
+    return items === this.#items ? this : new Tree(generation, items);
   }
 
   get size(): number {

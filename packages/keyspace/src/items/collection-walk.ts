@@ -1,7 +1,7 @@
 import type { SnapshotItem } from '@smalti/core';
 import type { Collection } from '../entries/collection.ts';
+import type { CollectionStore } from '../entries/collection-store.ts';
 import { entriesOf } from '../entries/open-collection.ts';
-import type { Shelf } from '../entries/shelf.ts';
 import { type Entry, TYPES } from '../entries/types.ts';
 import { textOf } from '../machine/item.ts';
 import { Latin1Writer } from '../machine/latin1-bytes.ts';
@@ -28,7 +28,7 @@ export class CollectionWalk {
   #place: Place | null;
   #at = 0;
 
-  constructor(main: Shelf, system: Shelf) {
+  constructor(main: CollectionStore, system: CollectionStore) {
     this.#collections = collectionsOf(main, system);
     this.#place = this.#nextPlace();
   }
@@ -83,7 +83,10 @@ export class CollectionWalk {
   }
 }
 
-function* collectionsOf(main: Shelf, system: Shelf): Generator<readonly [string, Collection], undefined> {
+function* collectionsOf(
+  main: CollectionStore,
+  system: CollectionStore,
+): Generator<readonly [string, Collection], undefined> {
   for (const [key, collection] of main.from()) yield [headKey(MAIN, key), collection];
   for (const [key, collection] of system.from()) yield [headKey(SYSTEM, key), collection];
 }

@@ -16,9 +16,9 @@ export const MOVES = 20;
  * The maximum number of elements in a block of 2^i positions, indexed by i. Larger blocks must be sparser than the blocks within them, so a
  * block that was spread takes long to fill again, and an insertion moves O(log n) elements, amortized.
  */
-const MOST: number[] = [1];
+const MAX_COUNTS: number[] = [1];
 // Repeated multiplication gives the same values on every machine.
-while (MOST.length <= 53) MOST.push((MOST.at(-1) ?? 1) * 1.6);
+while (MAX_COUNTS.length <= 53) MAX_COUNTS.push((MAX_COUNTS.at(-1) ?? 1) * 1.6);
 
 /** Inserts elements before the one at `rank`, or at the end. */
 export function insertAt(list: Draft, rank: number, values: readonly string[]): void {
@@ -74,7 +74,7 @@ function makeRoom(list: Draft, around: number): void {
     const start = around - (around % size);
     const first = list.rank(memberOf(start));
     const count = list.rank(memberOf(start + size)) - first;
-    if (count + 1 > Math.floor(MOST[power] ?? 0)) continue;
+    if (count + 1 > Math.floor(MAX_COUNTS[power] ?? 0)) continue;
     const step = Math.floor(size / (count + 1));
     const moved = some(list, first, count);
     for (const [member] of moved) list.delete(member);

@@ -1,6 +1,6 @@
 import type { SnapshotItem } from '@smalti/core';
+import { CollectionStore } from '../entries/collection-store.ts';
 import { isThere } from '../entries/open-collection.ts';
-import { Shelf } from '../entries/shelf.ts';
 import type { Content, Type } from '../entries/types.ts';
 import { computeDigest } from '../inspect/digest.ts';
 import { inSlices } from '../inspect/in-slices.ts';
@@ -15,15 +15,20 @@ export class KvCapture {
   /** Group time in milliseconds. */
   readonly time: number;
   /** The keys that hold collections. */
-  readonly collections: Shelf;
+  readonly collections: CollectionStore;
   /** Locks and job queues. */
-  readonly system: Shelf;
+  readonly system: CollectionStore;
 
   /**
    * @param items is owned by the capture from now on, as are `collections` and `system`.
    * @param time is the group time.
    */
-  constructor(items: OrderedMap, time: number, collections = new Shelf(), system = new Shelf()) {
+  constructor(
+    items: OrderedMap,
+    time: number,
+    collections = new CollectionStore(),
+    system = new CollectionStore(),
+  ) {
     this.items = items;
     this.time = time;
     this.collections = collections;

@@ -1,5 +1,5 @@
 import { DecodeError, type Snapshot, type SnapshotItem } from '@smalti/core';
-import { Shelf } from '../entries/shelf.ts';
+import { CollectionStore } from '../entries/collection-store.ts';
 import { CollectionLoader } from '../items/collection-loader.ts';
 import { CollectionWalk, MAIN, SYSTEM } from '../items/collection-walk.ts';
 import { LASTS } from '../items/value.ts';
@@ -159,7 +159,7 @@ function emptyContent(): KvContent {
 }
 
 function emptyState(): StateContent {
-  return { items: new PackedMap(), deadlines: deadlineSet(), collections: new Shelf() };
+  return { items: new PackedMap(), deadlines: deadlineSet(), collections: new CollectionStore() };
 }
 
 function disorder(): DecodeError {

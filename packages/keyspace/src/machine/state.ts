@@ -1,7 +1,7 @@
 import { type ChangeLimits, Changes } from '../changes/changes.ts';
 import type { Collection } from '../entries/collection.ts';
+import { CollectionStore } from '../entries/collection-store.ts';
 import { isThere, type OpenCollection } from '../entries/open-collection.ts';
-import { Shelf } from '../entries/shelf.ts';
 import type { Type } from '../entries/types.ts';
 import { PackedMap } from '../packed/index.ts';
 import type { KvInteger } from './integer.ts';
@@ -20,7 +20,7 @@ export interface StateContent {
   /** Strings. */
   readonly items: PackedMap;
   readonly deadlines: DeadlineSet;
-  readonly collections: Shelf;
+  readonly collections: CollectionStore;
 }
 
 /** The approximate limit on the bytes of keys in one page, because keys can be long. */
@@ -36,7 +36,7 @@ export class KvState {
   /** The heap bytes available for strings that are overwritten while a copy of the state is held. */
   spareHeap = 0;
   #items = new PackedMap();
-  #collections = new Shelf();
+  #collections = new CollectionStore();
   /** The change feed; null until it is first requested on this node. */
   #changes: Changes | null = null;
   /** True once a snapshot was installed or the state was cleared. */
@@ -235,7 +235,7 @@ export class KvState {
   clear(): void {
     this.#items.release();
     this.#items = new PackedMap();
-    this.#collections = new Shelf();
+    this.#collections = new CollectionStore();
     this.#deadlines = deadlineSet();
     this.#scans = null;
     this.#replaced();

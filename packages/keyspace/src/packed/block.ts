@@ -3,18 +3,18 @@ import { EXPIRES, LASTS, textItem } from '../items/value.ts';
 import { compact, type KvInteger } from '../machine/integer.ts';
 import { expiryOf, type KvItem, LONG_TEXT, textOf } from '../machine/item.ts';
 import { type HostBuffer, lastingBytes, passingBytes, writeText } from '../machine/latin1-bytes.ts';
-import type { Era } from '../tree/index.ts';
+import type { Generation } from '../tree/index.ts';
 
 /** The maximum number of entries in a block. */
-const MOST = 64;
+const MAX_BLOCK_ENTRIES = 64;
 /** A block with more than one entry is also full at this many bytes. */
 const FULL_BYTES = 8 * 1024;
 /** A block with fewer entries is merged with the next one, unless the result would be nearly full. */
-const FEW = MOST / 4;
-const JOINED = (MOST * 3) / 4;
+const FEW = MAX_BLOCK_ENTRIES / 4;
+const JOINED = (MAX_BLOCK_ENTRIES * 3) / 4;
 /** A block's capacity may exceed twice its used bytes by this much. */
 const SPARE_BYTES = 512;
-const HEADS = 2 * MOST + 1;
+const HEADS = 2 * MAX_BLOCK_ENTRIES + 1;
 const HEAD_BYTES = 4;
 /** The first byte of an item's key. */
 const KEY = 1;
@@ -44,7 +44,8 @@ interface Newer {
  * hundred. Each entry has its snapshot encoding, key and then value, in the unsigned byte order of the keys.
  */
 export class Block {
-  readonly era: Era;
+  /** The copy-on-write generation that may write this in place. The name appears in released type declarations. */
+  readonly era: Generation;
   #size = 0;
   #bytes: HostBuffer;
   /**
@@ -61,36 +62,36 @@ export class Block {
   /** The writes that are pending because the buffer is shared. */
   #newer: Newer | null = null;
   /** The block copies its buffer once the pending writes reach this many bytes. */
-  #patience = 0;
+  #copyAfterBytes = 0;
 
   /**
    * @param room the expected size in bytes.
    * @param other a block with the same entries, whose buffer is shared.
    */
-  constructor(era: Era, room = 0, other: Block | null = null) {
-    this.era = era;
+  constructor(generation: Generation, room = 0, other: Block | null = null) {
+    this.era = generation;
     this.#bytes = other === null ? lastingBytes(room) : other.#bytes;
-    this.#places = other === null ? new Uint32Array(HEADS + MOST) : other.#places;
+    this.#places = other === null ? new Uint32Array(HEADS + MAX_BLOCK_ENTRIES) : other.#places;
   }
 
   /**
-   * Returns a copy that is writable in `era`. Nearly all blocks are copied right after a snapshot, so this takes O(1): the buffer is copied
+   * Returns a copy that is writable in `generation`. Nearly all blocks are copied right after a snapshot, so this takes O(1): the buffer is copied
    * only once the pending writes take as much memory as a copy would.
    * @param turn a number that differs between blocks and staggers that threshold. Otherwise all blocks would again copy at the same moment,
    * and stall commands.
    * @param allowance an approximate cap on the heap bytes of the pending writes.
    */
-  copy(era: Era, turn: number, allowance: number): Block {
-    const copy = new Block(era, 0, this);
+  copy(generation: Generation, turn: number, allowance: number): Block {
+    const copy = new Block(generation, 0, this);
     copy.#size = this.#size;
     copy.#shared = this.#shared;
     copy.#long = this.#long;
     copy.#isShared = true;
     copy.#newer = this.#newer;
-    copy.#patience =
+    copy.#copyAfterBytes =
       this.#newer === null
         ? Math.min(allowance, this.#from(this.#size), FULL_BYTES) + (1 + (turn % TURNS)) * TURN_BYTES
-        : this.#patience;
+        : this.#copyAfterBytes;
     return copy;
   }
 
@@ -117,7 +118,7 @@ export class Block {
   }
 
   get isFull(): boolean {
-    return this.#size === MOST || (this.#size > 1 && this.bytes >= FULL_BYTES);
+    return this.#size === MAX_BLOCK_ENTRIES || (this.#size > 1 && this.bytes >= FULL_BYTES);
   }
 
   /** Returns the index of the key or, if it is absent, -1 minus its insertion index. */
@@ -264,11 +265,11 @@ export class Block {
     this.#long?.splice(i, 1);
   }
 
-  /** Returns the entries from `from` up to, but excluding, `to` as a block that is writable in `era`. */
-  part(from: number, to: number, era: Era, room = 0): Block {
+  /** Returns the entries from `from` up to, but excluding, `to` as a block that is writable in `generation`. */
+  part(from: number, to: number, generation: Generation, room = 0): Block {
     this.#settle();
     const [start, end] = [this.#from(from), this.#from(to)];
-    const part = new Block(era, end - start + room);
+    const part = new Block(generation, end - start + room);
     this.#bytes.copy(part.#bytes, 0, start, end);
     for (let i = 2 * from; i <= 2 * to; i++) part.#places[i - 2 * from] = (this.#places[i] as number) - start;
     part.#size = to - from;
@@ -286,10 +287,10 @@ export class Block {
     return this.#size + next.#size <= JOINED && next.bytes <= FULL_BYTES / 2;
   }
 
-  /** Returns this block merged with the next one, writable in `era`. */
-  joined(next: Block, era: Era): Block {
+  /** Returns this block merged with the next one, writable in `generation`. */
+  joined(next: Block, generation: Generation): Block {
     const { bytes: start, size } = this;
-    const all = this.part(0, size, era, next.bytes);
+    const all = this.part(0, size, generation, next.bytes);
     next.#bytes.copy(all.#bytes, start, 0, next.bytes);
     for (let i = 0; i <= 2 * next.#size; i++) all.#places[2 * size + i] = start + (next.#places[i] as number);
     all.#size += next.#size;
@@ -311,7 +312,9 @@ export class Block {
   /** Returns true if the write may stay pending. Long values are never deferred or shadowed, because dead ones would hold memory. */
   #putsOff(item: KvItem): boolean {
     return (
-      (this.#newer?.bytes ?? 0) < this.#patience && this.#long === null && textOf(item).length < LONG_TEXT
+      (this.#newer?.bytes ?? 0) < this.#copyAfterBytes &&
+      this.#long === null &&
+      textOf(item).length < LONG_TEXT
     );
   }
 

@@ -3,7 +3,7 @@ import { decodeText, LASTS } from '../items/value.ts';
 import type { KvInteger } from '../machine/integer.ts';
 import { expiryOf, type KvItem, LONG_TEXT, memoryOf, textOf } from '../machine/item.ts';
 import { latin1Of } from '../machine/latin1-bytes.ts';
-import { Era, OrderedTree, textOrder } from '../tree/index.ts';
+import { Generation, OrderedTree, textOrder } from '../tree/index.ts';
 import { Block } from './block.ts';
 import { ItemReader } from './item-reader.ts';
 
@@ -26,7 +26,7 @@ export class PackedMap {
   #tree: OrderedTree<string, Block> | null;
   /** The number of unreleased maps that may share blocks: this one, and all that are related to it by cloning. */
   #sharers = { count: 1 };
-  #era = new Era();
+  #generation = new Generation();
   #size = 0;
   #memory = 0;
   /** The block of the last lookup, which often holds the next key too. */
@@ -36,7 +36,7 @@ export class PackedMap {
 
   constructor(blocks?: OrderedTree<string, Block>) {
     this.#tree = blocks ?? new OrderedTree<string, Block>(textOrder);
-    if (blocks === undefined) this.#blocks.set('', new Block(this.#era));
+    if (blocks === undefined) this.#blocks.set('', new Block(this.#generation));
   }
 
   get size(): number {
@@ -51,7 +51,7 @@ export class PackedMap {
   /** Returns a copy-on-write clone. Writes to either map do not affect the other. */
   clone(): PackedMap {
     // The blocks that this map has created are shared from now on.
-    this.#era = new Era();
+    this.#generation = new Generation();
     const copy = new PackedMap(this.#blocks.clone());
     copy.#sharers = this.#sharers;
     this.#sharers.count++;
@@ -203,9 +203,9 @@ export class PackedMap {
   #toWrite(stretch: Stretch, spareHeap = 0): Stretch {
     const { block } = stretch;
     if (this.#sharers.count === 1) block.own();
-    else if (block.era !== this.#era) {
+    else if (block.era !== this.#generation) {
       const allowance = Math.floor(spareHeap / this.#blocks.size);
-      return this.#put(stretch, block.copy(this.#era, this.#changes, allowance));
+      return this.#put(stretch, block.copy(this.#generation, this.#changes, allowance));
     }
     return stretch;
   }
@@ -220,7 +220,7 @@ export class PackedMap {
 
   /** Adds a block after the given one, for the keys starting at `from`. */
   #after({ block, to }: Stretch, from: string): Block {
-    return this.#put({ block, from, to }, new Block(this.#era, block.bytes)).block;
+    return this.#put({ block, from, to }, new Block(this.#generation, block.bytes)).block;
   }
 
   #insert(stretch: Stretch, at: number, key: string, item: KvItem): void {
@@ -234,7 +234,10 @@ export class PackedMap {
       this.#after(stretch, key).insert(0, key, item);
     } else {
       const middle = block.size >> 1;
-      const [low, high] = [block.part(0, middle, this.#era), block.part(middle, block.size, this.#era)];
+      const [low, high] = [
+        block.part(0, middle, this.#generation),
+        block.part(middle, block.size, this.#generation),
+      ];
       this.#blocks.set(high.keyAt(0), high);
       this.#put({ ...stretch, to: high.keyAt(0) }, low);
       if (at <= middle) low.insert(at, key, item);
@@ -254,7 +257,7 @@ export class PackedMap {
     const next = to === undefined ? undefined : this.#blocks.get(to);
     if (to === undefined || next === undefined || !block.takes(next)) return;
     this.#blocks.delete(to);
-    this.#put(stretch, block.joined(next, this.#era));
+    this.#put(stretch, block.joined(next, this.#generation));
     // The cached key range is stale, because the block's range has grown.
     this.#near = null;
   }

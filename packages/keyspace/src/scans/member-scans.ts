@@ -3,7 +3,7 @@ import type { KvMachine } from '../machine/machine.ts';
 import { ScanOrder, type ScanPage } from '../machine/scan-order.ts';
 
 /** The maximum number of collections that have a scan index at a time. */
-const MOST = 8;
+const MAX_SCAN_INDEXES = 8;
 /** How long an index is kept after its last use, in milliseconds of group time. */
 const KEPT_MS = 600_000;
 
@@ -87,7 +87,8 @@ export class MemberScans {
 
   #forget(): void {
     for (const [key, { usedAt }] of this.#scans) {
-      if (this.#scans.size > MOST || usedAt + KEPT_MS < this.#machine.time) this.#scans.delete(key);
+      if (this.#scans.size > MAX_SCAN_INDEXES || usedAt + KEPT_MS < this.#machine.time)
+        this.#scans.delete(key);
     }
   }
 }

@@ -1,3 +1,3 @@
-export { Era } from './era.ts';
+export { Generation } from './generation.ts';
 export { type Order, orderBy, textOrder } from './order.ts';
 export { OrderedTree } from './ordered-tree.ts';

@@ -1,12 +1,12 @@
-import { Era } from './era.ts';
+import { Generation } from './generation.ts';
 import type { Order } from './order.ts';
-import { MOST, TreeNode } from './tree-node.ts';
+import { MAX_NODE_ITEMS, TreeNode } from './tree-node.ts';
 import { Walk } from './walk.ts';
 
 /** After a removal, a node with fewer items is merged with a sibling. */
-const LEAST = MOST / 4;
+const MIN_NODE_ITEMS = MAX_NODE_ITEMS / 4;
 /** A merged node larger than this is split again, so that nodes do not alternate between merging and splitting. */
-const JOINED = (MOST * 3) / 4;
+const JOINED = (MAX_NODE_ITEMS * 3) / 4;
 /** Every inner node, even a new rightmost one, has at least two children, so that each leaf has a sibling. */
 const CHILDREN = 2;
 
@@ -20,17 +20,17 @@ const way = new Int32Array(32);
 /** An ordered map, implemented as a B+ tree. Clones take O(1), and share every node that neither side has written since. */
 export class OrderedTree<K, V> {
   readonly #order: Order<K>;
-  #era: Era;
+  #generation: Generation;
   #root: Node<K, V>;
   /** The number of levels above the leaves. */
   #height = 0;
   #changes = 0;
 
-  /** @param era the copy-on-write generation in which the tree may be written: see {@link of}. */
-  constructor(order: Order<K>, era: Era = new Era()) {
+  /** @param generation the copy-on-write generation in which the tree may be written: see {@link of}. */
+  constructor(order: Order<K>, generation: Generation = new Generation()) {
     this.#order = order;
-    this.#era = era;
-    this.#root = new TreeNode<K, V>(era);
+    this.#generation = generation;
+    this.#root = new TreeNode<K, V>(generation);
   }
 
   get size(): number {
@@ -52,22 +52,22 @@ export class OrderedTree<K, V> {
   }
 
   /**
-   * Returns this tree if it belongs to `era`, and otherwise an O(1) copy that does. Writes to either tree do not affect the other. With
+   * Returns this tree if it belongs to `generation`, and otherwise an O(1) copy that does. Writes to either tree do not affect the other. With
    * nested trees, clone only the outer one, and call this on an inner tree before writing to it.
    */
-  of(era: Era): OrderedTree<K, V> {
-    if (this.#era === era) return this;
+  of(generation: Generation): OrderedTree<K, V> {
+    if (this.#generation === generation) return this;
     // The nodes that this tree has created are shared from now on.
-    this.#era = new Era();
-    const copy = new OrderedTree<K, V>(this.#order, era);
+    this.#generation = new Generation();
+    const copy = new OrderedTree<K, V>(this.#order, generation);
     copy.#root = this.#root;
     copy.#height = this.#height;
     return copy;
   }
 
-  /** Returns a copy in a new era. */
+  /** Returns a copy in a new generation. */
   clone(): OrderedTree<K, V> {
-    return this.of(new Era());
+    return this.of(new Generation());
   }
 
   get(key: K): V | undefined {
@@ -88,7 +88,7 @@ export class OrderedTree<K, V> {
       leaf.items[at - 1] = value;
       return before;
     }
-    if (leaf.size === MOST) {
+    if (leaf.size === MAX_NODE_ITEMS) {
       this.#makeRoom(key);
       return this.set(key, value);
     }
@@ -101,7 +101,7 @@ export class OrderedTree<K, V> {
   append(key: K, value: V): boolean {
     const leaf = this.#leafToWrite(undefined);
     if (leaf.size > 0 && !this.#order.isBefore(leaf.keys[leaf.size - 1] as K, key)) return false;
-    if (leaf.size === MOST) {
+    if (leaf.size === MAX_NODE_ITEMS) {
       this.#makeRoom(key);
       return this.append(key, value);
     }
@@ -118,7 +118,7 @@ export class OrderedTree<K, V> {
     const before = leaf.items[at];
     leaf.remove(at);
     this.#count(-1);
-    if (this.#height > 0 && leaf.size < LEAST) {
+    if (this.#height > 0 && leaf.size < MIN_NODE_ITEMS) {
       this.#mend(this.#root as Inner<K, V>, this.#height);
       for (; this.#height > 0 && this.#root.size === 1; this.#height--) {
         this.#root = (this.#root as Inner<K, V>).items[0] as Node<K, V>;
@@ -205,7 +205,7 @@ export class OrderedTree<K, V> {
 
   /** Returns the key's leaf, or the last leaf, after copying all shared nodes on the path to it. */
   #leafToWrite(key: K | undefined): Leaf<K, V> {
-    if (this.#root.era !== this.#era) this.#root = this.#copied(this.#root);
+    if (this.#root.era !== this.#generation) this.#root = this.#copied(this.#root);
     let node = this.#root;
     for (let level = this.#height; level > 0; level--) {
       const place = key === undefined ? node.size - 1 : this.#childAt(node, key);
@@ -217,7 +217,7 @@ export class OrderedTree<K, V> {
 
   #childToWrite({ items }: Inner<K, V>, place: number): Node<K, V> {
     const child = items[place] as Node<K, V>;
-    if (child.era === this.#era) return child;
+    if (child.era === this.#generation) return child;
     const copy = this.#copied(child);
     items[place] = copy;
     return copy;
@@ -225,7 +225,7 @@ export class OrderedTree<K, V> {
 
   #copied(node: Node<K, V>): Node<K, V> {
     this.#changes++;
-    return (node as Leaf<K, V>).copy(this.#era);
+    return (node as Leaf<K, V>).copy(this.#generation);
   }
 
   /** Adds `more`, which may be negative, to the counts on the path to the last written leaf. */
@@ -241,8 +241,8 @@ export class OrderedTree<K, V> {
 
   /** Splits the full nodes on the path to the key, top down, so that each parent has room for one more child. */
   #makeRoom(key: K): void {
-    if (this.#root.size === MOST) {
-      const above = new TreeNode<K, Node<K, V>>(this.#era, this.size);
+    if (this.#root.size === MAX_NODE_ITEMS) {
+      const above = new TreeNode<K, Node<K, V>>(this.#generation, this.size);
       above.insert(0, this.#root.keys[0] as K, this.#root);
       this.#root = above as Inner<K, V>;
       this.#height++;
@@ -253,10 +253,15 @@ export class OrderedTree<K, V> {
       let place = this.#childAt(node, key);
       const child = node.items[place] as Node<K, V>;
       isLast &&= place === node.size - 1;
-      if (child.size === MOST) {
+      if (child.size === MAX_NODE_ITEMS) {
         // Split unevenly, so that keys inserted in order leave full nodes.
-        const isNewest = isLast && this.#order.upTo(child.keys, MOST, key) === MOST;
-        this.#cut(node, place, isNewest ? MOST - (level === 1 ? 1 : CHILDREN) : MOST / 2, level === 1);
+        const isNewest = isLast && this.#order.upTo(child.keys, MAX_NODE_ITEMS, key) === MAX_NODE_ITEMS;
+        this.#cut(
+          node,
+          place,
+          isNewest ? MAX_NODE_ITEMS - (level === 1 ? 1 : CHILDREN) : MAX_NODE_ITEMS / 2,
+          level === 1,
+        );
         place = this.#childAt(node, key);
       }
       node = node.items[place] as Inner<K, V>;
@@ -276,7 +281,7 @@ export class OrderedTree<K, V> {
     const place = way[level] as number;
     const child = node.items[place] as Node<K, V>;
     if (level > 1) this.#mend(child as Inner<K, V>, level - 1);
-    if (child.size >= LEAST) return;
+    if (child.size >= MIN_NODE_ITEMS) return;
     const first = Math.max(0, place - 1);
     const [one, next] = [this.#childToWrite(node, first), node.items[first + 1] as Node<K, V>];
     // A leaf's first key is a real key, and may be greater than the leaf's lower bound in its parent.

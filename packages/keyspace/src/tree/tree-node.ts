@@ -1,7 +1,7 @@
-import type { Era } from './era.ts';
+import type { Generation } from './generation.ts';
 
 /** The maximum number of keys or children in a node. */
-export const MOST = 64;
+export const MAX_NODE_ITEMS = 64;
 /** Arrays grow by this many slots at a time. V8 would grow them by half their length plus 16. */
 const STEP = 8;
 
@@ -10,7 +10,8 @@ const STEP = 8;
  * of its child. The first key is ignored there, because the first child holds everything before the second key.
  */
 export class TreeNode<K, T> {
-  readonly era: Era;
+  /** The copy-on-write generation that may write this in place. The name appears in released type declarations. */
+  readonly era: Generation;
   /** The number of keys in this subtree. */
   count: number;
   /** The number of items. The arrays may be longer: the rest is spare capacity. */
@@ -18,20 +19,26 @@ export class TreeNode<K, T> {
   keys: K[];
   items: T[];
 
-  constructor(era: Era, count = 0, size = 0, keys = new Array<K>(STEP), items = new Array<T>(STEP)) {
-    this.era = era;
+  constructor(
+    generation: Generation,
+    count = 0,
+    size = 0,
+    keys = new Array<K>(STEP),
+    items = new Array<T>(STEP),
+  ) {
+    this.era = generation;
     this.count = count;
     this.size = size;
     this.keys = keys;
     this.items = items;
   }
 
-  copy(era: Era): TreeNode<K, T> {
-    return new TreeNode(era, this.count, this.size, this.keys.slice(), this.items.slice());
+  copy(generation: Generation): TreeNode<K, T> {
+    return new TreeNode(generation, this.count, this.size, this.keys.slice(), this.items.slice());
   }
 
   insert(at: number, key: K, item: T): void {
-    if (this.size === this.keys.length) this.#resize(Math.min(this.size + STEP, MOST));
+    if (this.size === this.keys.length) this.#resize(Math.min(this.size + STEP, MAX_NODE_ITEMS));
     const { keys, items } = this;
     for (let i = this.size; i > at; i--) {
       keys[i] = keys[i - 1] as K;
@@ -56,7 +63,7 @@ export class TreeNode<K, T> {
   cut(from: number): TreeNode<K, T> {
     const { size } = this;
     // Splitting off only the last items means that keys arrive in order and will fill the new node.
-    const room = size - from <= 2 ? MOST : size - from + STEP;
+    const room = size - from <= 2 ? MAX_NODE_ITEMS : size - from + STEP;
     const keys = part(this.keys, from, size, room);
     const items = part(this.items, from, size, room);
     this.#drop(from);

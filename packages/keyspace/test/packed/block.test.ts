@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { Block } from '../../src/packed/block.ts';
-import { Era } from '../../src/tree/index.ts';
+import { Generation } from '../../src/tree/index.ts';
 
 const key = (i: number): string => `key ${String(i).padStart(3, '0')}`;
 
 it('has no more room than it needs once much has gone, or become shorter', () => {
-  const [one, other] = [new Block(new Era()), new Block(new Era())];
+  const [one, other] = [new Block(new Generation()), new Block(new Generation())];
   for (const block of [one, other]) for (let i = 0; i < 64; i++) block.insert(i, key(i), 'v'.repeat(100));
   expect(one.room).toBeLessThan(1.3 * one.bytes);
   for (let i = 63; i > 3; i -= 1) one.remove(i - (i % 2));
@@ -16,7 +16,7 @@ it('has no more room than it needs once much has gone, or become shorter', () =>
 });
 
 function full(): [Block, unknown[]] {
-  const block = new Block(new Era());
+  const block = new Block(new Generation());
   for (let i = 0; i < 64; i++) block.insert(i, key(i), 'v'.repeat(60));
   return [block, itemsOf(block)];
 }
@@ -28,7 +28,7 @@ it.each([
   ['as much as a copy', 1_000_000, 64],
 ])('copies its bytes only when the strings that have come take %s', (_, allowance, count) => {
   const [block, before] = full();
-  const copy = block.copy(new Era(), 7, allowance);
+  const copy = block.copy(new Generation(), 7, allowance);
   const came = Array.from({ length: count }, (_, at) => ({ value: 'later', at }));
   for (const [i, item] of came.entries()) copy.replace(i, item);
   expect(copy.room).toBe(block.room);
@@ -41,7 +41,7 @@ it.each([
 
 it('copies its bytes at once for a long string', () => {
   const [block, before] = full();
-  const copy = block.copy(new Era(), 7, 1_000_000);
+  const copy = block.copy(new Generation(), 7, 1_000_000);
   copy.replace(3, 'w'.repeat(1_000));
   expect(copy.room).toBeLessThan(block.room);
   expect(itemsOf(block)).toEqual(before);

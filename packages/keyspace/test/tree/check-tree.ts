@@ -1,8 +1,8 @@
 import type { Order, OrderedTree } from '../../src/tree/index.ts';
 import type { TreeNode } from '../../src/tree/tree-node.ts';
 
-const MOST = 64;
-const LEAST = 16;
+const MAX_NODE_ITEMS = 64;
+const MIN_NODE_ITEMS = 16;
 
 /** States what holds between any two calls. */
 export function checkTree<K, V>(tree: OrderedTree<K, V>, order: Order<K>): void {
@@ -11,9 +11,9 @@ export function checkTree<K, V>(tree: OrderedTree<K, V>, order: Order<K>): void 
   };
   const visit = (node: TreeNode<K, unknown>, level: number, low: K | null, high: K | null): void => {
     const { keys, items, size, count } = node;
-    state(size <= MOST && keys.length === items.length, 'a node has room');
+    state(size <= MAX_NODE_ITEMS && keys.length === items.length, 'a node has room');
     // The last nodes can be new, and have little yet.
-    state(high === null || size >= LEAST, 'a node is not nearly empty');
+    state(high === null || size >= MIN_NODE_ITEMS, 'a node is not nearly empty');
     state(node === tree.root || size >= (level > 0 ? 2 : 1), 'a node has neighbours');
     for (let i = size; i < keys.length; i++) {
       state(keys[i] === undefined && items[i] === undefined, 'what has gone is let go of');

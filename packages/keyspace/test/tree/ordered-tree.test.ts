@@ -1,6 +1,6 @@
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { Era, OrderedTree, orderBy, textOrder } from '../../src/tree/index.ts';
+import { Generation, OrderedTree, orderBy, textOrder } from '../../src/tree/index.ts';
 import { checkTree } from './check-tree.ts';
 
 /** A tree beside a plain map, on which everything is done in the slowest way. */
@@ -34,8 +34,8 @@ class Pair {
     if (isLast) this.map.set(key, value);
   }
 
-  copy(era: Era): Pair {
-    return new Pair(this.tree.of(era), new Map(this.map));
+  copy(generation: Generation): Pair {
+    return new Pair(this.tree.of(generation), new Map(this.map));
   }
 
   check(): void {
@@ -78,7 +78,7 @@ describe('an ordered tree', () => {
       }
       pair.append(keyOf(random, most), 0);
       pair.ask(keyOf(random, most), random.below(pair.map.size + 2) - 1);
-      if (random.chance(0.3)) pairs.push(pair.copy(new Era()));
+      if (random.chance(0.3)) pairs.push(pair.copy(new Generation()));
       if (pairs.length > 4) pairs.shift();
       for (const each of pairs) each.check();
     }
@@ -124,7 +124,7 @@ describe('an ordered tree', () => {
     const tree = new OrderedTree<number, number>(numbers);
     for (let i = 0; i < 100_000; i++) tree.append(i, i);
     const before = tree.root;
-    const copy = tree.of(new Era());
+    const copy = tree.of(new Generation());
     expect(copy.root).toBe(before);
     copy.set(5, -5);
     expect(tree.root).toBe(before);
@@ -140,17 +140,17 @@ describe('an ordered tree', () => {
     expect([tree.get(5), copy.get(5), tree.get(6), copy.get(6)]).toEqual([5, -5, 6, -6]);
   });
 
-  it('is itself in its own era, and may be written after it was copied', () => {
-    const [era, next] = [new Era(), new Era()];
-    const tree = new OrderedTree<number, number>(numbers, era);
+  it('is itself in its own generation, and may be written after it was copied', () => {
+    const [generation, next] = [new Generation(), new Generation()];
+    const tree = new OrderedTree<number, number>(numbers, generation);
     tree.set(1, 1);
-    expect(tree.of(era)).toBe(tree);
+    expect(tree.of(generation)).toBe(tree);
     const copy = tree.of(next);
     tree.set(1, 2);
     copy.set(1, 3);
     expect([tree.get(1), copy.get(1)]).toEqual([2, 3]);
-    // It is of no era that anybody knows: who asks again gets a copy.
-    expect(tree.of(era)).not.toBe(tree);
+    // No caller has this generation, so the next call of `of` returns a copy.
+    expect(tree.of(generation)).not.toBe(tree);
   });
 });
 
@@ -170,7 +170,7 @@ describe('a walk', () => {
           if (random.chance(0.5)) tree.set(key, key);
           else tree.delete(key);
         }
-        if (random.chance(0.1)) tree.of(new Era());
+        if (random.chance(0.1)) tree.of(new Generation());
       }
       const inOrder = seen.toSorted((a, b) => (back ? b - a : a - b));
       expect(seen).toEqual(inOrder);

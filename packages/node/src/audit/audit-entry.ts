@@ -22,11 +22,11 @@ const ORDERS: readonly unknown[] = [
 ] satisfies AuditEntry['order'][];
 
 /** Texts are truncated to this length, which fits the reason of a skip (at most 1,024 bytes). */
-const MOST_CHARACTERS = 1_200;
+const MAX_CHARACTERS = 1_200;
 
 /** Returns the entry with its texts truncated. */
 export function bounded({ time, node, order, detail, by, outcome }: AuditEntry): AuditEntry {
-  const [what, who, end] = [detail, by, outcome].map((text) => text.slice(0, MOST_CHARACTERS));
+  const [what, who, end] = [detail, by, outcome].map((text) => text.slice(0, MAX_CHARACTERS));
   return { time, node, order, detail: what ?? '', by: who ?? '', outcome: end ?? '' };
 }
 

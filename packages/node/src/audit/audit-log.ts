@@ -9,7 +9,7 @@ import { type AuditEntry, bounded, entryOf } from './audit-entry.ts';
 export const AUDIT_FILE = 'audit.jsonl';
 
 /** The maximum number of entries. Beyond it, the oldest are dropped. */
-const MOST = 500;
+const MAX_AUDIT_ENTRIES = 500;
 /** A file with that many entries cannot exceed this size, in bytes. */
 const LARGEST_FILE = 16 * 1024 * 1024;
 /** The delay before a failed write is retried, and the longest that `close` waits for a write. */
@@ -17,7 +17,7 @@ const RETRY_MS = 60_000;
 const CLOSE_MS = 1_000;
 
 /** The dependencies of an audit log. */
-export interface AuditParts {
+export interface AuditDeps {
   readonly clock: Pick<Clock, 'wallNow' | 'setTimer'>;
   readonly logger: Logger;
 }
@@ -30,14 +30,14 @@ export class AuditLog {
   readonly #file: string;
   readonly #directory: string;
   readonly #node: string;
-  readonly #parts: AuditParts;
+  readonly #parts: AuditDeps;
   #entries: readonly AuditEntry[];
   #isSaved = true;
   #saving: Promise<void> | null = null;
   #hasWarned = false;
   #isClosed = false;
 
-  private constructor(directory: string, node: string, parts: AuditParts, entries: readonly AuditEntry[]) {
+  private constructor(directory: string, node: string, parts: AuditDeps, entries: readonly AuditEntry[]) {
     this.#directory = directory;
     this.#file = join(directory, AUDIT_FILE);
     this.#node = node;
@@ -46,7 +46,7 @@ export class AuditLog {
   }
 
   /** Opens the audit log in a node's directory. Never rejects: if the file cannot be read, the log starts empty. */
-  static async open(directory: string, node: string, parts: AuditParts): Promise<AuditLog> {
+  static async open(directory: string, node: string, parts: AuditDeps): Promise<AuditLog> {
     return new AuditLog(directory, node, parts, await readAudit(directory));
   }
 
@@ -58,7 +58,7 @@ export class AuditLog {
   record(order: Pick<AuditEntry, 'order' | 'detail' | 'by' | 'outcome'>): AuditEntry {
     const { clock, logger } = this.#parts;
     const entry = bounded({ time: clock.wallNow(), node: this.#node, ...order });
-    this.#entries = [...this.#entries, entry].slice(-MOST);
+    this.#entries = [...this.#entries, entry].slice(-MAX_AUDIT_ENTRIES);
     const { time: _, node: __, ...facts } = entry;
     logger.info(`audit: ${entry.detail}`, { audit: true, ...facts });
     this.#isSaved = false;
@@ -136,7 +136,7 @@ export async function readAudit(directory: string): Promise<readonly AuditEntry[
     const found = await stat(file);
     if (!found.isFile() || found.size > LARGEST_FILE) return [];
     const lines = (await readFile(file, 'utf8')).split('\n');
-    return lines.flatMap((line) => entryOf(line) ?? []).slice(-MOST);
+    return lines.flatMap((line) => entryOf(line) ?? []).slice(-MAX_AUDIT_ENTRIES);
   } catch {
     return [];
   }

@@ -1,13 +1,13 @@
 import type { GroupMeter, MeasuredGroup } from '@smalti/raft';
 import { allMetrics, keptDistributions, measure, NodeMetrics, Recorder } from '../metrics/index.ts';
-import { OnlineTracker, tellAll } from '../node/index.ts';
+import { broadcastEvents, OnlineTracker } from '../node/index.ts';
 import type { KvTracer } from '../service/index.ts';
 import {
   CommandTracer,
+  type MetricsSource,
   type OpenTelemetryMeter,
   type OpenTelemetryTracer,
   reportMetrics,
-  type Told,
 } from '../telemetry/index.ts';
 import { VERSION } from '../version.ts';
 
@@ -75,10 +75,10 @@ class ReportedNode extends Recorder implements GroupMeter {
       },
     });
     this.#groups.set(group, metrics);
-    void tellAll(group.events(), [metrics]).finally(() => this.#groups.delete(group));
+    void broadcastEvents(group.events(), [metrics]).finally(() => this.#groups.delete(group));
   }
 
-  #look(): readonly Told[] {
+  #look(): readonly MetricsSource[] {
     const [first] = this.#groups.values();
     if (first === undefined) return [];
     const { node } = first;

@@ -1,7 +1,7 @@
 import type { KvMachine } from '@smalti/keyspace';
 import { type LoggerLike, toLogger } from '@smalti/platform-node';
 import { NodeMetrics } from '../metrics/index.ts';
-import { type NodeParts, NodeServers, OnlineTracker, tellAll } from '../node/index.ts';
+import { broadcastEvents, type NodeParts, NodeServers, OnlineTracker } from '../node/index.ts';
 import type { KvGroup, KvService, KvTraffic } from '../service/index.ts';
 import { SETTINGS } from '../settings/schema.ts';
 import { SettingsSource } from '../settings/settings-source.ts';
@@ -76,7 +76,7 @@ class HeldService implements KvService {
     this.group = group;
     this.machine = machine;
     this.#online = new OnlineTracker(group, () => {});
-    void tellAll(group.events({ signal: this.#over.signal }), [this.metrics]);
+    void broadcastEvents(group.events({ signal: this.#over.signal }), [this.metrics]);
   }
 
   /** Stops following the group's events after the servers have closed. The group may keep running. */

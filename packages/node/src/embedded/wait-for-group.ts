@@ -3,7 +3,7 @@ import { stderrLogger } from '@smalti/platform-node';
 import type { KvGroup } from '../service/index.ts';
 
 /** How often a process that waits for its group logs the reason. */
-const TELL_MS = 5_000;
+const LOG_INTERVAL_MS = 5_000;
 /** Warning codes that are expected while processes start one after another. */
 const USUAL: ReadonlySet<unknown> = new Set(['LINK_LOST', 'UNKNOWN_GROUP']);
 
@@ -44,10 +44,10 @@ export async function waitForGroup(
   logger: Logger,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const tell = setInterval(() => logger.warn(`waits for its group: ${member.waitsFor}`), TELL_MS);
+  const logTimer = setInterval(() => logger.warn(`waits for its group: ${member.waitsFor}`), LOG_INTERVAL_MS);
   try {
     await member.group.when.online(signal === undefined ? {} : { signal });
   } finally {
-    clearInterval(tell);
+    clearInterval(logTimer);
   }
 }

@@ -20,7 +20,7 @@ const OPTION = /^--heap[-_]growing[-_]percent/;
 export function paceCollector(
   heap: Pick<Heap, 'lasting' | 'limit' | 'collected'>,
   options: readonly string[],
-  allowGrowth: (percent: number) => void = tellV8,
+  allowGrowth: (percent: number) => void = configureV8,
 ): void {
   if (options.some((option) => OPTION.test(option))) return;
   let allowed = NONE;
@@ -33,7 +33,7 @@ export function paceCollector(
   heap.collected(look);
 }
 
-function tellV8(percent: number): void {
+function configureV8(percent: number): void {
   // Flush first: the next start would reject a compile cache that was written under different V8 flags.
   nodeModule.flushCompileCache();
   setFlagsFromString(`--heap-growing-percent=${percent}`);

@@ -9,7 +9,7 @@ interface Counted {
 }
 
 /** The maximum number of label sets per name. Counts with further label sets are dropped. */
-const MOST_SERIES = 200;
+const MAX_SERIES = 200;
 
 /**
  * Aggregates the measurements that a node's components report. Durations arrive in milliseconds, and are stored in seconds. Names that no
@@ -39,7 +39,7 @@ export class Recorder implements Meter {
     const key = labels === NONE ? '' : Object.values(labels).join('\0');
     const known = series.get(key);
     if (known !== undefined) known.value += by;
-    else if (series.size < MOST_SERIES) series.set(key, { value: by, labels });
+    else if (series.size < MAX_SERIES) series.set(key, { value: by, labels });
   }
 
   gauge(name: string, value: number): void {

@@ -2,7 +2,7 @@ import type { Refusal } from '@smalti/core';
 import type { GroupStatus } from '@smalti/raft';
 
 /** How long a node waits for silent peers before it reports ready so that they can be started. */
-const PATIENCE_MS = 5_000;
+const PEER_WAIT_MS = 5_000;
 /** The refusal codes that only a member of a group produces, as opposed to an unrelated server or a dead address. */
 const OF_MEMBERS: ReadonlySet<Refusal['code']> = new Set<Refusal['code']>([
   'UNKNOWN_GROUP',
@@ -33,7 +33,7 @@ export function refusalIn(
  */
 export function awaitedPeers(status: GroupStatus, waitedMs: number): string | null {
   const { founding } = status;
-  if (founding === null || waitedMs < PATIENCE_MS) return null;
+  if (founding === null || waitedMs < PEER_WAIT_MS) return null;
   if (founding.missing === null || founding.missing.length === 0) return null;
   return refusalIn(status, (code) => OF_MEMBERS.has(code)) === null ? founding.why : null;
 }

@@ -1,3 +1,4 @@
+export { broadcastEvents } from './broadcast-events.ts';
 export { checkDirectory, makeDirectory } from './data-directory.ts';
 export { GIVEN_UP, giveUp, type Successor, successorOf } from './given-up-directory.ts';
 export { KvNode, type NodeEvents } from './kv-node.ts';
@@ -22,4 +23,3 @@ export {
   refuseUsed,
 } from './restored-directory.ts';
 export { type StartStage, startStage } from './start-stage.ts';
-export { tellAll } from './tell-all.ts';

@@ -20,6 +20,7 @@ import {
 } from '../telemetry/index.ts';
 import { VERSION } from '../version.ts';
 import { awaitedPeers } from './awaited-peers.ts';
+import { broadcastEvents } from './broadcast-events.ts';
 import { checkDirectory, makeDirectory } from './data-directory.ts';
 import { refuseGivenUp } from './given-up-directory.ts';
 import { joinOptions } from './join-options.ts';
@@ -31,7 +32,6 @@ import { refuseItself } from './refuse-itself.ts';
 import { refuseUnreachable } from './refuse-unreachable.ts';
 import { refuseUnfinished } from './restored-directory.ts';
 import { servedCheckpoints } from './served-checkpoints.ts';
-import { tellAll } from './tell-all.ts';
 import { WatchedLeases } from './watched-leases.ts';
 import { type InRoom, whenRoom } from './when-room.ts';
 import { whyWaiting } from './why-waiting.ts';
@@ -327,7 +327,7 @@ export class KvNode implements KvService {
     this.calls = new TypedCalls(group, gatewayOf(this), clock);
     this.memory?.serve(group);
     this.overview.serve(group);
-    void tellAll(group.events(), [this.overview, this.metrics]);
+    void broadcastEvents(group.events(), [this.overview, this.metrics]);
     this.checkpoints = servedCheckpoints(group, store, platform);
     for (const done of this.#early) done();
     this.#online = new OnlineTracker(group, (online) => events.online(this, online));

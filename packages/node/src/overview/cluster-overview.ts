@@ -64,7 +64,7 @@ export class ClusterOverview implements KvOverview {
 
   /** Records an admin operation that this node received. */
   ordered(entry: AuditEntry): void {
-    this.#served?.events.tell(orderInWords(entry));
+    this.#served?.events.record(orderInWords(entry));
   }
 
   look(): Promise<string> | null {

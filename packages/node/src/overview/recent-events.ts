@@ -3,9 +3,9 @@ import type { GroupEvent } from '@smalti/raft';
 import { inWords } from './event-words.ts';
 import type { CatchUpReport, EventReport } from './view.ts';
 
-const MOST = 40;
+const MAX_EVENTS = 40;
 /** Texts are truncated to this length, which bounds the size of a report. */
-const MOST_CHARACTERS = 300;
+const MAX_CHARACTERS = 300;
 /** How long a finished sync session stays visible. */
 const SHOWN_MS = 15_000;
 /** A node that is back online within this time saw a leadership transfer, and no outage. */
@@ -50,13 +50,13 @@ export class RecentEvents {
     // The first connection to a peer at startup is not worth reporting.
     if (event.type === 'bonded' && !this.#lost.delete(event.peer)) return;
     const told = inWords(event, this.#self);
-    if (told !== null) this.tell(told);
+    if (told !== null) this.record(told);
   }
 
-  tell(told: EventReport): void {
-    const text = told.text.length > MOST_CHARACTERS ? `${told.text.slice(0, MOST_CHARACTERS)}…` : told.text;
+  record(told: EventReport): void {
+    const text = told.text.length > MAX_CHARACTERS ? `${told.text.slice(0, MAX_CHARACTERS)}…` : told.text;
     this.#told.push({ ...told, text });
-    if (this.#told.length > MOST) this.#told.shift();
+    if (this.#told.length > MAX_EVENTS) this.#told.shift();
   }
 
   /** The events, oldest first. */

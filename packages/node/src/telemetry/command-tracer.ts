@@ -61,7 +61,7 @@ export class CommandTracer implements KvTracer {
       span.setAttribute('smalti.index', answer.at.index);
       return answer;
     } catch (error) {
-      tellFailure(span, error);
+      recordFailure(span, error);
       throw error;
     } finally {
       span.end();
@@ -69,7 +69,7 @@ export class CommandTracer implements KvTracer {
   }
 }
 
-function tellFailure(span: OpenTelemetrySpan, error: unknown): void {
+function recordFailure(span: OpenTelemetrySpan, error: unknown): void {
   const { code, outcome } = error as { readonly code?: unknown; readonly outcome?: unknown };
   span.setAttribute(
     'smalti.outcome',

@@ -6,4 +6,4 @@ export type {
   OpenTelemetryTracer,
 } from './open-telemetry.ts';
 export { openTelemetryApi, openTelemetryOfProcess } from './open-telemetry-api.ts';
-export { reportMetrics, type Told } from './report-metrics.ts';
+export { type MetricsSource, reportMetrics } from './report-metrics.ts';

@@ -4,7 +4,7 @@ import type { OpenTelemetryAttributes, OpenTelemetryMeter } from './open-telemet
 import { SampledHistogram } from './sampled-histogram.ts';
 
 /** Measurements, and the attributes of their source. */
-export interface Told {
+export interface MetricsSource {
   readonly attributes: OpenTelemetryAttributes;
   readonly measured: readonly Measured[];
 }
@@ -13,7 +13,7 @@ export interface Told {
  * Reports the measurements that `look` returns whenever the `Meter` is collected.
  * @returns a function that stops reporting.
  */
-export function reportMetrics(meter: OpenTelemetryMeter, look: () => readonly Told[]): () => void {
+export function reportMetrics(meter: OpenTelemetryMeter, look: () => readonly MetricsSource[]): () => void {
   const histograms = new Map<Metric, SampledHistogram>();
   const observables = new Map<Metric, object>();
   for (const metric of allMetrics) {

@@ -2,7 +2,7 @@ import type { Distribution } from '../metrics/distribution.ts';
 import type { OpenTelemetryAttributes, OpenTelemetryMeter } from './open-telemetry.ts';
 
 /** The maximum number of observations recorded per collection, because each takes about a microsecond. */
-const MOST = 1_000;
+const MAX_OBSERVATIONS = 1_000;
 
 /**
  * Forwards a distribution to an OpenTelemetry histogram, which accepts only single observations. If there are too many, the same fraction
@@ -23,7 +23,7 @@ export class SampledHistogram {
   tell({ counts, sums }: Distribution, attributes: OpenTelemetryAttributes): void {
     const fresh = counts.map((count, at) => count - (this.#counts[at] ?? 0));
     const all = fresh.reduce((sum, count) => sum + count, 0);
-    const share = Math.min(1, MOST / all);
+    const share = Math.min(1, MAX_OBSERVATIONS / all);
     for (const [at, count] of fresh.entries()) {
       if (count === 0) continue;
       const mean = ((sums[at] ?? 0) - (this.#sums[at] ?? 0)) / count;

@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type LogFields, type Logger, silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { AUDIT_FILE, AuditLog, type AuditParts, readAudit } from '../../src/audit/index.ts';
+import { AUDIT_FILE, type AuditDeps, AuditLog, readAudit } from '../../src/audit/index.ts';
 
 let directory: string;
 let said: [level: string, message: string, fields: LogFields | undefined][];
 let timers: (() => void)[];
-let parts: AuditParts;
+let parts: AuditDeps;
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'smalti-audit-'));

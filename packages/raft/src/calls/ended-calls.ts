@@ -37,7 +37,7 @@ class Kind {
       return;
     }
     if (since !== this.#since || this.#alike === 0) {
-      this.#tellAlike();
+      this.#reportRepeats();
       this.#since = since;
       this.#ms = this.#platform.clock.now() - since;
     }
@@ -45,13 +45,13 @@ class Kind {
   }
 
   tell(): void {
-    this.#tellAlike();
+    this.#reportRepeats();
     if (this.#ended === 0) return;
     this.#platform.meter.count(this.#names.count, this.#ended, this.#names.well);
     this.#ended = 0;
   }
 
-  #tellAlike(): void {
+  #reportRepeats(): void {
     if (this.#alike === 0) return;
     this.#platform.meter.observeMany?.(this.#names.ms, this.#ms, this.#alike);
     this.#ended += this.#alike;

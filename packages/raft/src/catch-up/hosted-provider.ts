@@ -122,14 +122,14 @@ export class HostedProvider {
     if (!this.#has.has('marker') || this.instance.over) return;
     const snapshot = this.#capture();
     if (!this.#host.gate.held && this.#markers === 0) {
-      this.#tellMarker(bytes, at, snapshot);
+      this.#deliverMarker(bytes, at, snapshot);
       this.instance.poke();
       return;
     }
     this.#markers += 1;
     this.instance.post(() => {
       this.#markers -= 1;
-      this.#tellMarker(bytes, at, snapshot);
+      this.#deliverMarker(bytes, at, snapshot);
     });
   }
 
@@ -204,7 +204,7 @@ export class HostedProvider {
     }
   }
 
-  #tellMarker(bytes: Uint8Array, at: Cursor, snapshot: Snapshot | null): void {
+  #deliverMarker(bytes: Uint8Array, at: Cursor, snapshot: Snapshot | null): void {
     this.#release();
     this.#snapshot = snapshot;
     this.#call('marker', () => this.#provider.marker?.(bytes, at, snapshot, this.#cx));

@@ -311,14 +311,14 @@ export class HostedSession {
     const session = this.#session;
     const { gate, peers } = this.#host;
     let heard = true;
-    const farewell: SyncFarewell<unknown> = Object.freeze({
+    const closeContext: SyncFarewell<unknown> = Object.freeze({
       sendTo: (peer: PeerId, message: unknown) => {
         if (!heard) throw revoked(this.#codecs.name, 'session', 'sendTo');
         return gate.use(() => peers.send(this.#codecs, peer, message));
       },
     });
     gate.whenFree(() => {
-      this.#instance.call('close', () => session?.close?.(farewell));
+      this.#instance.call('close', () => session?.close?.(closeContext));
       heard = false;
     });
   }

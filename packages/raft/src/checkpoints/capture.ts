@@ -26,7 +26,7 @@ export interface Captured {
 }
 
 /** The components of a replica's state. */
-export interface StateParts {
+export interface StateComponents {
   readonly machine: Pick<SnapshotStateMachine<never, never, unknown>, 'signature' | 'createSnapshot'>;
   /** The machine version in force at the marker. */
   readonly version: number;
@@ -43,7 +43,7 @@ export interface StateParts {
  *
  * @throws any error from the state machine. Nothing needs to be released then.
  */
-export function captureState(parts: StateParts, marker: Marker, entry: Entry): Captured {
+export function captureState(parts: StateComponents, marker: Marker, entry: Entry): Captured {
   const { machine, version, born, hasher } = parts;
   const at = { index: entry.index, term: entry.term };
   const inForce = parts.log.configurations.findLast(({ index }) => index <= at.index);

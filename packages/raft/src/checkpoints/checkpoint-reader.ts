@@ -27,7 +27,7 @@ import { type Born, openBirth } from '../founding/birth.ts';
 const SLICE_MS = 5;
 
 /** The dependencies of a checkpoint reader. */
-export interface ReadParts {
+export interface CheckpointReaderDeps {
   readonly store: Pick<SnapshotStore, 'get'>;
   readonly hasher: Hasher;
   readonly clock: Pick<Clock, 'now'>;
@@ -39,14 +39,14 @@ export interface ReadParts {
  * is thrown as {@link DamagedPart} or `DecodeError`, which {@link told} converts into errors for callers.
  */
 export class CheckpointReader {
-  readonly #parts: ReadParts;
+  readonly #parts: CheckpointReaderDeps;
   readonly #anchor: Anchor;
   /** Returns true once the result is no longer needed. */
   readonly #over: () => boolean;
   #turnAt: number;
   #rootBytes = 0;
 
-  constructor(parts: ReadParts, anchor: Anchor, over: () => boolean) {
+  constructor(parts: CheckpointReaderDeps, anchor: Anchor, over: () => boolean) {
     this.#parts = parts;
     this.#anchor = anchor;
     this.#over = over;

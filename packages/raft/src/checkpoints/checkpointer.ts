@@ -38,7 +38,7 @@ import { Quarantine } from './quarantine.ts';
 import type { Reports } from './reports.ts';
 
 /** The dependencies of the checkpointer. */
-export interface CheckpointerParts {
+export interface CheckpointerDeps {
   readonly context: Pick<
     GroupContext,
     'self' | 'platform' | 'consensus' | 'applied' | 'propose' | 'note' | 'fail' | 'wake'
@@ -64,7 +64,7 @@ export interface CheckpointerParts {
 
 /** Manages a group's checkpoints on one node. It records entries as they are applied, and acts at the end of the turn. */
 export class Checkpointer {
-  readonly #parts: CheckpointerParts;
+  readonly #parts: CheckpointerDeps;
   readonly #agreement: Agreement;
   readonly #cutting: Cutting;
   readonly #kept: KeptCheckpoints;
@@ -79,7 +79,7 @@ export class Checkpointer {
   #timerAt = Number.POSITIVE_INFINITY;
   #closed = false;
 
-  constructor(parts: CheckpointerParts) {
+  constructor(parts: CheckpointerDeps) {
     const { context, options, start, reports, driver, skipsInLog } = parts;
     const { store, abandonMs, cutBytesPerSecond: bytesPerSecond } = options;
     this.#parts = parts;

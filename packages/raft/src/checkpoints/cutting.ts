@@ -15,7 +15,7 @@ import type { GroupContext } from '../group/context.ts';
 import type { Captured } from './capture.ts';
 
 /** The dependencies and callbacks of {@link Cutting}. */
-export interface CuttingParts {
+export interface CuttingDeps {
   readonly context: Pick<GroupContext, 'platform' | 'note' | 'fail'>;
   readonly store: SnapshotStore;
   readonly bytesPerSecond: number;
@@ -72,13 +72,13 @@ interface Job {
  * Every state is eventually released, whatever its result.
  */
 export class Cutting {
-  readonly #parts: CuttingParts;
+  readonly #parts: CuttingDeps;
   #job: Job | null = null;
   #waiting: Job | null = null;
   #hold: Timer | null = null;
   #closed = false;
 
-  constructor(parts: CuttingParts) {
+  constructor(parts: CuttingDeps) {
     this.#parts = parts;
   }
 
@@ -205,13 +205,13 @@ export class Cutting {
     job.bytes = 0;
     const memory = new ReusedPartMemory();
     const cutter = cutting(() => new CheckpointCutter({ ...job.captured.checkpoint, memory }));
-    const stint = new Stint(clock, scheduler, { ms: TURN_MS, most: TURN_BYTES });
+    const timeSlice = new Stint(clock, scheduler, { ms: TURN_MS, most: TURN_BYTES });
     let batch = new Map<PartName, Uint8Array>();
     let bytes = 0;
     let next = clock.now();
     while (cutter.result === null) {
       const began = clock.now();
-      stint.begin();
+      timeSlice.begin();
       let done = 0;
       let step = 0;
       do {
@@ -222,7 +222,7 @@ export class Cutting {
         }
         step = cutter.done - before;
         done += step;
-      } while (cutter.result === null && !stint.did(step));
+      } while (cutter.result === null && !timeSlice.did(step));
       const workMs = clock.now() - began;
       job.bytes += done;
       if (bytes >= BATCH_BYTES || cutter.result !== null) {
@@ -236,7 +236,7 @@ export class Cutting {
       next = Math.max(next, began) + (done / bytesPerSecond) * 1000;
       const pauseMs = Math.max(next - clock.now(), PAUSE_FACTOR * workMs);
       if (pauseMs >= 1) yield* this.#pause(job, pauseMs);
-      else yield* stint.rest();
+      else yield* timeSlice.rest();
       if (job.over) return null;
     }
     return cutter.result;

@@ -1,11 +1,11 @@
 import type { Anchor, PartName, SnapshotStore } from '@smalti/core';
 import { run, type Steps } from '@smalti/core/steps';
 import { CheckpointReader } from './checkpoint-reader.ts';
-import { ComingParts } from './coming-parts.ts';
-import { type Loaded, type LoadParts, loadSteps } from './load.ts';
+import { IncomingParts } from './incoming-parts.ts';
+import { type LoadDeps, type Loaded, loadSteps } from './load.ts';
 
 /** The dependencies of {@link EarlyLoad}. */
-export interface EarlyLoadParts extends Omit<LoadParts, 'store'> {
+export interface EarlyLoadDeps extends Omit<LoadDeps, 'store'> {
   readonly store: Pick<SnapshotStore, 'has' | 'get'>;
 }
 
@@ -16,15 +16,15 @@ export interface EarlyLoadParts extends Omit<LoadParts, 'store'> {
  */
 export class EarlyLoad {
   readonly anchor: Anchor;
-  readonly #parts: ComingParts;
+  readonly #parts: IncomingParts;
   /** Undefined while loading; null after a failure, or once the result was taken. */
   #loaded: Loaded | null | undefined;
   #isOver = false;
   #ended: () => void = () => {};
 
-  constructor(anchor: Anchor, parts: EarlyLoadParts) {
+  constructor(anchor: Anchor, parts: EarlyLoadDeps) {
     this.anchor = anchor;
-    this.#parts = new ComingParts(parts.store, parts.clock, parts.scheduler);
+    this.#parts = new IncomingParts(parts.store, parts.clock, parts.scheduler);
     const reader = new CheckpointReader({ ...parts, store: this.#parts }, anchor, () => this.#isOver);
     run(loadSteps(reader, anchor, parts.machine), (_, loaded) => {
       this.#loaded = loaded ?? null;

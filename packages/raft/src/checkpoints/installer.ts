@@ -12,13 +12,13 @@ import type { Driver } from '../group/driver.ts';
 import type { Applier } from '../machine/applier.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import { EarlyLoad } from './early-load.ts';
-import { type Loaded, type LoadParts, loadSteps } from './load.ts';
+import { type LoadDeps, type Loaded, loadSteps } from './load.ts';
 
 /** How long parts stay leased for an install that makes no progress, in milliseconds. */
 const LEASE_MS = 60_000;
 
 /** The dependencies of the installer. */
-export interface InstallerParts extends Omit<LoadParts, 'store'> {
+export interface InstallerDeps extends Omit<LoadDeps, 'store'> {
   readonly store: SnapshotStore;
   readonly clock: Pick<Clock, 'now'>;
   readonly born: Born;
@@ -39,13 +39,13 @@ export interface InstallerParts extends Omit<LoadParts, 'store'> {
  * 4. Replace the state machine, the client sessions and the applied index in memory.
  */
 export class Installer {
-  readonly #parts: InstallerParts;
+  readonly #parts: InstallerDeps;
   /** The load of the checkpoint that is being fetched. */
   #early: EarlyLoad | null = null;
   #busy = false;
   #closed = false;
 
-  constructor(parts: InstallerParts) {
+  constructor(parts: InstallerDeps) {
     this.#parts = parts;
   }
 
@@ -143,7 +143,7 @@ export class Installer {
   }
 
   /** Wraps the store so that reads renew the lease. */
-  #renewing(lease: SnapshotLease): LoadParts['store'] {
+  #renewing(lease: SnapshotLease): LoadDeps['store'] {
     const { store, clock } = this.#parts;
     let renewAt = clock.now() + LEASE_MS / 4;
     return {

@@ -50,8 +50,8 @@ export class LastToCut {
     if (hasQuorum(configuration, hasReported) || !votersOf(configuration).some(isWaitedFor)) return 0;
     const isNeeded = !hasQuorum(configuration, (key) => hasReported(key) || isWaitedFor(key));
     const most = this.#abandonMs * (isNeeded ? MAX_WAIT_SHARE_IF_NEEDED : MAX_WAIT_SHARE);
-    const patience =
+    const graceMs =
       this.#first === null ? most : Math.min(most, Math.max(MIN_WAIT_MS, this.#first.tookMs * WAIT_FACTOR));
-    return Math.max(0, since + patience - now);
+    return Math.max(0, since + graceMs - now);
   }
 }

@@ -13,7 +13,7 @@ import {
 } from '@smalti/core';
 import type { Steps } from '@smalti/core/steps';
 import type { Born } from '../founding/birth.ts';
-import type { CheckpointReader, ReadParts } from './checkpoint-reader.ts';
+import type { CheckpointReader, CheckpointReaderDeps } from './checkpoint-reader.ts';
 
 const SECTIONS: readonly string[] = Object.values(StateSection);
 
@@ -32,7 +32,7 @@ export interface Loaded {
 }
 
 /** The dependencies for loading a checkpoint. */
-export interface LoadParts extends ReadParts {
+export interface LoadDeps extends CheckpointReaderDeps {
   readonly machine: Pick<
     SnapshotStateMachine<never, never, unknown>,
     'signature' | 'version' | 'oldestVersion' | 'emptySnapshot'
@@ -53,7 +53,7 @@ export interface LoadParts extends ReadParts {
 export function* loadSteps(
   reader: CheckpointReader,
   anchor: Anchor,
-  machine: LoadParts['machine'],
+  machine: LoadDeps['machine'],
 ): Steps<Loaded> {
   let snapshot: Snapshot | null = null;
   try {
@@ -86,7 +86,7 @@ export function* birthSteps(reader: CheckpointReader): Steps<Born> {
 /** Rejects unknown sections, whose data would otherwise be lost, and other machines or unsupported versions. */
 function checkReadable(
   root: CheckpointRoot,
-  machine: LoadParts['machine'],
+  machine: LoadDeps['machine'],
   { title }: CheckpointReader,
 ): void {
   const strange = root.sections.find(({ name }) => !SECTIONS.includes(name));
@@ -106,7 +106,7 @@ function checkReadable(
 
 function emptySnapshot(
   { machine: { version } }: CheckpointRoot,
-  machine: LoadParts['machine'],
+  machine: LoadDeps['machine'],
   { title }: CheckpointReader,
 ): Snapshot {
   try {

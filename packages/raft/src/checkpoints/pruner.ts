@@ -4,7 +4,7 @@ import type { Driver } from '../group/driver.ts';
 import type { KeptCheckpoints } from './kept-checkpoints.ts';
 
 /** The dependencies of the pruner. */
-export interface PrunerParts {
+export interface PrunerDeps {
   readonly context: Pick<GroupContext, 'applied' | 'fail' | 'wake'>;
   readonly driver: Pick<Driver, 'prune'>;
   readonly log: Pick<GroupLog, 'base'>;
@@ -23,13 +23,13 @@ const LOOK_MS = 5_000;
  */
 export class Pruner {
   readonly #keepBytes: number;
-  readonly #parts: PrunerParts;
+  readonly #parts: PrunerDeps;
   #lengths = new LogLengths();
   #through = 0 as Index;
   #busy = false;
   #next = 0;
 
-  constructor(keepBytes: number, parts: PrunerParts) {
+  constructor(keepBytes: number, parts: PrunerDeps) {
     this.#keepBytes = keepBytes;
     this.#parts = parts;
   }

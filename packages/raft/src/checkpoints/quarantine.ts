@@ -5,7 +5,7 @@ import type { Driver } from '../group/driver.ts';
 import type { SkipsInLog } from '../machine/skips-in-log.ts';
 
 /** The dependencies of the quarantine. */
-export interface QuarantineParts {
+export interface QuarantineDeps {
   readonly context: Pick<GroupContext, 'consensus' | 'note' | 'fail'>;
   readonly driver: Pick<Driver, 'repair'>;
   /** Provides agreed checkpoints from entries that cannot be applied yet. */
@@ -25,7 +25,7 @@ const REPAIR_MS = 5_000;
  */
 export class Quarantine {
   readonly #span: number;
-  readonly #parts: QuarantineParts;
+  readonly #parts: QuarantineDeps;
   #why: SmaltiError | null = null;
   /** The number of checkpoints agreed since the last divergence; null if there was none. */
   #since: number | null = null;
@@ -36,7 +36,7 @@ export class Quarantine {
   #next = 0;
   #refused = '';
 
-  constructor(span: number, parts: QuarantineParts) {
+  constructor(span: number, parts: QuarantineDeps) {
     this.#span = span;
     this.#parts = parts;
   }

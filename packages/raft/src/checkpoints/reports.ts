@@ -19,7 +19,7 @@ function isSameFailure(a: EntryName | null, b: EntryName | null): boolean {
 }
 
 /** A member's report, and whether it arrived over the current bond. */
-interface Told {
+interface ReceivedReport {
   readonly report: CheckpointReport;
   isPresent: boolean;
 }
@@ -39,7 +39,7 @@ export class Reports {
   #term = 0;
   #next = 0;
   /** Leader only: the reports received in the current term, including its own. */
-  readonly #told = new Map<MemberKey, Told>();
+  readonly #told = new Map<MemberKey, ReceivedReport>();
   #ledIn = 0;
 
   /** @param everyMs the interval at which a report is repeated, in milliseconds. */

@@ -15,7 +15,7 @@ import {
 import { call, run, type Steps } from '@smalti/core/steps';
 import { type Born, openBirth } from '../founding/birth.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
-import { birthSteps, type Loaded, type LoadParts, loadSteps } from './load.ts';
+import { birthSteps, type LoadDeps, type Loaded, loadSteps } from './load.ts';
 
 /** The state from which a replica starts. */
 export type Restored =
@@ -50,7 +50,7 @@ export function lastStampOf(
 }
 
 /** The dependencies of a restore. */
-export interface RestoreParts extends Omit<LoadParts, 'store'> {
+export interface RestoreDeps extends Omit<LoadDeps, 'store'> {
   readonly store: SnapshotStore;
   readonly log: GroupLog;
   /** The stored genesis entries of the groups that this node has joined. */
@@ -66,13 +66,13 @@ export interface RestoreParts extends Omit<LoadParts, 'store'> {
  * `STORAGE_VERSION`, `STORAGE_FOREIGN` or `MACHINE_FAILED` if the newest checkpoint is intact but cannot be loaded. Nothing has been
  * changed then.
  */
-export function restore(parts: RestoreParts, done: StoreCallback<Restored>): void {
+export function restore(parts: RestoreDeps, done: StoreCallback<Restored>): void {
   run(restoreSteps(parts), (error, restored) =>
     parts.scheduler.endOfTurn(() => done(error as SmaltiError | null, restored ?? { type: 'log' })),
   );
 }
 
-function* restoreSteps(parts: RestoreParts): Steps<Restored> {
+function* restoreSteps(parts: RestoreDeps): Steps<Restored> {
   const { log, store } = parts;
   // Before bootstrap a node cannot have a checkpoint.
   if (log.last.index === 0) return { type: 'log' };
@@ -107,7 +107,7 @@ function* restoreSteps(parts: RestoreParts): Steps<Restored> {
  * Loads a checkpoint, and rebuilds its genesis part if that is damaged. All checkpoints share this part, and a sole voter has no peer to
  * fetch it from. It is rebuilt from entry 1 in the log or in the node's record.
  */
-function* loadOrMend(parts: RestoreParts, anchor: Anchor): Steps<Loaded> {
+function* loadOrMend(parts: RestoreDeps, anchor: Anchor): Steps<Loaded> {
   const load = (): Steps<Loaded> => loadSteps(readerOf(parts, anchor), anchor, parts.machine);
   try {
     return yield* load();
@@ -119,7 +119,7 @@ function* loadOrMend(parts: RestoreParts, anchor: Anchor): Steps<Loaded> {
 }
 
 /** @returns false if nothing was repaired: another part is damaged, entry 1 is unavailable, or the disk is full. */
-function* putBirth(parts: RestoreParts, anchor: Anchor, damaged: unknown): Steps<boolean> {
+function* putBirth(parts: RestoreDeps, anchor: Anchor, damaged: unknown): Steps<boolean> {
   const born = keptBirth(parts);
   if (born === null) return false;
   const reader = readerOf(parts, anchor);
@@ -155,7 +155,7 @@ function* forget(store: SnapshotStore, damaged: readonly Manifest[]): Steps<void
 }
 
 /** Handles a compacted log for which no agreed checkpoint is readable. */
-function* needsState(parts: RestoreParts, damage: SmaltiError | null): Steps<Restored> {
+function* needsState(parts: RestoreDeps, damage: SmaltiError | null): Steps<Restored> {
   const manifests = [...parts.store.manifests()].reverse();
   const newest = manifests.find(({ agreed }) => agreed);
   const born = newest === undefined ? null : yield* findBirth(parts, manifests);
@@ -173,7 +173,7 @@ function* needsState(parts: RestoreParts, damage: SmaltiError | null): Steps<Res
 }
 
 /** Finds entry 1 in any readable source. Checkpoints come first, because only they reveal that they belong to another cluster. */
-function* findBirth(parts: RestoreParts, manifests: readonly Manifest[]): Steps<Born | null> {
+function* findBirth(parts: RestoreDeps, manifests: readonly Manifest[]): Steps<Born | null> {
   for (const manifest of manifests) {
     try {
       return yield* birthSteps(readerOf(parts, anchorOf(manifest)));
@@ -185,7 +185,7 @@ function* findBirth(parts: RestoreParts, manifests: readonly Manifest[]): Steps<
 }
 
 /** Returns entry 1 from the log or the node's record, or null. */
-function keptBirth({ log: { configurations }, births, hasher }: RestoreParts): Born | null {
+function keptBirth({ log: { configurations }, births, hasher }: RestoreDeps): Born | null {
   const [first] = configurations;
   if (first?.index === 1) return openBirth(first.frame, hasher);
   if (first === undefined) return null;
@@ -227,7 +227,7 @@ function* joinLog(log: GroupLog, { anchor: { at }, configuration }: Loaded): Ste
   });
 }
 
-function readerOf(parts: RestoreParts, anchor: Anchor): CheckpointReader {
+function readerOf(parts: RestoreDeps, anchor: Anchor): CheckpointReader {
   return new CheckpointReader(parts, anchor, () => false);
 }
 

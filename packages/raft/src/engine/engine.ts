@@ -30,7 +30,7 @@ import {
 } from './persistence.ts';
 import { quorumValue } from './quorum.ts';
 import { expireReads, handleRead, startRound } from './reads.ts';
-import { change, settleConfiguration, tellRemoved } from './reconfiguration.ts';
+import { change, notifyRemoved, settleConfiguration } from './reconfiguration.ts';
 import {
   beatOrRest,
   broadcastAppends,
@@ -363,7 +363,7 @@ export class Engine {
       const { round } = core;
       beatOrRest(core);
       if (core.round > round) timeRound(core);
-      tellRemoved(core);
+      notifyRemoved(core);
     } else {
       // After a clock jump, fetch the peers' clocks right away.
       if (jumped) broadcastHeartbeats(core);

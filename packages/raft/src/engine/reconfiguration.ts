@@ -68,7 +68,7 @@ export function change(
   if (unfit !== null) return unfit;
   const refusal = force
     ? null
-    : (unclearName(core, changes) ?? risk(core, configuration, target) ?? farewell(core, target));
+    : (unclearName(core, changes) ?? risk(core, configuration, target) ?? transferIfDemoted(core, target));
   if (refusal !== null) return refusal;
   appendConfiguration(core, entering(configuration, target));
   return core.log.configurationIndex;
@@ -118,7 +118,7 @@ function risk(core: Core, from: Configuration, target: Configuration): ChangeRef
 }
 
 /** If the change removes the leader's vote, starts a leadership transfer. The request is then retried on the new leader. */
-function farewell(core: Core, target: Configuration): ChangeRefusal | null {
+function transferIfDemoted(core: Core, target: Configuration): ChangeRefusal | null {
   if (isVoter(target, core.options.self)) return null;
   const stays = (key: MemberKey): boolean => isVoter(target, key);
   const refusal = beginTransfer(core, null, stays);
@@ -159,7 +159,7 @@ export function settleConfiguration(core: Core): void {
   for (const key of [...core.peers.keys()]) {
     if (stays.has(key)) continue;
     core.peers.delete(key);
-    if (core.bonded.has(key)) tell(core, key);
+    if (core.bonded.has(key)) sendRemoval(core, key);
   }
   if (isSelfVoter(core)) return;
   // Announce the commit index before leaving, so that the change need not be committed again.
@@ -168,12 +168,12 @@ export function settleConfiguration(core: Core): void {
 }
 
 /** Sends a removal notice to connected non-members, which may have missed it. Called periodically. */
-export function tellRemoved(core: Core): void {
+export function notifyRemoved(core: Core): void {
   if (core.settled !== core.log.configurationIndex) return;
-  for (const key of core.bonded.keys()) if (!core.peers.has(key)) tell(core, key);
+  for (const key of core.bonded.keys()) if (!core.peers.has(key)) sendRemoval(core, key);
 }
 
-function tell(core: Core, to: MemberKey): void {
+function sendRemoval(core: Core, to: MemberKey): void {
   send(core, to, { type: 'removed', term: core.term, at: core.log.configurationIndex });
 }
 

@@ -120,7 +120,7 @@ export function serveReader(core: Core, from: MemberKey): void {
 
 function serve(core: Core, to: MemberKey, progress: Progress): void {
   sendAppends(core, to, progress, true);
-  tellCommit(core, to, progress, true);
+  sendCommit(core, to, progress, true);
 }
 
 /** Sends one follower its missing entries: a single append in `probe`, and otherwise up to its in-flight limit and quota. */
@@ -302,11 +302,11 @@ export function broadcastCommit(core: Core, isLast = false): void {
   const isDue = isLast || core.now >= core.commitAt;
   if (isDue) core.commitAt = Number.POSITIVE_INFINITY;
   core.peers.forEach((progress, key) => {
-    tellCommit(core, key, progress, isDue && !progress.paced);
+    sendCommit(core, key, progress, isDue && !progress.paced);
   });
 }
 
-function tellCommit(core: Core, to: MemberKey, progress: Progress, atOnce = false): void {
+function sendCommit(core: Core, to: MemberKey, progress: Progress, atOnce = false): void {
   if (!progress.bonded || progress.toldCommit >= Math.min(core.commit, progress.match)) return;
   if (atOnce || !delaysCommit(core, progress)) sendHeartbeat(core, to, progress);
 }

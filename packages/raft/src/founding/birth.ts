@@ -42,7 +42,7 @@ export interface Born {
 const AGAIN_MS = 1_000;
 
 /** The other dependencies of {@link Birth}. */
-export interface BirthParts {
+export interface BirthDeps {
   /** True if this node may bootstrap a cluster. */
   readonly founds: boolean;
   /** The initial machine version of a cluster that this node bootstraps. */
@@ -82,7 +82,7 @@ export function openBirth(bytes: Uint8Array, hasher: Hasher): Born {
 export class Birth {
   readonly #options: RuntimeOptions;
   readonly #context: Pick<GroupContext, 'self' | 'note' | 'fail'>;
-  readonly #parts: BirthParts;
+  readonly #parts: BirthDeps;
   readonly #listensUntil: number;
   #timer: Timer | null = null;
   #writing = false;
@@ -93,7 +93,7 @@ export class Birth {
   constructor(
     options: RuntimeOptions,
     context: Pick<GroupContext, 'self' | 'note' | 'fail'>,
-    parts: BirthParts,
+    parts: BirthDeps,
   ) {
     this.#options = options;
     this.#context = context;

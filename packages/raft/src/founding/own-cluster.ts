@@ -19,7 +19,7 @@ import { Birth, type Born, birthIn } from './birth.ts';
 type BirthBody = Extract<GroupMessage, { type: 'birth' }>;
 
 /** The other dependencies of {@link OwnCluster}. */
-export interface OwnClusterParts {
+export interface OwnClusterDeps {
   readonly bonds: Bonds;
   readonly wire: PeerWire;
   /** The oldest supported machine version, with which a cluster bootstrapped here starts. */
@@ -39,7 +39,7 @@ export interface OwnClusterParts {
 export class OwnCluster {
   readonly #options: RuntimeOptions;
   readonly #context: Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>;
-  readonly #parts: OwnClusterParts;
+  readonly #parts: OwnClusterDeps;
   #birth: Birth | null = null;
   #born: Born | null = null;
   #isFoundedAlone = false;
@@ -47,7 +47,7 @@ export class OwnCluster {
   constructor(
     options: RuntimeOptions,
     context: Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>,
-    parts: OwnClusterParts,
+    parts: OwnClusterDeps,
   ) {
     this.#options = options;
     this.#context = context;
@@ -134,7 +134,7 @@ export class OwnCluster {
   }
 
   /** Resends the genesis entry after a membership change, because an uninitialized peer may have become a member. */
-  tellMembers(): void {
+  resendGenesis(): void {
     for (const [, bond] of this.#parts.bonds.entries()) if (this.#has(bond.peer.id)) this.tell(bond);
   }
 

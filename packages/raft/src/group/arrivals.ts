@@ -2,7 +2,7 @@ import type { Bond, BondEvents, Lane, Refusal } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import { startedTwice } from '../api/errors.ts';
 import { bondedOf, keyOfBond } from './bonds.ts';
-import type { GroupParts } from './parts.ts';
+import type { GroupComponents } from './components.ts';
 import { messageOf } from './peer-wire.ts';
 
 /** The messages that only an initialized node can process. */
@@ -13,9 +13,9 @@ type MemberBody = Exclude<
 
 /** Handles the start and end of bonds, and routes incoming messages to the group's components. */
 export class Arrivals implements BondEvents {
-  readonly #group: GroupParts;
+  readonly #group: GroupComponents;
 
-  constructor(group: GroupParts) {
+  constructor(group: GroupComponents) {
     this.#group = group;
   }
 

@@ -9,17 +9,17 @@ import {
   wasRemoved,
 } from '../api/errors.ts';
 import type { Explain } from '../calls/commands.ts';
-import type { GroupEndings, GroupParts } from './parts.ts';
+import type { GroupComponents, GroupEndings } from './components.ts';
 
 /** The interval at which a closing leader checks for a successor, in milliseconds. */
 const LOOK_MS = 10;
 
 /** Handles closing, removal, fatal errors and quarantine of a group on this node, and fails pending calls with the reason. */
 export class Endings implements GroupEndings {
-  readonly #group: GroupParts;
+  readonly #group: GroupComponents;
   #closing: Promise<void> | null = null;
 
-  constructor(group: GroupParts) {
+  constructor(group: GroupComponents) {
     this.#group = group;
   }
 

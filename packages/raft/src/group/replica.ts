@@ -20,8 +20,8 @@ import { SkipsInLog } from '../machine/skips-in-log.ts';
 import { Ticker } from '../machine/ticker.ts';
 import { VersionRaiser } from '../machine/version-raiser.ts';
 import { ClockWatch } from './clock-watch.ts';
+import type { GroupComponents, ReplicaComponents } from './components.ts';
 import { Driver, type DriverEvent } from './driver.ts';
-import type { GroupParts, ReplicaParts } from './parts.ts';
 import { Retry } from './retry.ts';
 
 /** The share of the heartbeat interval for which a new commit index waits to travel with entries. */
@@ -31,14 +31,14 @@ const COMMIT_DELAY = 1 / 20;
 const REPEAT_BEATS = 4;
 
 /** The components of a node that belongs to a cluster: the engine with its driver, and those that apply committed entries. */
-export class Replica implements ReplicaParts {
+export class Replica implements ReplicaComponents {
   readonly born: Born;
   readonly driver: Driver;
   readonly applier: Applier;
   readonly checkpoints: Checkpointer | null;
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
-  readonly #group: GroupParts;
+  readonly #group: GroupComponents;
   readonly #skipsInLog: SkipsInLog;
   readonly #reports: Reports;
   readonly #versions: VersionRaiser;
@@ -47,7 +47,7 @@ export class Replica implements ReplicaParts {
   /** Retries failed sends and proposals. */
   readonly #again: Retry;
 
-  constructor(group: GroupParts, born: Born, restored: Restored, lastStamp: number) {
+  constructor(group: GroupComponents, born: Born, restored: Restored, lastStamp: number) {
     const { machine, timing } = group.options;
     const repeatMs = REPEAT_BEATS * timing.heartbeatMs;
     this.#group = group;
@@ -198,7 +198,7 @@ export class Replica implements ReplicaParts {
       case 'configuration':
         scheduler.endOfTurn(() => {
           group.membership.changed(event);
-          group.ownCluster.tellMembers();
+          group.ownCluster.resendGenesis();
         });
         return;
       case 'removed':
@@ -232,12 +232,12 @@ export class Replica implements ReplicaParts {
   }
 
   #committed(index: Index): void {
-    this.#tellCommitted(index);
+    this.#reportCommitted(index);
     this.skips.committed(index);
     this.applier.advance(index);
   }
 
-  #tellCommitted(index: Index): void {
+  #reportCommitted(index: Index): void {
     const term = this.driver.termAt(index);
     const known = this.#group.nodeState.position('committed').index;
     if (term !== undefined && index > known) this.#moved('committed', { index, term });
@@ -307,7 +307,7 @@ export class Replica implements ReplicaParts {
     }
     if (restored.type === 'needs-state') this.checkpoints?.lacks(restored.anchor, restored.why);
     // Publish the stored commit index now, because the search may take a while.
-    this.#tellCommitted(this.driver.commit);
+    this.#reportCommitted(this.driver.commit);
     this.#skipsInLog.search({ ...platform, log: options.log }, this.applier.at.index, (error) => {
       if (error !== null) this.#group.fail(error);
       else if (this.driver.commit > 0) this.#committed(this.driver.commit);

@@ -17,7 +17,7 @@ import type { Platform, Timing } from '../api/options.ts';
 import type { AnyStateSync } from '../catch-up/strategy-codecs.ts';
 import type { DirectoryMarks } from '../marks/directory-marks.ts';
 import type { MembershipPolicy } from '../members/policy.ts';
-import type { AuditCallback } from '../members/told-order.ts';
+import type { AuditCallback } from '../members/run-audited.ts';
 
 /** The validated options and dependencies of a group's runtime. */
 export interface RuntimeOptions {

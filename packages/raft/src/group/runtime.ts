@@ -37,7 +37,7 @@ import { absenceIn } from '../members/absence.ts';
 import { MemberMemory } from '../members/member-memory.ts';
 import { MemberQuestions } from '../members/member-questions.ts';
 import { Membership } from '../members/membership.ts';
-import { runAudited } from '../members/told-order.ts';
+import { runAudited } from '../members/run-audited.ts';
 import { Age } from '../status/age.ts';
 import { GroupEvents, type GroupNow } from '../status/events.ts';
 import { Health } from '../status/health.ts';
@@ -45,10 +45,10 @@ import { NodeState } from '../status/node-state.ts';
 import { ViewNews } from '../status/view-news.ts';
 import { Arrivals } from './arrivals.ts';
 import { Bonds } from './bonds.ts';
+import type { GroupComponents } from './components.ts';
 import { BLANK, type Consensus } from './context.ts';
 import { Endings } from './endings.ts';
 import { Greetings } from './greetings.ts';
-import type { GroupParts } from './parts.ts';
 import { PeerWire } from './peer-wire.ts';
 import { Replica } from './replica.ts';
 import { Retry } from './retry.ts';
@@ -59,7 +59,7 @@ import { syncPortOf } from './sync-port.ts';
  * One group on one node. It creates the components and serves as their shared context. Inputs are handled as they arrive; work that can be
  * batched (proposals, reads, timers) is done once, at the end of the event loop turn.
  */
-export class GroupRuntime implements GroupParts, GroupNow {
+export class GroupRuntime implements GroupComponents, GroupNow {
   readonly options: RuntimeOptions;
   readonly self: MemberKey;
   readonly platform: Platform;
@@ -326,7 +326,7 @@ export class GroupRuntime implements GroupParts, GroupNow {
     bonds.tell((bonded) => replica.driver.step(bonded));
     replica.begin(restored);
     this.membership.begin();
-    this.ownCluster.tellMembers();
+    this.ownCluster.resendGenesis();
     this.wake();
   }
 }

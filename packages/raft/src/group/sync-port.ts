@@ -1,13 +1,16 @@
 import { EntryKind, type GroupLog, type Index, type LogView } from '@smalti/core';
 import { DrivenSession } from '../catch-up/engine-session.ts';
 import type { SyncPort } from '../catch-up/port.ts';
-import type { GroupParts, ReplicaParts } from './parts.ts';
+import type { GroupComponents, ReplicaComponents } from './components.ts';
 
 /** The maximum size of a sync message's envelope. */
 const ENVELOPE_BYTES = 256;
 
 /** Builds the port through which the sync host uses an initialized group. */
-export function syncPortOf(group: GroupParts, { driver, installer, applier, born }: ReplicaParts): SyncPort {
+export function syncPortOf(
+  group: GroupComponents,
+  { driver, installer, applier, born }: ReplicaComponents,
+): SyncPort {
   const { options, bonds, wire, nodeState, commands, health } = group;
   const { machine, log, network, identity, timing, transport, checkpoints } = options;
   return {

@@ -67,7 +67,7 @@ export interface MachineFailure {
 }
 
 /** The dependencies and callbacks of the applier. */
-export interface ApplierParts {
+export interface ApplierDeps {
   readonly machine: AnyStateMachine;
   /** Default: the start of the log. */
   readonly from?: AppliedState;
@@ -96,7 +96,7 @@ export interface ApplierParts {
 export class Applier {
   /** The machine version in force at the applied index. */
   readonly version: VersionInForce;
-  readonly #parts: ApplierParts;
+  readonly #parts: ApplierDeps;
   readonly #machine: AnyStateMachine;
   readonly #waiting: Commands;
   readonly #skipsInLog: SkipsInLog;
@@ -113,7 +113,7 @@ export class Applier {
   #pause = 0;
   #failure: MachineFailure | null = null;
 
-  constructor(parts: ApplierParts) {
+  constructor(parts: ApplierDeps) {
     const { machine, from = { at: ORIGIN, sessions: new SessionTable() } } = parts;
     this.#parts = parts;
     this.#machine = machine;

@@ -42,7 +42,7 @@ export class CommandSkipper {
   readonly #applier: { readonly failure: MachineFailure | null };
   readonly #reports: Pick<Reports, 'present'>;
   /** Called when a skip is committed. */
-  readonly #tell: (skipped: SkippedCommand) => void;
+  readonly #onSkipped: (skipped: SkippedCommand) => void;
   readonly #waiters = new Set<Waiter>();
   /** The index of the last skip that was reported as committed. */
   #shown = 0;
@@ -53,13 +53,13 @@ export class CommandSkipper {
     context: SkipContext,
     applier: { readonly failure: MachineFailure | null },
     reports: Pick<Reports, 'present'>,
-    tell: (skipped: SkippedCommand) => void,
+    onSkipped: (skipped: SkippedCommand) => void,
   ) {
     this.#skipsInLog = skipsInLog;
     this.#context = context;
     this.#applier = applier;
     this.#reports = reports;
-    this.#tell = tell;
+    this.#onSkipped = onSkipped;
   }
 
   /**
@@ -88,7 +88,7 @@ export class CommandSkipper {
     for (const each of this.#skipsInLog.committed) {
       if (each.at.index <= this.#shown) continue;
       this.#shown = each.at.index;
-      this.#tell(shown(each));
+      this.#onSkipped(shown(each));
     }
     for (const { skip, settle } of [...this.#waiters]) {
       if (skip.at.index > index) continue;

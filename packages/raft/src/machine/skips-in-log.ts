@@ -37,7 +37,7 @@ interface AgreedAt {
 }
 
 /** The dependencies for searching a log. */
-export interface SearchParts {
+export interface LogSearchDeps {
   readonly log: Pick<GroupLog, 'base' | 'last' | 'read'>;
   readonly scheduler: Scheduler;
 }
@@ -74,14 +74,14 @@ export class SkipsInLog {
    *
    * @param done called with a fatal read error or null; synchronously if there is nothing to read.
    */
-  search(parts: SearchParts, after: Index, done: (error: SmaltiError | null) => void): void {
+  search(parts: LogSearchDeps, after: Index, done: (error: SmaltiError | null) => void): void {
     // The log's base may be a checkpoint's marker.
     this.#lastMarker = parts.log.base.index;
     // Entry 1 is the genesis entry.
     this.#read(parts, Math.max(after, 1), parts.log.last.index, done);
   }
 
-  #read(parts: SearchParts, after: number, last: Index, done: (error: SmaltiError | null) => void): void {
+  #read(parts: LogSearchDeps, after: number, last: Index, done: (error: SmaltiError | null) => void): void {
     if (after >= last) {
       this.#complete = true;
       done(null);

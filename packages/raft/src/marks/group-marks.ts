@@ -99,7 +99,7 @@ export class GroupMarks implements MarkedGroup {
     this.#directory.begun(birth.frame);
     if (!this.#directory.isSure(this.id)) this.distrust();
     for (const peer of this.#witnesses.keys()) this.#testify(peer);
-    for (const [, bond] of this.#port.bonds.entries()) this.#tellOthers(bond);
+    for (const [, bond] of this.#port.bonds.entries()) this.#sendPeerMarks(bond);
   }
 
   /** Called when this node has recovered everything that it may have lost. */
@@ -117,7 +117,7 @@ export class GroupMarks implements MarkedGroup {
     const { newest } = this.#directory;
     if (newest !== null && !this.#send(bond, null, newest))
       bond.close('LINK_LOST', 'there was no room for a mark');
-    else this.#tellOthers(bond);
+    else this.#sendPeerMarks(bond);
   }
 
   spread(owner: MemberKey | null, mark: DirectoryMark, told: Set<MemberKey>): void {
@@ -128,7 +128,7 @@ export class GroupMarks implements MarkedGroup {
     }
   }
 
-  #tellOthers(bond: Bond): void {
+  #sendPeerMarks(bond: Bond): void {
     const { configuration } = this.#port.context.consensus;
     const peer = keyOfBond(bond);
     if (!isVoter(configuration, peer)) return;

@@ -16,7 +16,7 @@ import type { ChangeRefusal, MemberChange } from '../engine/membership.ts';
 import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';
 import { bodyOfChange, changeOfBody } from './member-codec.ts';
-import { type AuditCallback, describeChanges } from './told-order.ts';
+import { type AuditCallback, describeChanges } from './run-audited.ts';
 
 type RequestBody = Extract<GroupMessage, { type: 'member-request' }>;
 type ReplyBody = Extract<GroupMessage, { type: 'member-reply' }>;
@@ -91,7 +91,7 @@ const MAX_BEGUN = 1_024;
 export class MemberRequests {
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>;
   readonly #places: MemberPlaces;
-  readonly #tell: AuditCallback;
+  readonly #audit: AuditCallback;
   readonly #retry: Retry;
   readonly #asked = new Map<number, Asked>();
   #begun: Begun[] = [];
@@ -101,11 +101,11 @@ export class MemberRequests {
     context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>,
     everyMs: number,
     places: MemberPlaces,
-    tell: AuditCallback,
+    audit: AuditCallback,
   ) {
     this.#context = context;
     this.#places = places;
-    this.#tell = tell;
+    this.#audit = audit;
     this.#retry = new Retry(context.platform.clock, everyMs, () => {
       this.#look();
       for (const asked of [...this.#asked.values()]) this.#pursue(asked);
@@ -319,7 +319,7 @@ export class MemberRequests {
       if (change.type !== 'add') continue;
       const { id, address } = change.member;
       const by = `${id} itself${address === '' ? '' : `, from ${address}`}`;
-      this.#tell?.({ order: 'members', detail: describeChanges([change]), by, error: null });
+      this.#audit?.({ order: 'members', detail: describeChanges([change]), by, error: null });
     }
   }
 

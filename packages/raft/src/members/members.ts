@@ -19,7 +19,7 @@ import { checkTimeout } from '../api/wait-for.ts';
 import type { MemberChange } from '../engine/membership.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { MemberRequests } from './member-requests.ts';
-import { type AuditCallback, describeChanges, runAudited } from './told-order.ts';
+import { type AuditCallback, describeChanges, runAudited } from './run-audited.ts';
 
 /** Options for a membership change. */
 export interface ChangeOptions extends OrderOptions {
@@ -70,20 +70,20 @@ export class GroupMembers implements Members {
   readonly #context: Pick<GroupContext, 'consensus'>;
   readonly #transport: Pick<Transport, 'isPlace'>;
   readonly #refusal: () => SmaltiError | null;
-  readonly #tell: AuditCallback;
+  readonly #audit: AuditCallback;
 
   constructor(
     requests: MemberRequests,
     context: Pick<GroupContext, 'consensus'>,
     transport: Pick<Transport, 'isPlace'>,
     refusal: () => SmaltiError | null,
-    tell: AuditCallback,
+    audit: AuditCallback,
   ) {
     this.#requests = requests;
     this.#context = context;
     this.#transport = transport;
     this.#refusal = refusal;
-    this.#tell = tell;
+    this.#audit = audit;
   }
 
   list(): readonly Member[] {
@@ -108,7 +108,7 @@ export class GroupMembers implements Members {
 
   async change(changes: readonly MemberChange[], options: ChangeOptions = {}): Promise<Index> {
     const order = { order: 'members', detail: describeChanges(changes), by: options.by } as const;
-    return runAudited(this.#tell, order, () => this.#change(changes, options));
+    return runAudited(this.#audit, order, () => this.#change(changes, options));
   }
 
   async transfer(to?: string, options: OrderOptions = {}): Promise<void> {
@@ -117,7 +117,7 @@ export class GroupMembers implements Members {
       detail: `transfer to ${to ?? 'the best there is'}`,
       by: options.by,
     } as const;
-    return runAudited(this.#tell, order, async () => {
+    return runAudited(this.#audit, order, async () => {
       this.#check(options);
       if (to !== undefined) checkName(to);
       await this.#requests.ask({ type: 'transfer', to: to ?? null }, options);

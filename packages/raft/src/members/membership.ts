@@ -21,7 +21,7 @@ import { GroupMembers, isPlace } from './members.ts';
 import { PolicyRunner } from './policy-runner.ts';
 
 /** The other dependencies of {@link Membership}. */
-export interface MembershipParts {
+export interface MembershipDeps {
   readonly bonds: Bonds;
   readonly memory: MemberMemory;
   /** Returns why the group rejects calls, or null. */
@@ -45,7 +45,7 @@ export class Membership {
   #isUnknown = false;
   #term = 0 as Term;
 
-  constructor(options: RuntimeOptions, context: GroupContext, parts: MembershipParts) {
+  constructor(options: RuntimeOptions, context: GroupContext, parts: MembershipDeps) {
     const { timing, platform, transport, policy } = options;
     const { bonds, memory } = parts;
     const everyMs = Math.max(timing.heartbeatMs, timing.electionMinMs / 4);

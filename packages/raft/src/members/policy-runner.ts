@@ -4,7 +4,7 @@ import { isVoter } from '../engine/quorum.ts';
 import type { EngineView } from '../engine/view.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { MembershipPolicy, MemberView } from './policy.ts';
-import { type AuditCallback, describeChanges } from './told-order.ts';
+import { type AuditCallback, describeChanges } from './run-audited.ts';
 
 /** A learner is caught up if it trails the commit index by at most this many entries. */
 const MAX_LAG_ENTRIES = 1_000;
@@ -19,7 +19,7 @@ export class PolicyRunner {
   readonly #everyMs: number;
   /** Returns a member's reported memory use, or null. */
   readonly #memoryOf: (key: MemberKey) => MemoryUse | null;
-  readonly #tell: AuditCallback;
+  readonly #audit: AuditCallback;
   /** Since when each member has been silent, and since when it has been caught up. */
   readonly #silent = new Map<MemberKey, number>();
   readonly #close = new Map<MemberKey, number>();
@@ -31,13 +31,13 @@ export class PolicyRunner {
     policy: MembershipPolicy,
     everyMs: number,
     memoryOf: (key: MemberKey) => MemoryUse | null,
-    tell: AuditCallback,
+    audit: AuditCallback,
   ) {
     this.#context = context;
     this.#policy = policy;
     this.#everyMs = everyMs;
     this.#memoryOf = memoryOf;
-    this.#tell = tell;
+    this.#audit = audit;
   }
 
   /** Starts or stops the checks when this node gains or loses leadership. */
@@ -79,7 +79,7 @@ export class PolicyRunner {
     const said = describeChanges(wanted);
     if (typeof answer === 'number') {
       this.#context.note('info', `changes the members: ${said}`);
-      this.#tell?.({ order: 'members', detail: said, by: 'the policy of the leader', error: null });
+      this.#audit?.({ order: 'members', detail: said, by: 'the policy of the leader', error: null });
     } else if (said !== this.#refused)
       this.#context.note('info', `would change the members (${said}): ${answer.text}`);
     this.#refused = typeof answer === 'number' ? '' : said;

@@ -15,9 +15,9 @@ import type { MachineFailureStatus } from '../api/skips.ts';
 import type { GroupStatus, MemberStatus } from '../api/status.ts';
 import { isVoter } from '../engine/quorum.ts';
 import type { EngineView } from '../engine/view.ts';
-import type { GroupParts } from '../group/parts.ts';
+import type { GroupComponents } from '../group/components.ts';
 
-export function statusOf(group: GroupParts): GroupStatus {
+export function statusOf(group: GroupComponents): GroupStatus {
   const { self, options, health, commands, reads, bonds, memory, ownCluster, replica, sync } = group;
   const { log, boot, machine, platform } = options;
   const view = group.consensus.view;
@@ -65,7 +65,7 @@ export function statusOf(group: GroupParts): GroupStatus {
   };
 }
 
-function troubleOf(group: GroupParts, machineFailure: MachineFailureStatus | null): string | null {
+function troubleOf(group: GroupComponents, machineFailure: MachineFailureStatus | null): string | null {
   const { health, ownCluster } = group;
   const { view } = group.consensus;
   if (health.fault !== null) return health.fault.message;
@@ -85,7 +85,7 @@ function troubleOf(group: GroupParts, machineFailure: MachineFailureStatus | nul
 }
 
 /** Describes what an uninitialized node that does not bootstrap is waiting for. */
-function unmetText({ joins, contacts }: GroupParts['options']): string {
+function unmetText({ joins, contacts }: GroupComponents['options']): string {
   const text = 'belongs to no cluster yet';
   const places = contacts.join(', ');
   return joins && places !== ''
@@ -94,7 +94,7 @@ function unmetText({ joins, contacts }: GroupParts['options']): string {
 }
 
 /** Returns why this node is not counted as a member; null if it is one, or belongs to no cluster yet. */
-function uncountedText({ self, membership, consensus: { view } }: GroupParts): string | null {
+function uncountedText({ self, membership, consensus: { view } }: GroupComponents): string | null {
   if (view === null) return null;
   const named = membersOf(view.configuration).some((member) => keyOf(member) === self);
   if (named) return null;
@@ -107,7 +107,7 @@ function uncountedText({ self, membership, consensus: { view } }: GroupParts): s
 }
 
 /** Describes the effect of this node's doubt, including the members that an election is waiting for. */
-function doubtOf({ self, consensus: { view }, bonds, marks }: GroupParts): string | null {
+function doubtOf({ self, consensus: { view }, bonds, marks }: GroupComponents): string | null {
   const wentBack = marks.trouble;
   const needed = view === null || view.leader !== null ? [] : view.neededInDoubt;
   const missing = needed.filter((key) => key !== self && bonds.get(key) === undefined);
@@ -118,7 +118,7 @@ function doubtOf({ self, consensus: { view }, bonds, marks }: GroupParts): strin
 }
 
 function failureText(
-  { health, options: { log } }: GroupParts,
+  { health, options: { log } }: GroupComponents,
   failure: MachineFailureStatus | null,
   isMember: boolean,
 ): string {

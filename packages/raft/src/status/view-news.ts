@@ -19,13 +19,13 @@ interface Seen {
  */
 export class ViewNews {
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #tell: (news: GroupNews) => void;
+  readonly #emit: (news: GroupNews) => void;
   #seen: Seen | null = null;
   #progressAt = Number.NEGATIVE_INFINITY;
 
-  constructor(clock: Pick<Clock, 'now'>, tell: (news: GroupNews) => void) {
+  constructor(clock: Pick<Clock, 'now'>, emit: (news: GroupNews) => void) {
     this.#clock = clock;
-    this.#tell = tell;
+    this.#emit = emit;
   }
 
   /** Drops the baseline while there is no listener. */
@@ -40,10 +40,10 @@ export class ViewNews {
     if (before === null) return;
     if (configuration !== before.configuration) {
       const { voters, learners, outgoing } = configuration;
-      this.#tell({ type: 'configuration', voters, learners, outgoing });
+      this.#emit({ type: 'configuration', voters, learners, outgoing });
     }
-    if (full !== before.full) this.#tell({ type: 'disk', full });
-    if (doubt !== before.doubt) this.#tell({ type: 'doubt', doubt });
+    if (full !== before.full) this.#emit({ type: 'disk', full });
+    if (doubt !== before.doubt) this.#emit({ type: 'doubt', doubt });
     if (sync !== null) this.#catchUp(before.sync, sync);
   }
 
@@ -54,24 +54,24 @@ export class ViewNews {
     const [done, failed] = [before?.totals.done ?? 0, before?.totals.failed ?? 0];
     const another = now.totals.sessions !== (before?.totals.sessions ?? 0);
     for (let i = failed; i < now.totals.failed; i++) {
-      this.#tell({ type, stage: 'failed', strategy, reason: now.failure?.message ?? null });
+      this.#emit({ type, stage: 'failed', strategy, reason: now.failure?.message ?? null });
     }
-    for (let i = done; i < now.totals.done; i++) this.#tell({ type, stage: 'done', strategy });
+    for (let i = done; i < now.totals.done; i++) this.#emit({ type, stage: 'done', strategy });
     const settled = now.totals.done > done || now.totals.failed > failed;
     if (strategy !== null && !settled && (another || now.session === null)) {
-      this.#tell({ type, stage: 'ended', strategy });
+      this.#emit({ type, stage: 'ended', strategy });
     }
     const { session } = now;
     if (session === null) return;
     if (another) {
       const { position, ceiling } = session;
       this.#progressAt = Number.NEGATIVE_INFINITY;
-      this.#tell({ type, stage: 'opened', strategy: session.strategy, position, ceiling });
+      this.#emit({ type, stage: 'opened', strategy: session.strategy, position, ceiling });
     }
     const { progress } = session;
     if (progress === null || progress === earlier?.progress) return;
     if (this.#clock.now() < this.#progressAt + PROGRESS_MS) return;
     this.#progressAt = this.#clock.now();
-    this.#tell({ type, stage: 'progress', strategy: session.strategy, progress });
+    this.#emit({ type, stage: 'progress', strategy: session.strategy, progress });
   }
 }

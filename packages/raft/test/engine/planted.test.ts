@@ -9,7 +9,7 @@ import { figure8 } from './support/figure-8.ts';
 import { restartedVoter, slowAnswers } from './support/lease-stories.ts';
 import type { EngineMaker } from './support/test-node.ts';
 
-const MOST_SEEDS = 150;
+const MAX_SEEDS = 150;
 const ROUGH = { rough: true, events: 200 } as const;
 
 /**
@@ -18,8 +18,8 @@ const ROUGH = { rough: true, events: 200 } as const;
  * @param known the seed that found it last is tried first, and all others after it.
  */
 function verdict(engine: EngineMaker, known = 1, histories: Partial<ChaosOptions> = {}): string {
-  for (let tried = 0; tried < MOST_SEEDS; tried++) {
-    const seed = 1 + ((known - 1 + tried) % MOST_SEEDS);
+  for (let tried = 0; tried < MAX_SEEDS; tried++) {
+    const seed = 1 + ((known - 1 + tried) % MAX_SEEDS);
     for (const size of [3, 5]) {
       try {
         new Chaos({ size, seed, engine, ...histories });

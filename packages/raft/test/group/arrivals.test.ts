@@ -2,8 +2,8 @@ import type { Bond, Refusal } from '@smalti/core';
 import { expect, it } from 'vitest';
 import { Arrivals } from '../../src/group/arrivals.ts';
 import { Bonds, keyOfBond } from '../../src/group/bonds.ts';
+import type { GroupComponents } from '../../src/group/components.ts';
 import { Greetings } from '../../src/group/greetings.ts';
-import type { GroupParts } from '../../src/group/parts.ts';
 
 it('replies to a disconnected follower are dropped, since it may never return', () => {
   const nothing = (): void => {};
@@ -21,7 +21,7 @@ it('replies to a disconnected follower are dropped, since it may never return', 
     replica: null,
     wake: nothing,
   };
-  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupParts, unknown>> as GroupParts);
+  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
   const bondOf = (boot: string): Bond =>
     ({ peer: { id: 'n2', incarnation: 'ab'.repeat(16), boot, address: '' } }) as Partial<Bond> as Bond;
   const [old, bond] = [bondOf('1'), bondOf('2')];
@@ -46,7 +46,7 @@ it('questions and their answers reach only the intended member', () => {
     questions: { heard: (_: Bond, body: unknown) => heard.push(body) },
     replica: null,
   };
-  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupParts, unknown>> as GroupParts);
+  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
   for (const length of [1, 2]) arrivals.message(bond, 'control', new Uint8Array(length));
   expect(heard).toEqual([{ type: 'question' }, { type: 'question-reply' }]);
 });
@@ -58,7 +58,7 @@ it('a refusal is emitted, and kept for the status', () => {
     platform: { clock: { wallNow: () => 7 } },
     events: { emit: (event: unknown) => told.push(event) },
   };
-  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupParts, unknown>> as GroupParts);
+  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
   const refusal = { code: 'BAD_PROOF', detail: 'another key', address: 'b:1', claimed: null } as Refusal;
   arrivals.refused(refusal);
   expect(told).toEqual([{ type: 'refused', refusal }]);
@@ -85,7 +85,7 @@ it('calls that wait for a leader are retried as soon as a peer connects', () => 
       released += 1;
     },
   };
-  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupParts, unknown>> as GroupParts);
+  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
   const peer = { id: 'n2', incarnation: 'ab'.repeat(16), boot: '1', address: '' };
   arrivals.bonded({ peer } as Partial<Bond> as Bond);
   expect(released).toBe(1);
@@ -107,7 +107,7 @@ it('late messages on a replaced bond are ignored, as is a second greeting', () =
     replica: { driver: { step: hear('objection') } },
     wake: () => {},
   };
-  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupParts, unknown>> as GroupParts);
+  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
   const [old, bond] = ['1', '2'].map((boot) => {
     const peer = { id: 'n2', incarnation: 'ab'.repeat(16), boot, address: '' };
     return { peer, protocol: 2 } as Partial<Bond> as Bond;

@@ -12,7 +12,7 @@ import { isKeyType, keyPage } from './key-pages.ts';
 import { pageFile } from './page-files.ts';
 import { knownReaderOnly, ownPageOnly } from './page-guard.ts';
 
-const MISFORTUNES: readonly string[] = ['kill', 'pause', 'cut-off', 'heal'] satisfies Misfortune[];
+const FAULTS: readonly string[] = ['kill', 'pause', 'cut-off', 'heal'] satisfies Misfortune[];
 
 /** The content security policy: load only from this server, and forbid framing. */
 const POLICY = [
@@ -77,7 +77,7 @@ export function pageRoutes(service: KvService, access: Access, token: string | n
   app.post('/page/nodes/:node/:misfortune', (context) => {
     const rehearsal = rehearsalOf(context, service, token);
     const { node, misfortune } = context.req.param();
-    if (!MISFORTUNES.includes(misfortune)) throw noSuchPath();
+    if (!FAULTS.includes(misfortune)) throw noSuchPath();
     refuseLast(rehearsal, node, misfortune as Misfortune);
     return answerFirst(context, () => rehearsal.strike(node, misfortune as Misfortune));
   });

@@ -26,7 +26,7 @@ const JOINABLE: ReadonlySet<KvCommand['op']> = new Set([
   'zrem',
 ]);
 /** The maximum size of a batch. A larger command is sent alone, because another copy of it costs more than a log entry. */
-const MOST_BYTES = 64 * 1024;
+const MAX_BATCH_BYTES = 64 * 1024;
 /** The machine version that added transactions. */
 const SINCE = 2;
 /** The maximum encoding overhead of an argument and of a step in the log. */
@@ -44,7 +44,7 @@ const WAITS = 16;
  * A shared batch is not ordered with the connection's other requests, so none of those starts until the batch is answered.
  */
 export class CommandRun {
-  readonly #server: Pick<ServerFacts, 'machineVersion' | 'connections' | 'sharedRuns'>;
+  readonly #server: Pick<ServerFacts, 'machineVersion' | 'connections' | 'writeBatcher'>;
   readonly #most: number;
   readonly #send: (command: KvCommand, answered: Answered) => void;
   #gathers = false;
@@ -55,11 +55,11 @@ export class CommandRun {
   #toWait = WAITS;
 
   constructor(
-    server: Pick<ServerFacts, 'machineVersion' | 'maxCommandBytes' | 'connections' | 'sharedRuns'>,
+    server: Pick<ServerFacts, 'machineVersion' | 'maxCommandBytes' | 'connections' | 'writeBatcher'>,
     send: (command: KvCommand, answered: Answered) => void,
   ) {
     this.#server = server;
-    this.#most = Math.min(MOST_BYTES, server.maxCommandBytes);
+    this.#most = Math.min(MAX_BATCH_BYTES, server.maxCommandBytes);
     this.#send = send;
   }
 
@@ -118,17 +118,17 @@ export class CommandRun {
   #sendAlone(steps: Steps): void {
     const isOne = steps.size === 1 || this.#server.machineVersion >= SINCE;
     for (const each of isOne ? [steps] : steps.each) {
-      this.#send(each.command, (error, result) => each.tell(error, result));
+      this.#send(each.command, (error, result) => each.settle(error, result));
     }
   }
 
   /** Adds the batch to the shared one, or returns false if it must be sent alone. */
   #share(): boolean {
-    const { machineVersion, connections, sharedRuns } = this.#server;
+    const { machineVersion, connections, writeBatcher } = this.#server;
     // A single client would wait for the end of the turn without any benefit.
-    if (machineVersion < SINCE || connections < 2 || !sharedRuns.canTake(this.#steps.bytes)) return false;
+    if (machineVersion < SINCE || connections < 2 || !writeBatcher.canTake(this.#steps.bytes)) return false;
     this.#isShared = true;
-    sharedRuns.add(this.#taken(), this.#lastShared, (refused) => {
+    writeBatcher.add(this.#taken(), this.#lastShared, (refused) => {
       this.#isShared = false;
       if (refused !== null) this.#sendAlone(refused);
     });

@@ -4,10 +4,10 @@ import type { CommandOptions } from '@smalti/raft';
 import { CommandRun } from './command-run.ts';
 import type { HttpWarning } from './http-warning.ts';
 import type { Protocol } from './reply.ts';
-import type { SharedRuns } from './shared-runs.ts';
 import type { Answered } from './steps.ts';
 import { Transaction } from './transaction.ts';
 import { WeakReads } from './weak-reads.ts';
+import type { WriteBatcher } from './write-batcher.ts';
 
 /** The state of a connection between commands. */
 export class ConnectionState {
@@ -119,6 +119,6 @@ export interface ServerFacts {
   readonly machineVersion: number;
   readonly gateway: Gateway;
   readonly httpWarning: HttpWarning;
-  readonly sharedRuns: SharedRuns;
+  readonly writeBatcher: WriteBatcher;
   readonly access: Access;
 }

@@ -13,7 +13,7 @@ export class HttpWarning {
   }
 
   /** @param client is the address that sent the request. */
-  tell(client: string): void {
+  report(client: string): void {
     const now = performance.now();
     if (now < this.#quietUntil) return;
     this.#quietUntil = now + QUIET_MS;

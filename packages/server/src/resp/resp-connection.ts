@@ -15,7 +15,7 @@ import type { Flushable, TurnFlusher } from './turn-flusher.ts';
 /** The approximate size of one socket write. */
 const WRITE_BYTES = 256 * 1024;
 /** How long a client may take to read its last replies, in milliseconds. */
-const FAREWELL_MS = 5_000;
+const CLOSE_TIMEOUT_MS = 5_000;
 /** How long a client may stop reading while a streamed reply holds a snapshot for it, in milliseconds. */
 export const MAX_STALL_MS = 60_000;
 
@@ -282,7 +282,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
     this.#closing = true;
     this.#socket.end();
     this.#socket.resume();
-    const timer = setTimeout(() => this.#socket.destroy(), FAREWELL_MS);
+    const timer = setTimeout(() => this.#socket.destroy(), CLOSE_TIMEOUT_MS);
     this.#socket.once('close', () => clearTimeout(timer));
   }
 }

@@ -19,8 +19,8 @@ import { HttpWarning } from './http-warning.ts';
 import { DEFAULT_RESP_LIMITS, type RespLimits } from './limits.ts';
 import { failure } from './reply.ts';
 import { RespConnection } from './resp-connection.ts';
-import { SharedRuns } from './shared-runs.ts';
 import { TurnFlusher } from './turn-flusher.ts';
+import { WriteBatcher } from './write-batcher.ts';
 
 /** How long a stopping server keeps serving a client that is idle or always has requests in flight, in milliseconds. */
 const LEAVING_MS = 100;
@@ -41,7 +41,7 @@ export class RespServer implements ServerFacts {
   readonly httpWarning: HttpWarning;
   readonly access: Access;
   readonly gateway: Gateway;
-  readonly sharedRuns: SharedRuns;
+  readonly writeBatcher: WriteBatcher;
   readonly #service: KvService;
   readonly #logger: Logger;
   readonly #limits: RespLimits;
@@ -72,7 +72,7 @@ export class RespServer implements ServerFacts {
     this.httpWarning = new HttpWarning(logger);
     this.#limits = { ...DEFAULT_RESP_LIMITS, ...limits };
     this.gateway = gatewayOf(service);
-    this.sharedRuns = new SharedRuns(service, this.#limits);
+    this.writeBatcher = new WriteBatcher(service, this.#limits);
     this.#reserve = new DescriptorReserve(logger);
     this.#memory = new ClientMemory(this.#limits.maxClientBytes, this.#connections, logger);
     this.#server = createServer({ allowHalfOpen: true }, (socket) => this.#accept(socket));
@@ -154,7 +154,7 @@ export class RespServer implements ServerFacts {
     for (const each of this.#connections) each.destroy();
     this.#tlsAcceptor?.destroy();
     await this.#closed;
-    this.sharedRuns.close();
+    this.writeBatcher.close();
   }
 
   #hangUp(): void {

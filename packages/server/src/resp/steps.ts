@@ -59,7 +59,7 @@ export class Steps {
   }
 
   /** Delivers the outcome of {@link command} to each callback. */
-  tell(error: unknown, result: KvResult | null): void {
+  settle(error: unknown, result: KvResult | null): void {
     if (this.size === 1) {
       this.#answered[0]?.(error, result);
       return;

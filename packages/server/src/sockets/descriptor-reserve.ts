@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
 
-/** The size of the reserve: at most `MOST` descriptors, and at most `SHARE` of the process's limit. */
-const MOST = 128;
+/** The size of the reserve: at most `MAX_RESERVED_DESCRIPTORS` descriptors, and at most `SHARE` of the process's limit. */
+const MAX_RESERVED_DESCRIPTORS = 128;
 const SHARE = 1 / 4;
 /** The minimum interval between warnings about refused clients, in milliseconds. */
 const SAY_EVERY_MS = 60_000;
@@ -36,7 +36,7 @@ export class DescriptorReserve {
 
   /** Returns true if the socket's descriptor is in the part of the reserve that this kind of client may not use. */
   isTouchedBy(socket: Socket, kind: ClientKind): boolean {
-    const kept = Math.min(MOST, this.#limit * SHARE) * KEPT_FROM[kind];
+    const kept = Math.min(MAX_RESERVED_DESCRIPTORS, this.#limit * SHARE) * KEPT_FROM[kind];
     if (descriptorOf(socket) < this.#limit - kept) return false;
     this.#say();
     return true;

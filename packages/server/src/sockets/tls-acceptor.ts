@@ -6,10 +6,10 @@ import { turnAway } from './turn-away.ts';
 /** The first byte of a TLS handshake. */
 const HANDSHAKE = 0x16;
 /** The timeout for a client's first byte, and then for its handshake, in milliseconds. */
-const PATIENCE_MS = 10_000;
+const HANDSHAKE_TIMEOUT_MS = 10_000;
 
 /** What a {@link TlsAcceptor} does with connections. */
-export interface TlsAcceptorParts {
+export interface TlsAcceptorDeps {
   /** Serves a client, over TLS or, if that is allowed, in plaintext. */
   serve(socket: Socket): void;
   /** The reply, in the port's protocol, to a plaintext client when TLS is required. */
@@ -21,17 +21,20 @@ export interface TlsAcceptorParts {
 /** Accepts the connections of one port, and detects which of them use TLS. */
 export class TlsAcceptor {
   readonly #tls: NodeTls;
-  readonly #parts: TlsAcceptorParts;
+  readonly #parts: TlsAcceptorDeps;
   readonly #secured: Server;
   readonly #sockets = new Set<Socket>();
   readonly #silent = new Map<Socket, () => void>();
 
-  constructor(tls: NodeTls, parts: TlsAcceptorParts) {
+  constructor(tls: NodeTls, parts: TlsAcceptorDeps) {
     this.#tls = tls;
     this.#parts = parts;
     const { cert, key } = tls.certificate;
     // This server never listens; `accept` passes connections to it.
-    this.#secured = createServer({ cert, key, handshakeTimeout: PATIENCE_MS, noDelay: true }, parts.serve);
+    this.#secured = createServer(
+      { cert, key, handshakeTimeout: HANDSHAKE_TIMEOUT_MS, noDelay: true },
+      parts.serve,
+    );
     // A failed handshake is not logged, because the client gets the more useful error.
     this.#secured.on('tlsClientError', (_, socket) => socket.destroy());
     tls.follow((renewed) => this.#secured.setSecureContext({ cert: renewed.cert, key: renewed.key }));
@@ -57,7 +60,7 @@ export class TlsAcceptor {
     const timer = setTimeout(() => {
       settle();
       this.#plain(socket);
-    }, this.#parts.patienceMs ?? PATIENCE_MS);
+    }, this.#parts.patienceMs ?? HANDSHAKE_TIMEOUT_MS);
     const settle = (): void => {
       clearTimeout(timer);
       socket.off('readable', look);

@@ -1,6 +1,6 @@
 import { request } from 'node:http';
 import { silentLogger } from '@smalti/core';
-import { ClusterOverview, type Misfortune, type RehearsalView, tellAll } from '@smalti/node/internal';
+import { broadcastEvents, ClusterOverview, type Misfortune, type RehearsalView } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HttpServer } from '../../src/http/index.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
@@ -17,7 +17,7 @@ beforeEach(async () => {
   service = fakeService(group);
   const overview = new ClusterOverview(service);
   overview.serve(group);
-  void tellAll(group.events(), [overview]);
+  void broadcastEvents(group.events(), [overview]);
   service.overview = overview;
   server = new HttpServer(service, silentLogger, { adminToken });
   port = await server.listen('127.0.0.1:0');

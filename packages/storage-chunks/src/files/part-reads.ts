@@ -91,13 +91,13 @@ export class PartReads {
   /** Verifies and delivers the parts of one read. There can be hundreds, so the work is spread over several turns. */
   *#deliver(run: readonly PartRequest[], found: Found | null, error: Error | null): Steps<void> {
     const { clock, scheduler } = this.#env;
-    const stint = new Stint(clock, scheduler, { ms: TURN_MS, most: MAX_RUN });
+    const timeSlice = new Stint(clock, scheduler, { ms: TURN_MS, most: MAX_RUN });
     for (const one of run) {
       const from = one.at - (found?.at ?? 0);
       const part = found?.kept(found.bytes.subarray(from, from + one.length)) ?? null;
       if (part === null || !this.#isGood(one, part)) this.#damaged(one, error);
       else one.done(part);
-      if (stint.did(one.length)) yield* stint.rest();
+      if (timeSlice.did(one.length)) yield* timeSlice.rest();
     }
   }
 

@@ -67,7 +67,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     const now = cx.clock.now();
     for (const peer of peers.meet(cx.bonds).left) requests.drop(peer);
     for (const { peer } of requests.expire(now)) peers.slow(peer, now);
-    this.#episode.courtesy.notice(cx.ceiling, now);
+    this.#episode.throttle.notice(cx.ceiling, now);
     this.#appender.appendJoined(cx);
     const fetcher = new Fetcher(this.#episode, cx);
     fetcher.hedge();
@@ -245,12 +245,12 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   }
 
   #wake(cx: SessionContext, now: number, urgent: boolean): void {
-    const { courtesy, peers, requests } = this.#episode;
+    const { throttle, peers, requests } = this.#episode;
     const { heartbeatMs, electionMs } = cx.timing;
     // Poll more often while waiting, because a peer that was unavailable a moment ago may be available now.
     const soon = urgent || this.#someSilent || requests.live.length > 0;
     const usual = now + (soon ? heartbeatMs : electionMs);
-    const pause = courtesy.waitMs(now);
+    const pause = throttle.waitMs(now);
     const free = pause > 0 ? now + pause : usual;
     const times = [usual, free, requests.nextAt(now) ?? usual, peers.nextRestEnd(now) ?? usual];
     cx.wakeAfter(Math.max(1, Math.min(...times) - now));

@@ -25,7 +25,7 @@ export interface Episode {
   readonly nonce: number;
   readonly peers: KnownPeers;
   readonly requests: RequestTable;
-  readonly courtesy: Courtesy;
+  readonly throttle: Courtesy;
   /** Entries that were verified, until they are durable. */
   readonly runs: RunAssembler<Entry>;
   /** By the index of the first entry of the run. */
@@ -46,7 +46,7 @@ export function newEpisode(settings: EntrySettings, cx: SessionContext): Episode
       maxRestMs: Math.min(capMs, 16 * electionMs),
       wrongLimit: 3,
     }),
-    courtesy: new Courtesy(settings, cx.ceiling, cx.timing, cx.clock.now()),
+    throttle: new Courtesy(settings, cx.ceiling, cx.timing, cx.clock.now()),
     requests: new RequestTable({ silenceMs: Math.min(capMs, electionMs), capMs, hedgeMs: 2 * heartbeatMs }),
     runs: new RunAssembler(
       cx.verified.index + 1,

@@ -21,10 +21,10 @@ export class Fetcher {
     this.#episode = episode;
     this.#cx = cx;
     this.#now = cx.clock.now();
-    const { courtesy, peers } = episode;
+    const { throttle, peers } = episode;
     // While ranges are still being reported, do not give all the work to the first peer that responded, or any to the leader.
     const early = peers.awaits(this.#now, cx.timing.heartbeatMs);
-    this.#limit = early ? 1 : courtesy.requestsPerPeer(this.#now);
+    this.#limit = early ? 1 : throttle.requestsPerPeer(this.#now);
     if (early) this.#full.add(cx.leader());
   }
 
@@ -38,8 +38,8 @@ export class Fetcher {
 
   /** Divides the missing entries among the peers. */
   plan(): void {
-    const { courtesy, requests, runs, settings, untold } = this.#episode;
-    if (courtesy.waitMs(this.#now) > 0) return;
+    const { throttle, requests, runs, settings, untold } = this.#episode;
+    if (throttle.waitMs(this.#now) > 0) return;
     const { ceiling, position, timing } = this.#cx;
     // New terms can only arrive with a heartbeat, so wait for one.
     if (untold !== null && this.#now < untold.at + timing.heartbeatMs) return;
@@ -61,7 +61,7 @@ export class Fetcher {
 
   /** Requests a prefix of the missing range from some peer, and returns the span requested. */
   #ask(hole: Span, except?: ReadonlySet<PeerId>, hedgeOf: number | null = null): Span | 'no-room' | 'nobody' {
-    const { courtesy, peers, requests } = this.#episode;
+    const { throttle, peers, requests } = this.#episode;
     // Bonds lose no messages, so a late response is probably still coming. The peer may have dropped it, so the wait is limited.
     const owedSince = this.#now - 4 * this.#cx.timing.electionMs;
     const leader = this.#cx.leader();
@@ -69,7 +69,7 @@ export class Fetcher {
       .servers(hole.first, this.#now)
       .filter((id) => !requests.owes(id, hole.first, owedSince));
     const others = able.filter((id) => id !== leader);
-    const servers = others.length === 0 || courtesy.mayAskLeader(this.#now) ? able : others;
+    const servers = others.length === 0 || throttle.mayAskLeader(this.#now) ? able : others;
     for (;;) {
       const peer = choosePeer({
         servers,
@@ -80,7 +80,7 @@ export class Fetcher {
       });
       if (peer === null) return 'nobody';
       const share = peers.share(peer);
-      const entries = Math.max(1, Math.floor(courtesy.batchEntries(this.#now) * share));
+      const entries = Math.max(1, Math.floor(throttle.batchEntries(this.#now) * share));
       const last = Math.min(hole.last, hole.first + entries - 1, peers.available(peer)?.last ?? hole.last);
       const span = { first: hole.first, last };
       const maxBytes = Math.max(1, Math.floor(this.#batchBytes() * share));
@@ -95,15 +95,15 @@ export class Fetcher {
     const id = requests.nextId;
     if (!this.#cx.sendTo(peer, { type: 'fetch', nonce, id, ...span, maxBytes })) return false;
     requests.add({ peer, span, bytes: maxBytes, sentAt: this.#now }, hedgeOf);
-    this.#episode.courtesy.asked(lengthOf(span), maxBytes, peer === this.#cx.leader());
+    this.#episode.throttle.asked(lengthOf(span), maxBytes, peer === this.#cx.leader());
     return true;
   }
 
   #batchBytes(): number {
-    const { courtesy, settings } = this.#episode;
+    const { throttle, settings } = this.#episode;
     const { windowBytes } = settings;
     return Math.min(
-      courtesy.batchBytes(this.#now),
+      throttle.batchBytes(this.#now),
       windowBytes,
       Math.max(1, this.#cx.maxMessageBytes - RUN_OVERHEAD_BYTES),
     );
@@ -111,8 +111,8 @@ export class Fetcher {
 
   /** Counts late requests as load, but always leaves room for one request that tests whether the peer has recovered. */
   #loadOf(peer: PeerId): number {
-    const { courtesy, requests } = this.#episode;
-    return requests.inFlight(peer) + Math.min(requests.late(peer), courtesy.requestsPerPeer(this.#now) - 1);
+    const { throttle, requests } = this.#episode;
+    return requests.inFlight(peer) + Math.min(requests.late(peer), throttle.requestsPerPeer(this.#now) - 1);
   }
 
   /** Returns true if the response would fit in the window. The next entries are also allowed when no append in flight can free space. */

@@ -75,8 +75,8 @@ function takeRun(
     blame(episode, peer, `it claims ${claim}, where ${known} is`, cx);
     return;
   }
-  episode.courtesy.received(entries.length, message.frames.length, cx.clock.now());
-  episode.courtesy.answered(request, message.frames.length, cx.clock.now());
+  episode.throttle.received(entries.length, message.frames.length, cx.clock.now());
+  episode.throttle.answered(request, message.frames.length, cx.clock.now());
   const begins = runs.at(message.first) === undefined;
   const added = runs.offer({ first: message.first, items: entries, source: peer });
   if (added > 0) episode.untold = null;

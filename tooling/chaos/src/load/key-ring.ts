@@ -14,8 +14,8 @@ export interface Key {
 }
 
 const KINDS: readonly KeyKind[] = ['register', 'register', 'list', 'counter', 'pair'];
-const MOST_OPEN = 4;
-const MOST_USES = 300;
+const MAX_IN_FLIGHT = 4;
+const MAX_USES = 300;
 
 /** The keys in use. Each is replaced after a while, so that the history of none becomes long. */
 export class KeyRing {
@@ -43,7 +43,7 @@ export class KeyRing {
   next(): Key {
     const slot = this.#random.below(this.#slots.length);
     const key = this.#slots[slot] ?? this.#make(0);
-    const isSpent = key.open >= MOST_OPEN || key.uses >= MOST_USES;
+    const isSpent = key.open >= MAX_IN_FLIGHT || key.uses >= MAX_USES;
     if (!isSpent && this.#now() - key.bornAt < this.#lifeMs) return key;
     const fresh = this.#make(0);
     this.#slots[slot] = fresh;

@@ -7,7 +7,7 @@ import { HARMLESS, judge } from '../drawn/harmless.ts';
 import { Trial, type Tried } from '../drawn/try-change.ts';
 
 const COUNT = 20;
-const MOST_SEEDS = 300;
+const MAX_SEEDS = 300;
 const TEST_SECONDS = 120;
 
 const USAGE = `sim:drawn: makes small changes in the product's source that nobody has chosen, one at a time, and lets tests and
@@ -17,7 +17,7 @@ seeds look for them. No file is changed. What has been tried is kept in node_mod
   --seed S          which ones (default 1)
   --in FOLDER       only below that folder
   --only ID,ID      these, whatever was tried before
-  --seeds N         at most N seeds for each that no test finds (default ${MOST_SEEDS}); 0 for none
+  --seeds N         at most N seeds for each that no test finds (default ${MAX_SEEDS}); 0 for none
   --test-seconds N  leave out files with tests that take longer (default ${TEST_SECONDS}); 0 for no tests
   --again           try again what nothing has found
   --list            say which there are, and what came of them
@@ -149,7 +149,7 @@ function flagsOf(args: readonly string[]) {
       within: values.in?.replace(/^\.\//, '') ?? '',
       seed: values.seed ?? '1',
       count: whole('--count', values.count ?? COUNT, 1),
-      seeds: whole('--seeds', values.seeds ?? MOST_SEEDS, 0),
+      seeds: whole('--seeds', values.seeds ?? MAX_SEEDS, 0),
       testSeconds: whole('--test-seconds', values['test-seconds'] ?? TEST_SECONDS, 0),
     };
   } catch (error) {

@@ -4,7 +4,7 @@ import { MUTANTS } from '../mutants/catalogue.ts';
 import { hunt } from '../mutants/hunt.ts';
 import type { Mutant } from '../mutants/mutant.ts';
 
-const MOST_SEEDS = 500;
+const MAX_SEEDS = 500;
 /** Most bugs are found by so many seeds; what is left is looked for by tests before it is by more seeds. */
 const FIRST_SEEDS = 8;
 /** Hunts at once. */
@@ -16,7 +16,7 @@ const USAGE = `sim:mutants: plants each known bug in the product's source, one a
 what the first ${FIRST_SEEDS} seeds do not find.
 
   --only ID,ID   these alone
-  --seeds N      at most N seeds each (default ${MOST_SEEDS})
+  --seeds N      at most N seeds each (default ${MAX_SEEDS})
   --no-tests     seeds alone
   --list         say what there is
 
@@ -99,7 +99,7 @@ function flagsOf(args: readonly string[]) {
         'no-tests': { type: 'boolean' },
       },
     });
-    const seeds = Number(values.seeds ?? MOST_SEEDS);
+    const seeds = Number(values.seeds ?? MAX_SEEDS);
     if (!Number.isSafeInteger(seeds) || seeds < 1)
       return `--seeds must be a whole number of at least 1, not "${values.seeds}"`;
     const wanted = values.only?.split(',') ?? null;

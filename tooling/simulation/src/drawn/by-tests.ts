@@ -23,11 +23,11 @@ interface TestRecord {
 
 /** How much longer tests may take with a change, on a machine that has other things to do. */
 const TIMES = 10;
-const LEAST_LIMIT_MS = 20_000;
+const MIN_LIMIT_MS = 20_000;
 const LONGEST_MS = 1_200_000;
 
 function limited(test: string, ms: number): TestFile {
-  return { test, limitMs: Math.max(LEAST_LIMIT_MS, TIMES * ms) };
+  return { test, limitMs: Math.max(MIN_LIMIT_MS, TIMES * ms) };
 }
 
 export interface CaughtByTest {

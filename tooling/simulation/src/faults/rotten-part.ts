@@ -5,7 +5,7 @@ import type { Member } from '../world/member.ts';
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
 /** Most sectors that rot are not alone. */
-const MOST_BITS = 40;
+const MAX_BITS = 40;
 
 /** Bits of a checkpoint turn over, under a running node: whoever reads these parts has to notice. */
 export const rottenPart: Fault = {
@@ -48,7 +48,7 @@ export function bitsOfPack(disk: SimDisk, where: number): readonly Bit[] {
   const length = disk.contents(path).findLastIndex((byte) => byte !== 0) + 1;
   if (length === 0) return [];
   const random = new SimRandom(where);
-  return Array.from({ length: 1 + random.below(MOST_BITS) }, () => {
+  return Array.from({ length: 1 + random.below(MAX_BITS) }, () => {
     const offset = random.below(length);
     return { path, offset, mask: 1 << random.below(8) };
   });

@@ -1,5 +1,5 @@
 import type { WatchMaker } from '../observe/watch.ts';
-import { MOST_AHEAD } from '../world/settings.ts';
+import { MAX_AHEAD } from '../world/settings.ts';
 
 /** A leader's log is bounded by what is committed, however slow the others are. */
 export const leaderIsNotFarAhead: WatchMaker = (truth) => {
@@ -9,7 +9,7 @@ export const leaderIsNotFarAhead: WatchMaker = (truth) => {
     wrote: (node, { entries = [] }) => {
       const last = entries.at(-1)?.index ?? 0;
       const ahead = last - truth.end;
-      if (ahead <= MOST_AHEAD || !truth.isLeader(node)) return;
+      if (ahead <= MAX_AHEAD || !truth.isLeader(node)) return;
       truth.violate(name, `${node} has written entry ${last}, ${ahead} after what is committed`);
     },
   };

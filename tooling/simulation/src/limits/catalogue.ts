@@ -110,7 +110,7 @@ export const LIMITS: Limits = {
   'raft/agreement': [{ name: 'AGAIN_MS', values: [5, 500] }],
   'raft/installer': [{ name: 'LEASE_MS', values: [2_000, 10_000] }],
   'raft/kept-checkpoints': [{ name: 'AGAIN_MS', values: [100, 1_000] }],
-  'raft/coming-parts': [{ name: 'HELD_BYTES', values: [1_000, 100_000] }],
+  'raft/incoming-parts': [{ name: 'HELD_BYTES', values: [1_000, 100_000] }],
   'raft/cutting': [
     { name: 'BATCH_BYTES', values: [1_000, 16_000] },
     { name: 'STEP_BYTES', values: [64, 512] },

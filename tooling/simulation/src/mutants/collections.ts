@@ -10,7 +10,7 @@ export const collections: readonly Mutant[] = [
     of: 'H16',
     what: 'The tree of a collection is written in place though a checkpoint is being cut of it',
     file: 'packages/keyspace/src/entries/open-collection.ts',
-    find: '    if (this.#entries instanceof Tree) this.#entries = this.#entries.of(this.#era);\n',
+    find: '    if (this.#entries instanceof Tree) this.#entries = this.#entries.of(this.#generation);\n',
     replace: '',
   },
   {

@@ -76,7 +76,7 @@ const LOOK_MS = 100;
 /** Heartbeats and answers to them may wait at any time. */
 const HEARTBEATS_BYTES = 4_096;
 /** Many times what any run takes. */
-const MOST_EVENTS = 5_000_000;
+const MAX_EVENTS = 5_000_000;
 /** Ten election timeouts. */
 const LIVELY_MS = 10 * TIMING.electionMaxMs;
 /** Until an operator has dealt with what machines fail at; and for so long poison may still be on its way. */
@@ -194,7 +194,7 @@ class Run {
     const { sim, truth } = this.#world;
     for (let i = 0; truth.violation === null && !holds(); i++) {
       if (!this.#step()) return;
-      if (sim.events > MOST_EVENTS) truth.violate('a run ends', `more than ${MOST_EVENTS} events`);
+      if (sim.events > MAX_EVENTS) truth.violate('a run ends', `more than ${MAX_EVENTS} events`);
       if (this.#world.starting > 0 || i % TURNS_EVERY === 0) await sim.settle();
     }
   }

@@ -3,7 +3,7 @@ import type { AnyStateMachine, SyncProvider, SyncProviderContext } from '@smalti
 /** The one that sessions never draw. */
 const NONCE = Number.MAX_SAFE_INTEGER;
 /** More than any provider holds at a time. */
-const MOST = 1024 * 1024 * 1024;
+const MAX_HELD_BYTES = 1024 * 1024 * 1024;
 
 type Context = SyncProviderContext<AnyStateMachine, unknown>;
 type Provider = SyncProvider<AnyStateMachine, unknown>;
@@ -41,7 +41,14 @@ export class Guest {
       if (peer === undefined) continue;
       const tell = (message: unknown): unknown => provider.receive(message, peer.id, context);
       const { index } = context.committed;
-      const entries = { type: 'fetch', nonce: NONCE, id: 1, first: index, last: index, maxBytes: MOST };
+      const entries = {
+        type: 'fetch',
+        nonce: NONCE,
+        id: 1,
+        first: index,
+        last: index,
+        maxBytes: MAX_HELD_BYTES,
+      };
       const hasEntries = index > context.log.base.index;
       const ask = { type: 'ask', nonce: NONCE };
       tell(ask);
@@ -53,7 +60,7 @@ export class Guest {
         const root = context.snapshots?.manifests().at(-1)?.root;
         if (root !== undefined) {
           this.#asked.add('parts');
-          tell({ type: 'fetch', nonce: NONCE, id: 1, names: [root], maxBytes: MOST });
+          tell({ type: 'fetch', nonce: NONCE, id: 1, names: [root], maxBytes: MAX_HELD_BYTES });
         }
         if (hasEntries) {
           this.#asked.add('entries after parts');

@@ -39,7 +39,7 @@ export const BOUNDS: Bounds = {
  * Entries by which a leader ever is ahead of what is committed: one forward goes beyond its bound, with all that clients of a follower
  * have waiting after ten seconds without a leader.
  */
-export const MOST_AHEAD = 1_200;
+export const MAX_AHEAD = 1_200;
 
 /** Times after which leaders change the members by themselves, in milliseconds: short, as runs are. */
 export const AUTOPILOT = { promoteAfterMs: 400, replaceAfterMs: 5_000, forgetAfterMs: 8_000 } as const;

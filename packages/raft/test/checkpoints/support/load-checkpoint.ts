@@ -1,7 +1,7 @@
 import type { Anchor, SmaltiError, StoreCallback } from '@smalti/core';
 import { run } from '@smalti/core/steps';
 import { CheckpointReader } from '../../../src/checkpoints/checkpoint-reader.ts';
-import { type Loaded, type LoadParts, loadSteps } from '../../../src/checkpoints/load.ts';
+import { type LoadDeps, type Loaded, loadSteps } from '../../../src/checkpoints/load.ts';
 
 /** A load that goes on. */
 export interface Loading {
@@ -10,11 +10,7 @@ export interface Loading {
 }
 
 /** Reads a checkpoint as restarts and installs do. */
-export function loadCheckpoint(
-  parts: LoadParts,
-  anchor: Anchor,
-  done: StoreCallback<Loaded | null>,
-): Loading {
+export function loadCheckpoint(parts: LoadDeps, anchor: Anchor, done: StoreCallback<Loaded | null>): Loading {
   let over = false;
   const reader = new CheckpointReader(parts, anchor, () => over);
   run(loadSteps(reader, anchor, parts.machine), (error, loaded) => {

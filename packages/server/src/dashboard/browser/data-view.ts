@@ -1,10 +1,10 @@
 import type { EntryView, KeyContent, KeyPage, KeySummary } from '@smalti/node/view';
+import type { Action } from './actions.ts';
 import { ask, knownToken } from './ask.ts';
 import { draftOf, dumpOf, jsonOf, latin1Of, nameOf, percentOf, textOf } from './bytes.ts';
-import type { Deed } from './deeds.ts';
 import { button, byId, make, say } from './dom.ts';
 import { bytes, count, duration } from './figures.ts';
-import { showDeeds } from './node-row.ts';
+import { showActions } from './node-row.ts';
 import { question } from './question.ts';
 
 const search = byId<HTMLFormElement>('search');
@@ -63,13 +63,13 @@ function lineOf(summary: KeySummary): HTMLElement {
 async function showContent(key: string): Promise<void> {
   shown = key;
   byId('content-value').replaceChildren();
-  showDeeds(byId('content-deeds'), [], '');
+  showActions(byId('content-deeds'), [], '');
   byId('content').hidden = false;
   say(byId('content-title'), nameOf(key));
   const content = await addEntries(key, null);
   if (shown !== key) return;
   byId('content-title').focus();
-  showDeeds(byId('content-deeds'), knownToken() === null ? [] : deedsOf(content), nameOf(key));
+  showActions(byId('content-deeds'), knownToken() === null ? [] : actionsOf(content), nameOf(key));
 }
 
 async function addEntries(key: string, from: string | null): Promise<KeyContent> {
@@ -138,7 +138,7 @@ function rowOf({ name, value, bytes: size, score }: EntryView, type: string): HT
   return make('tr', {}, ...texts.map((text) => make('td', {}, text)));
 }
 
-function deedsOf({ key, type, value, size, expiresMs, etag }: KeyContent): Deed[] {
+function actionsOf({ key, type, value, size, expiresMs, etag }: KeyContent): Action[] {
   // Browsers resolve these in a path even when they are encoded, so the request would reach another key.
   if (key === '.' || key === '..') return [];
   const name = nameOf(key);
@@ -150,7 +150,7 @@ function deedsOf({ key, type, value, size, expiresMs, etag }: KeyContent): Deed[
       type === 'string'
         ? 'The key and its value are gone then, on all nodes.'
         : `All ${count(size)} entries are gone then, on all nodes.`,
-    deed: 'Delete it',
+    confirmLabel: 'Delete it',
     act: async () => {
       await ask(path, { method: 'DELETE' });
       byId('content').hidden = true;
@@ -167,7 +167,7 @@ function deedsOf({ key, type, value, size, expiresMs, etag }: KeyContent): Deed[
         ? []
         : [`The line ends are mixed: ${draft.marker} stands for a carriage return.`]),
     ].join(' '),
-    deed: 'Write it',
+    confirmLabel: 'Write it',
     fields: [{ label: 'Value', kind: 'text', value: draft.text } as const],
     act: async ([given = '']: readonly string[]) => {
       if (given !== draft.text) {

@@ -2,7 +2,7 @@ import type { ClusterView, EventReport } from '@smalti/node/view';
 
 /** Equal events within this many milliseconds count as one, because the clocks of the nodes differ slightly. */
 const TOGETHER_MS = 5_000;
-const MOST = 30;
+const MAX_EVENTS = 30;
 
 /** Merges the events of all nodes, newest first, without duplicates. */
 export function eventsOf({ members }: ClusterView): EventReport[] {
@@ -13,7 +13,7 @@ export function eventsOf({ members }: ClusterView): EventReport[] {
     last.set(key, time);
     return before === undefined || time - before > TOGETHER_MS;
   });
-  return told.reverse().slice(0, MOST);
+  return told.reverse().slice(0, MAX_EVENTS);
 }
 
 /** The number of entries committed per second, for each sample of the cluster view. */

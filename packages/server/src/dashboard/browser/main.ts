@@ -1,18 +1,18 @@
 import type { ClusterView } from '@smalti/node/view';
+import { clusterActions } from './actions.ts';
 import { ask, keepToken, knownToken, takeTokenFromAddress } from './ask.ts';
 import { summaryOf } from './condition.ts';
 import { showKeys } from './data-view.ts';
-import { deedsOfAll } from './deeds.ts';
 import { arrange, byId, make, say } from './dom.ts';
 import { elsewhere, type Place } from './elsewhere.ts';
-import { NodeRow, showDeeds } from './node-row.ts';
+import { NodeRow, showActions } from './node-row.ts';
 import { showCheckpoints, showDistances, showEvents } from './panels.ts';
 import { question } from './question.ts';
 import { showTraffic } from './traffic.ts';
 
 const EVERY_MS = 1_000;
 /** The number of consecutive failed polls after which the page shows a notice. */
-const PATIENCE = 2;
+const MAX_FAILED_POLLS = 2;
 
 /** How long an error notice stays visible. */
 const READ_MS = 8_000;
@@ -51,7 +51,7 @@ function showNodes(seen: ClusterView): void {
   );
   const isKnown = knownToken() !== null;
   byId('deeds').hidden = !isKnown;
-  showDeeds(byId('deeds'), isKnown ? deedsOfAll(seen) : [], '');
+  showActions(byId('deeds'), isKnown ? clusterActions(seen) : [], '');
   say(byId('lock'), isKnown ? 'Lock changes' : 'Unlock changes');
 }
 
@@ -104,9 +104,9 @@ async function watch(): Promise<never> {
     if (answer instanceof Error) {
       failures++;
       const links = view === null ? [] : linksTo(view, elsewhere(view, location));
-      if (failures >= PATIENCE) notice(`${answer.message} What is shown is from before. `, ...links);
+      if (failures >= MAX_FAILED_POLLS) notice(`${answer.message} What is shown is from before. `, ...links);
     } else {
-      if (failures >= PATIENCE) notice();
+      if (failures >= MAX_FAILED_POLLS) notice();
       failures = 0;
       show(answer);
     }
@@ -140,7 +140,7 @@ function unlock(): void {
   question({
     title: 'Unlock changes?',
     text: 'With the token of the operator this page can change the group and its data. smalti start keeps it in .smalti/admin.token.',
-    deed: 'Unlock',
+    confirmLabel: 'Unlock',
     fields: [{ label: 'Token', kind: 'secret' }],
     act: async ([given = '']) => {
       keepToken(given.trim());

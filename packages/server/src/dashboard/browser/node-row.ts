@@ -1,14 +1,14 @@
 import type { CatchUpReport, ClusterView, MemberView } from '@smalti/node/view';
+import { type Action, actionsOf } from './actions.ts';
 import { knownToken } from './ask.ts';
 import { type Condition, conditionOf } from './condition.ts';
-import { type Deed, deedsOf } from './deeds.ts';
 import { arrange, button, make, say } from './dom.ts';
 import { bytes, count, duration, list, milliseconds } from './figures.ts';
 
 /** A lag of up to this many entries is not shown, because the nodes are not sampled at the same moment. */
 const EVEN = 50;
 /** The number of facts that fit beside the buttons. */
-const MOST_FACTS = 3;
+const MAX_FACTS = 3;
 /** The maximum speed of the log strip, in pixels per second. */
 const FASTEST = 90;
 
@@ -64,11 +64,11 @@ export class NodeRow {
     const lacks = end === null || newest - end <= Math.max(EVEN, rate) ? 0 : newest - end;
     this.#showLog(end, lacks);
     const behind = lacks === 0 ? [] : [`${count(lacks)} entries behind`];
-    say(this.#facts, [...behind, ...factsOf(view, member, condition)].slice(0, MOST_FACTS).join(' · '));
+    say(this.#facts, [...behind, ...factsOf(view, member, condition)].slice(0, MAX_FACTS).join(' · '));
     this.#showCatchUp(id, condition === 'killed' ? null : (report?.catchUp ?? null));
     this.#trouble.hidden = report?.trouble == null;
     say(this.#trouble, report?.trouble ?? '');
-    showDeeds(this.#deeds, knownToken() === null ? [] : deedsOf(view, member, condition, left), id);
+    showActions(this.#deeds, knownToken() === null ? [] : actionsOf(view, member, condition, left), id);
   }
 
   #showLog(end: number | null, lacks: number): void {
@@ -95,7 +95,7 @@ export class NodeRow {
 }
 
 /** Renders action buttons. They are replaced only if their labels change, because one may have the focus. */
-export function showDeeds(place: HTMLElement, deeds: readonly Deed[], about: string): void {
+export function showActions(place: HTMLElement, deeds: readonly Action[], about: string): void {
   const words = [about, ...deeds.map(({ label }) => label)].join('|');
   const acts = new Map(deeds.map(({ label, act }) => [label, act]));
   latest.set(place, acts);

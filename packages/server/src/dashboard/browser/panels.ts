@@ -4,11 +4,11 @@ import { bytes, count, milliseconds } from './figures.ts';
 import { eventsOf } from './history.ts';
 
 /** With more nodes than this, the table shows only the leader's row. */
-const MOST_NODES = 9;
+const MAX_TABLE_NODES = 9;
 
 /** Shows the round-trip times between the nodes. */
 export function showDistances({ members, leader }: ClusterView): void {
-  const from = members.length <= MOST_NODES ? members : members.filter(({ id }) => id === leader);
+  const from = members.length <= MAX_TABLE_NODES ? members : members.filter(({ id }) => id === leader);
   // The empty corner is a `td`, because a header cell must have text.
   const head = [make('td'), ...members.map(({ id }) => make('th', { scope: 'col' }, id))];
   const rows = from.map(({ id, report }) => {

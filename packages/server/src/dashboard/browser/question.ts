@@ -5,7 +5,7 @@ export interface Question {
   readonly title: string;
   readonly text: string;
   /** The label of the confirm button. */
-  readonly deed: string;
+  readonly confirmLabel: string;
   readonly fields?: readonly Field[];
   /** Runs the action with the field values, in order. If it throws, the dialog shows the error and allows a retry. */
   act(values: readonly string[]): Promise<void>;
@@ -35,7 +35,7 @@ export function question(asked: Question): void {
   say(byId('question-title'), asked.title);
   say(byId('question-text'), asked.text);
   say(problem, '');
-  say(main, asked.deed);
+  say(main, asked.confirmLabel);
   byId('question-fields').replaceChildren(...(asked.fields ?? []).map(fieldOf));
   dialog.showModal();
 }

@@ -12,7 +12,7 @@ const HTTP: ReadonlySet<string> = new Set(['post', 'host:']);
 export function refuseHttp(call: Call, name: string): string | null {
   if (!HTTP.has(name)) return null;
   const { server, client, service } = call.connection;
-  server.httpWarning.tell(client);
+  server.httpWarning.report(client);
   call.hangUp();
   return failure(
     `ERR this port speaks the Redis protocol, and no HTTP: that is spoken at ${service.node.http}`,

@@ -31,7 +31,7 @@ export type CourierMessage = Wanted | Delivery;
 
 const KINDS = ['entries', 'parts', 'delivery'] as const;
 /** Of one question, and of one answer. */
-export const MOST_PIECES = 64;
+export const MAX_PIECES = 64;
 const NAME_LENGTH = 64;
 
 /** What it decodes came from a peer: it takes what `encode` writes, and throws on everything else. */
@@ -56,7 +56,7 @@ export const courierCodec: Codec<CourierMessage> = {
     const name = (): PartName => toPartName(reader.text(NAME_LENGTH));
     const several = <T>(read: () => T): T[] => {
       const length = reader.varint();
-      if (length > MOST_PIECES) throw new DecodeError(`${length} pieces`, reader.offset);
+      if (length > MAX_PIECES) throw new DecodeError(`${length} pieces`, reader.offset);
       return Array.from({ length }, read);
     };
     const message = ((): CourierMessage => {

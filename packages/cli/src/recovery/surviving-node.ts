@@ -20,7 +20,7 @@ import { called } from '../backup/index.ts';
 const NEVER_MS = 86_400_000;
 
 /** The data directory of a stopped node, opened read-only and locked against other processes. */
-export class OldNode implements GroupStores {
+export class SurvivingNode implements GroupStores {
   readonly log: GroupLog;
   readonly checkpoints: SnapshotStore | null;
   readonly #store: LogStore;
@@ -39,7 +39,7 @@ export class OldNode implements GroupStores {
   static async open(
     settings: GroupNaming & { readonly id: string },
     keys: readonly Uint8Array[],
-  ): Promise<OldNode> {
+  ): Promise<SurvivingNode> {
     const platform = nodePlatform({ logger: silentLogger });
     const { data, id } = settings;
     const { named, accept } = groupsNamed(settings, data, keys, platform.hasher);
@@ -61,7 +61,7 @@ export class OldNode implements GroupStores {
             options: { graceMs: NEVER_MS },
           })
         : null;
-      return new OldNode(store, log, checkpoints);
+      return new SurvivingNode(store, log, checkpoints);
     } catch (error) {
       await called((done) => store.close(done));
       throw error;

@@ -1,7 +1,7 @@
 import type { GroupEvent } from '@smalti/raft';
 
 /** Passes each group event to all listeners until the group ends. They share one subscription, because each has a cost for the group. */
-export async function tellAll(
+export async function broadcastEvents(
   events: AsyncIterable<GroupEvent>,
   listeners: readonly { heard(event: GroupEvent): void }[],
 ): Promise<void> {

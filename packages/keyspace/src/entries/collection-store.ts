@@ -4,11 +4,11 @@ import { OpenCollection } from './open-collection.ts';
 import type { Type } from './types.ts';
 
 /** The collections of a database, in the byte order of their keys. */
-export class Shelf {
+export class CollectionStore {
   readonly #records: MapOf<Collection>;
   /** The hashes that have expiring fields, ordered by their earliest expiry. */
   readonly #expiring: DeadlineSet;
-  #era: object = {};
+  #generation: object = {};
   #memory: number;
   #length: number;
 
@@ -55,7 +55,7 @@ export class Shelf {
 
   /** Opens a collection for reading, or for building its next version. */
   open(type: Type, found: Collection | null, time: number): OpenCollection {
-    return new OpenCollection(type, found, time, this.#era);
+    return new OpenCollection(type, found, time, this.#generation);
   }
 
   /** Stores a collection at the key; null removes it. */
@@ -72,13 +72,13 @@ export class Shelf {
 
   /** Marks all current trees as shared, so that the next write to one copies it first. */
   share(): void {
-    this.#era = {};
+    this.#generation = {};
   }
 
   /** Returns a copy-on-write clone. Changes to either side do not affect the other. */
-  clone(): Shelf {
+  clone(): CollectionStore {
     this.share();
-    return new Shelf(this.#records.clone(), this.#expiring.clone(), this.#memory, this.#length);
+    return new CollectionStore(this.#records.clone(), this.#expiring.clone(), this.#memory, this.#length);
   }
 
   #count(key: string, collection: Collection, sign: 1 | -1): void {

@@ -7,7 +7,7 @@ export type AuditCallback = ((order: Order) => void) | null;
 
 /** Runs an administrative operation, and reports its success or failure to the audit callback. */
 export async function runAudited<T>(
-  tell: AuditCallback,
+  audit: AuditCallback,
   { by = 'the program', ...order }: Pick<Order, 'order' | 'detail'> & { readonly by?: string | undefined },
   work: () => Promise<T>,
 ): Promise<T> {
@@ -18,7 +18,7 @@ export async function runAudited<T>(
     failure = error as SmaltiError;
     throw error;
   } finally {
-    tell?.({ ...order, by, error: failure });
+    audit?.({ ...order, by, error: failure });
   }
 }
 

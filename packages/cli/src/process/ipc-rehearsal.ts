@@ -1,10 +1,10 @@
 import { readSync } from 'node:fs';
 import type { KvNode, KvRehearsal, Misfortune, RehearsalView } from '@smalti/node/internal';
-import { type ParentMessage, tellParent } from './node-messages.ts';
+import { type ParentMessage, sendToParent } from './node-messages.ts';
 import { SteadyWrites } from './steady-writes.ts';
 
 /** Forwards the requests from this node's dashboard to `smalti start`, and carries out that process's instructions on this node. */
-export class ToldRehearsal implements KvRehearsal {
+export class IpcRehearsal implements KvRehearsal {
   view: RehearsalView | null = null;
   readonly #node: KvNode;
   readonly #writes: SteadyWrites;
@@ -27,11 +27,11 @@ export class ToldRehearsal implements KvRehearsal {
   }
 
   strike(node: string, misfortune: Misfortune): void {
-    tellParent({ type: 'strike', node, misfortune });
+    sendToParent({ type: 'strike', node, misfortune });
   }
 
   write(isWanted: boolean): void {
-    tellParent({ type: 'write', isWanted });
+    sendToParent({ type: 'write', isWanted });
   }
 }
 

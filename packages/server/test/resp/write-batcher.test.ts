@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { CommandRun } from '../../src/resp/command-run.ts';
 import { RespServer } from '../../src/resp/index.ts';
 import { DEFAULT_RESP_LIMITS } from '../../src/resp/limits.ts';
-import { SharedRuns } from '../../src/resp/shared-runs.ts';
+import { WriteBatcher } from '../../src/resp/write-batcher.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
 
@@ -44,9 +44,9 @@ describe('what clients send in one turn', () => {
         return { cancel };
       },
     };
-    const sharedRuns = new SharedRuns({ ...fakeService(group), scheduler }, limits, clock);
+    const writeBatcher = new WriteBatcher({ ...fakeService(group), scheduler }, limits, clock);
     const machineVersion = group.machineVersion.inForce;
-    const server = { machineVersion, maxCommandBytes: 1_000, connections: count, sharedRuns };
+    const server = { machineVersion, maxCommandBytes: 1_000, connections: count, writeBatcher };
     const runs = Array.from({ length: count }, () => {
       return new CommandRun(server, (command, answered) => {
         alone++;

@@ -4,7 +4,7 @@ import type { Condition } from './condition.ts';
 import { type Question, question } from './question.ts';
 
 /** An action and the label of its button. */
-export interface Deed {
+export interface Action {
   readonly label: string;
   act(): void;
 }
@@ -13,7 +13,7 @@ export interface Deed {
 const CHANGE_MS = 12_000;
 const CHECKPOINT_MS = 60_000;
 
-const STRIKES: readonly (readonly [misfortune: Misfortune, label: string, text: string])[] = [
+const FAULTS: readonly (readonly [misfortune: Misfortune, label: string, text: string])[] = [
   [
     'kill',
     'Kill',
@@ -24,36 +24,36 @@ const STRIKES: readonly (readonly [misfortune: Misfortune, label: string, text: 
 ];
 
 /** Returns the actions for one node. @param left is called when the node that serves this page is killed or paused. */
-export function deedsOf(
+export function actionsOf(
   view: ClusterView,
   member: MemberView,
   condition: Condition,
   left: () => void,
-): Deed[] {
-  const deeds: Deed[] = [];
+): Action[] {
+  const actions: Action[] = [];
   const { id, role } = member;
-  if (role === 'voter' && condition === 'follows') deeds.push(asks('Make leader', transfer(id)));
+  if (role === 'voter' && condition === 'follows') actions.push(asks('Make leader', transfer(id)));
   if (view.rehearsal?.nodes.some((node) => node.id === id)) {
     if (condition === 'killed' || condition === 'paused' || condition === 'cut off') {
-      deeds.push({ label: 'Heal', act: () => void strike(id, 'heal') });
+      actions.push({ label: 'Heal', act: () => void strike(id, 'heal') });
     } else
-      for (const [misfortune, label, text] of STRIKES)
-        deeds.push(asks(label, misfortuneOf(view, id, misfortune, label, text, left)));
+      for (const [misfortune, label, text] of FAULTS)
+        actions.push(asks(label, faultQuestion(view, id, misfortune, label, text, left)));
   }
-  if (role !== 'blank' && view.members.length > 1) deeds.push(asks('Remove', removal(id)));
-  return deeds;
+  if (role !== 'blank' && view.members.length > 1) actions.push(asks('Remove', removal(id)));
+  return actions;
 }
 
 /** Returns the actions for the whole cluster. */
-export function deedsOfAll(view: ClusterView): Deed[] {
-  const deeds = [asks('Take a checkpoint', CHECKPOINT), asks('Add a node', addition(view))];
-  if (view.rehearsal === null) return deeds;
+export function clusterActions(view: ClusterView): Action[] {
+  const actions = [asks('Take a checkpoint', CHECKPOINT), asks('Add a node', addition(view))];
+  if (view.rehearsal === null) return actions;
   const { writes } = view.rehearsal;
   const act = (): void => void ask(`page/writes/${writes ? 'off' : 'on'}`, { method: 'POST' });
-  return [{ label: writes ? 'Stop writing' : 'Write all the time', act }, ...deeds];
+  return [{ label: writes ? 'Stop writing' : 'Write all the time', act }, ...actions];
 }
 
-function asks(label: string, asked: Question): Deed {
+function asks(label: string, asked: Question): Action {
   return { label, act: () => question(asked) };
 }
 
@@ -61,19 +61,19 @@ function strike(id: string, misfortune: Misfortune): Promise<unknown> {
   return ask(`page/nodes/${encodeURIComponent(id)}/${misfortune}`, { method: 'POST' });
 }
 
-function misfortuneOf(
+function faultQuestion(
   view: ClusterView,
   id: string,
   misfortune: Misfortune,
-  deed: string,
+  label: string,
   text: string,
   left: () => void,
 ): Question {
   const leaves = id === view.by && misfortune !== 'cut-off';
   return {
-    title: `${deed} ${id}?`,
+    title: `${label} ${id}?`,
     text: leaves ? `${text} It serves this page, which goes on with another node.` : text,
-    deed: `${deed} ${id}`,
+    confirmLabel: `${label} ${id}`,
     act: async () => {
       await strike(id, misfortune);
       if (leaves) left();
@@ -85,7 +85,7 @@ function transfer(id: string): Question {
   return {
     title: `Make ${id} the leader?`,
     text: 'Leadership is handed over. Commands that come meanwhile wait for a moment.',
-    deed: 'Hand over',
+    confirmLabel: 'Hand over',
     act: () => change(`admin/transfer?to=${encodeURIComponent(id)}`, { method: 'POST' }),
   };
 }
@@ -94,7 +94,7 @@ function removal(id: string): Question {
   return {
     title: `Remove ${id}?`,
     text: 'It is no member any more, and ends. To come back it has to join with an empty directory.',
-    deed: `Remove ${id}`,
+    confirmLabel: `Remove ${id}`,
     act: () => change(`admin/members/${encodeURIComponent(id)}`, { method: 'DELETE' }),
   };
 }
@@ -105,7 +105,7 @@ function addition({ strangers }: ClusterView): Question {
   return {
     title: 'Add a node?',
     text: `Nodes that are started with --join come by themselves. This names one that was not.${known}`,
-    deed: 'Add it',
+    confirmLabel: 'Add it',
     fields: [
       { label: 'Its name', kind: 'line', hint: 'n4', value: strangers[0] ?? '' },
       { label: 'Where the others reach it', kind: 'line', hint: '10.0.0.4:9001', isOptional: true },
@@ -121,7 +121,7 @@ function addition({ strangers }: ClusterView): Question {
 const CHECKPOINT: Question = {
   title: 'Take a checkpoint?',
   text: 'The whole state is written down now, and agreed on. Older entries of the log can go then.',
-  deed: 'Take it',
+  confirmLabel: 'Take it',
   act: () =>
     change(`admin/checkpoint?timeout=${CHECKPOINT_MS}`, { method: 'POST', timeoutMs: CHECKPOINT_MS }),
 };

@@ -14,7 +14,7 @@ interface Run {
 }
 
 /** The maximum size of a batch, because applying one blocks everything else. */
-const MOST_BYTES = 64 * 1024;
+const MAX_BATCH_BYTES = 64 * 1024;
 
 /**
  * While this many clients have commands in flight, new commands wait for their results, because an entry costs every node more
@@ -30,13 +30,13 @@ const GATHER_MS = 4;
 const OTHERS = 16;
 const APART_MS = 2;
 /** A shorter wait is not worth a timer. */
-const LEAST_MS = 0.3;
+const MIN_WAIT_MS = 0.3;
 
 /**
  * Group commit across connections. The commands that arrive in one turn of the event loop, or while many others are in flight, go
  * to the group as one command, in order of arrival. If its outcome is unknown, all of them get that error.
  */
-export class SharedRuns {
+export class WriteBatcher {
   readonly #service: Pick<KvService, 'group'>;
   readonly #scheduler: Scheduler;
   readonly #clock: Pick<Clock, 'now' | 'setTimer'>;
@@ -81,7 +81,7 @@ export class SharedRuns {
 
   /** Adds a client's commands. Call it right after {@link canTake} has returned true. */
   add(steps: Steps, client: LastSent, over: Over): void {
-    if (this.#bytes + steps.bytes > Math.min(MOST_BYTES, this.#limits.maxBulkBytes)) this.#flush();
+    if (this.#bytes + steps.bytes > Math.min(MAX_BATCH_BYTES, this.#limits.maxBulkBytes)) this.#flush();
     this.#lookLater();
     this.#clients.heard(client);
     this.#runs.push({ steps, over });
@@ -109,7 +109,7 @@ export class SharedRuns {
     if (this.#runs.length === 0) return;
     const until = this.#gatherUntil();
     const waitMs = until - this.#now;
-    if (waitMs < LEAST_MS) {
+    if (waitMs < MIN_WAIT_MS) {
       this.#flush();
     } else if (this.#gathering === null || until < this.#gathersUntil) {
       this.#gathering?.cancel();
@@ -146,7 +146,7 @@ export class SharedRuns {
       if (this.#gathering !== null) this.#lookLater();
       const isRefused = runs.length > 1 && isUnreadable(error);
       for (const { steps, over } of runs) over(isRefused ? steps : null);
-      if (!isRefused) all.tell(error, executed === null ? null : executed.result);
+      if (!isRefused) all.settle(error, executed === null ? null : executed.result);
     });
   }
 }

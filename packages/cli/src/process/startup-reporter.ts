@@ -1,7 +1,7 @@
 import type { Logger } from '@smalti/core';
 import { type KvNode, type StartStage, startStage } from '@smalti/node/internal';
 import { Bar, type LastLine } from '../progress/index.ts';
-import { tellParent } from './node-messages.ts';
+import { sendToParent } from './node-messages.ts';
 
 /** How often the node's progress is polled. */
 const LOOK_MS = 250;
@@ -9,7 +9,7 @@ const LOOK_MS = 250;
 const LOG_MS = 5_000;
 
 /** Reports a node's startup progress to its parent process, or else on its terminal, or else in its log. */
-export class StartTeller {
+export class StartupReporter {
   readonly #logger: Logger;
   readonly #bar: Bar | null;
   #timer: NodeJS.Timeout | null = null;
@@ -26,14 +26,14 @@ export class StartTeller {
   watch(node: Pick<KvNode, 'online' | 'group'>): void {
     this.#timer = setInterval(() => {
       if (node.online || node.group === null) this.end();
-      else this.tell(startStage(node.group.status()));
+      else this.report(startStage(node.group.status()));
     }, LOOK_MS);
   }
 
-  tell(stage: StartStage | null): void {
+  report(stage: StartStage | null): void {
     if (stage === null && !this.#told) return;
     this.#told = stage !== null;
-    if (process.connected === true) tellParent({ type: 'stage', stage });
+    if (process.connected === true) sendToParent({ type: 'stage', stage });
     else if (this.#bar !== null) this.#bar.show(stage);
     else if (stage !== null && performance.now() - this.#logged >= LOG_MS) {
       this.#logged = performance.now();
@@ -44,6 +44,6 @@ export class StartTeller {
 
   end(): void {
     if (this.#timer !== null) clearInterval(this.#timer);
-    this.tell(null);
+    this.report(null);
   }
 }

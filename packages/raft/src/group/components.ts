@@ -36,7 +36,7 @@ import type { RuntimeOptions } from './runtime-options.ts';
  * All components of a group on this node, for the few files that need most of them: message routing, engine events and shutdown. A
  * component itself takes a {@link GroupContext} and the few others that it needs.
  */
-export interface GroupParts extends GroupContext {
+export interface GroupComponents extends GroupContext {
   readonly options: RuntimeOptions;
   readonly health: Health;
   readonly events: GroupEvents;
@@ -61,7 +61,7 @@ export interface GroupParts extends GroupContext {
   readonly age: Age;
   readonly endings: GroupEndings;
   /** Null while this node is uninitialized, as is `sync`. */
-  readonly replica: ReplicaParts | null;
+  readonly replica: ReplicaComponents | null;
   /** The host of the sync strategies. */
   sync: SyncHost | null;
   /** Returns an upper bound on the staleness of the applied state, in milliseconds, or null if unknown. */
@@ -73,7 +73,7 @@ export interface GroupParts extends GroupContext {
 }
 
 /** The components that exist once this node belongs to a cluster. */
-export interface ReplicaParts {
+export interface ReplicaComponents {
   readonly born: Born;
   readonly driver: Driver;
   readonly applier: Applier;

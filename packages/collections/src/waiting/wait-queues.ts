@@ -1,7 +1,7 @@
 import type { Deadline } from './deadline.ts';
 
 /** A first-in, first-out line of callers in this process. It is a linked list, so that any caller can leave in O(1). */
-export class Line<Value, Shared> {
+export class WaitQueue<Value, Shared> {
   /** State that lasts as long as the line is not empty. */
   readonly shared: Shared;
   size = 0;
@@ -60,7 +60,7 @@ interface Link<Value> {
 
 /** A caller's place in a line. The caller must leave in the end. */
 export interface Place<Value, Shared> {
-  readonly line: Line<Value, Shared>;
+  readonly line: WaitQueue<Value, Shared>;
   isFirst(): boolean;
   /** Returns the value of the caller behind this one. */
   next(): Value | undefined;
@@ -70,9 +70,9 @@ export interface Place<Value, Shared> {
   leave(): void;
 }
 
-/** Lines by name. An empty line takes no memory. */
-export class Lines<Value, Shared> {
-  readonly #lines = new Map<string, Line<Value, Shared>>();
+/** Wait queues by name. An empty queue takes no memory. */
+export class WaitQueues<Value, Shared> {
+  readonly #lines = new Map<string, WaitQueue<Value, Shared>>();
   readonly #makeShared: () => Shared;
 
   constructor(makeShared: () => Shared) {
@@ -86,7 +86,7 @@ export class Lines<Value, Shared> {
   join(name: string, value: Value): Place<Value, Shared> {
     const line =
       this.#lines.get(name) ??
-      new Line<Value, Shared>(this.#makeShared(), () => void this.#lines.delete(name));
+      new WaitQueue<Value, Shared>(this.#makeShared(), () => void this.#lines.delete(name));
     this.#lines.set(name, line);
     return line.join(value);
   }

@@ -19,7 +19,7 @@ type Answer = StoreCallback<Uint8Array | null>;
  * Serves the parts of a checkpoint to a reader while they are being fetched. Newly arrived parts come from memory and others from the
  * store, and a read of a missing part waits for it.
  */
-export class ComingParts implements Pick<SnapshotStore, 'get'> {
+export class IncomingParts implements Pick<SnapshotStore, 'get'> {
   readonly #store: Pick<SnapshotStore, 'has' | 'get'>;
   readonly #scheduler: Scheduler;
   readonly #held = new Map<PartName, Uint8Array>();
@@ -27,13 +27,13 @@ export class ComingParts implements Pick<SnapshotStore, 'get'> {
   readonly #awaited = new Map<PartName, Answer[]>();
   #given: (() => void)[] = [];
   /** Keeps reading from starving other work. */
-  readonly #stint: Stint;
+  readonly #timeSlice: Stint;
   #allCame = false;
 
   constructor(store: Pick<SnapshotStore, 'has' | 'get'>, clock: Pick<Clock, 'now'>, scheduler: Scheduler) {
     this.#store = store;
     this.#scheduler = scheduler;
-    this.#stint = new Stint(clock, scheduler, TURN);
+    this.#timeSlice = new Stint(clock, scheduler, TURN);
   }
 
   get(name: PartName, done: Answer): void {
@@ -86,9 +86,9 @@ export class ComingParts implements Pick<SnapshotStore, 'get'> {
   #give(done: Answer, bytes: Uint8Array): void {
     this.#given.push(() => done(null, bytes));
     if (this.#given.length > 1) return;
-    if (this.#stint.did(1)) {
+    if (this.#timeSlice.did(1)) {
       this.#scheduler.nextTurn(() => {
-        this.#stint.begin();
+        this.#timeSlice.begin();
         this.#giveAll();
       });
     } else {

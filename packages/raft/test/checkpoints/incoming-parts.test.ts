@@ -1,7 +1,7 @@
 import { isNameOf, nameOfPart, type PartName, type StoreCallback } from '@smalti/core';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { expect, it } from 'vitest';
-import { ComingParts } from '../../src/checkpoints/coming-parts.ts';
+import { IncomingParts } from '../../src/checkpoints/incoming-parts.ts';
 
 it('a fetched part is read from memory if it was verified, and otherwise from the store once it is there', async () => {
   const sim = new Simulation();
@@ -11,7 +11,7 @@ it('a fetched part is read from memory if it was verified, and otherwise from th
     has: (name: PartName) => stored.has(name),
     get: (name: PartName, done: StoreCallback<Uint8Array | null>) => done(null, stored.get(name) ?? null),
   };
-  const coming = new ComingParts(store, clock, scheduler);
+  const coming = new IncomingParts(store, clock, scheduler);
   const [verified, other] = [new Uint8Array([1]), new Uint8Array([2])];
   const names = [verified, other].map((bytes) => nameOfPart(bytes, simHasher)) as [PartName, PartName];
   expect(isNameOf(names[0], verified, simHasher)).toBe(true);
