@@ -139,9 +139,25 @@ importers:
 
   .:
     dependencies:
+      '@opentelemetry/api':
+        specifier: ^1.4.0
+        version: 1.10.0
+    devDependencies:
+      '@biomejs/biome':
+        specifier: 2.6.8
+        version: 2.6.8
+      '@changesets/cli':
+        specifier: 3.0.3
+        version: 3.0.3
       '@hono/node-server':
         specifier: 2.1.9
         version: 2.1.9(hono@4.13.19)
+      '@types/node':
+        specifier: 24.19.2
+        version: 24.19.2
+      '@types/ws':
+        specifier: 8.18.2
+        version: 8.18.2
       cborg:
         specifier: 6.2.1
         version: 6.2.1
@@ -163,28 +179,18 @@ importers:
       protobufjs:
         specifier: 8.8.1
         version: 8.8.1
-      ws:
-        specifier: 8.23.0
-        version: 8.23.0
-    devDependencies:
-      '@biomejs/biome':
-        specifier: 2.6.8
-        version: 2.6.8
-      '@changesets/cli':
-        specifier: 3.0.3
-        version: 3.0.3
-      '@types/node':
-        specifier: 24.19.2
-        version: 24.19.2
-      '@types/ws':
-        specifier: 8.18.2
-        version: 8.18.2
+      rolldown:
+        specifier: 1.2.19
+        version: 1.2.19
       turbo:
         specifier: 2.11.11
         version: 2.11.11
       typescript:
         specifier: 7.0.2
         version: 7.0.2
+      ws:
+        specifier: 8.23.0
+        version: 8.23.0
 
   apps/node-cluster:
     dependencies:
@@ -1646,6 +1652,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      rolldown:
+        specifier: 'catalog:'
+        version: 1.2.19
       typescript:
         specifier: 'catalog:'
         version: 7.0.2

@@ -1,6 +1,2 @@
-import { readFileSync } from 'node:fs';
-
-/** The version of this package. */
-export const VERSION: string = (
-  JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as { version: string }
-).version;
+/** The version of this package. It is a constant because a bundle has no package.json to read; a test keeps the two equal. */
+export const VERSION: string = '0.1.0';

@@ -26,6 +26,8 @@ export function checkEntryPoints(repository: Repository): Violation[] {
 export function checkDeclared(repository: Repository): Violation[] {
   return eachImport(repository, (file, owner, imported) => {
     if (!isSource(file.path) || isRelative(imported.name) || isNode(imported.name)) return undefined;
+    // A name that starts with # is a file of the same package, which `imports` in its manifest maps.
+    if (imported.name.startsWith('#')) return undefined;
     const name = packageName(imported.name);
     const { dependencies = {}, peerDependencies = {} } = owner.manifest;
     if (name in dependencies || name in peerDependencies || name === owner.manifest.name) return undefined;

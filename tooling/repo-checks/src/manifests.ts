@@ -69,9 +69,13 @@ function problemsOf(folder: string, manifest: Manifest): string[] {
   expect(manifest.sideEffects === false, 'sideEffects is not false');
   expect(hasNode(manifest.engines), 'engines.node is missing');
   const isTemplate = manifest.name.startsWith('create-');
-  const files = ['bin' in manifest ? 'bin' : '', 'dist', 'src', isTemplate ? 'templates' : ''].filter(
-    Boolean,
-  );
+  const files = [
+    'bin' in manifest ? 'bin' : '',
+    'dist',
+    'src',
+    isTemplate ? 'templates' : '',
+    manifest.name === 'smalti' ? 'types' : '',
+  ].filter(Boolean);
   expect(same(manifest.files, files), `files is not [${files.join(', ')}]`);
   const publishConfig = { access: 'public', provenance: true };
   expect(
@@ -102,14 +106,14 @@ function problemsOf(folder: string, manifest: Manifest): string[] {
   return problems;
 }
 
-/** The entry points whose conditions are not exactly `types`, then `default`. */
+/** The entry points whose conditions are not exactly `types`, then `default`. A `require` condition may come first. */
 function badEntries(exports: Manifest['exports']): string[] {
   if (typeof exports !== 'object') return ['.'];
   return Object.entries(exports)
     .filter(([entry, value]) =>
       typeof value === 'string'
         ? entry !== './package.json'
-        : !same(Object.keys(value ?? {}), ['types', 'default']),
+        : !/^(require )?types default$/.test(Object.keys(value ?? {}).join(' ')),
     )
     .map(([entry]) => entry);
 }

@@ -14,7 +14,8 @@ export function checkRootManifest({ root, catalogs, packages }: Repository): Vio
   if (whole === undefined) return [];
   const problems: string[] = [];
   for (const name of [...librariesOf(whole, manifests)].sort()) {
-    const [version, wanted] = [root.dependencies?.[name], catalog?.get(name)];
+    // A library in devDependencies is bundled; one in dependencies is installed beside the package.
+    const [version, wanted] = [root.dependencies?.[name] ?? root.devDependencies?.[name], catalog?.get(name)];
     if (version !== wanted)
       problems.push(`dependencies have ${version} of ${name}, and ${WHOLE} needs ${wanted}`);
   }

@@ -1,19 +1,13 @@
 /**
- * Makes one package of this repository, in `dist`, for those who install it from git: `smalti` and the packages that it
- * consists of, compiled, each of which finds the others by their paths. It is called by npm as `prepare` and by pnpm as
- * `prepack`, on any Node.js that the packages support, with nothing installed but what the root package.json names.
+ * Builds this repository as a single package in `dist`, for installation from git. npm runs it as `prepare` and pnpm as `prepack`, on any
+ * supported Node.js, with only the dependencies of the root package.json installed.
+ *
+ * - `dist/esm` holds `smalti`, its packages and their libraries, bundled into a few chunks. Code behind a dynamic import has its own chunk.
+ * - `dist/cjs` holds the same as CommonJS, without the command, for loaders such as Jest that cannot `require` an ES module.
+ * - `dist/<package>` holds the type declarations that the entry points refer to.
  */
 import { execFileSync } from 'node:child_process';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -24,9 +18,9 @@ const whole = join(root, 'dist');
 /** pnpm calls `prepare` after each install in a clone, too, and npm calls both. */
 const isPnpm = (process.env.npm_config_user_agent ?? '').startsWith('pnpm/');
 const unwanted = isPnpm ? 'prepare' : 'prepack';
-if (process.env.npm_lifecycle_event !== unwanted) make();
+if (process.env.npm_lifecycle_event !== unwanted) await make();
 
-function make() {
+async function make() {
   const parts = partsOf('smalti');
   const entries = entriesOf(parts);
   rmSync(whole, { recursive: true, force: true });
@@ -36,11 +30,44 @@ function make() {
     const [from, to] = [join(packages, folder), join(whole, folder)];
     copyGenerated(join(from, 'src'), join(to, 'src'));
     renameSync(join(to, 'src'), join(to, 'dist'));
-    if (existsSync(join(from, 'bin'))) cpSync(join(from, 'bin'), join(to, 'bin'), { recursive: true });
-    const { name, version, type } = manifest;
-    writeFileSync(join(to, 'package.json'), JSON.stringify({ name, version, type }));
+    writeFileSync(
+      join(to, 'package.json'),
+      JSON.stringify({ type: 'module', sideEffects: manifest.sideEffects }),
+    );
   }
-  for (const file of filesIn(whole)) if (/\.(js|d\.ts)$/.test(file)) link(file, entries);
+  const compiled = filesIn(whole);
+  for (const file of compiled) if (/\.(js|d\.ts)$/.test(file)) link(file, entries);
+  const own = [...entries]
+    .filter(([name]) => name.split('/')[0] === 'smalti')
+    .map(([, entry]) => join(whole, entry));
+  const dashboard = join(whole, 'server/dist/dashboard');
+  execFileSync(process.execPath, [join(packages, 'server/embed-dashboard.js'), dashboard], {
+    stdio: 'inherit',
+  });
+  const { bundle } = await import('./bundle.js');
+  await bundle({
+    root,
+    entries: own,
+    command: join(whole, 'smalti/dist/main.js'),
+    alias: { '#dashboard-files': join(dashboard, 'embedded-files.js') },
+  });
+  const declared = declarationsOf(own.map((entry) => entry.replace(/\.js$/, '.d.ts')));
+  for (const { folder } of parts.values()) {
+    for (const file of filesIn(join(whole, folder))) if (!declared.has(file)) rmSync(file);
+  }
+  // Only internal constructors refer to the types of protobufjs, which is bundled and therefore not installed.
+  for (const file of declared) {
+    writeFileSync(
+      file,
+      readFileSync(file, 'utf8').replace(/^import .*['"]protobufjs/gm, '// @ts-ignore\n$&'),
+    );
+  }
+  cpSync(join(packages, 'smalti/types'), join(whole, 'smalti/types'), { recursive: true });
+  // Deployments of released versions start the command by this path.
+  mkdirSync(join(whole, 'smalti/bin'));
+  writeFileSync(join(whole, 'smalti/bin/smalti.js'), "#!/usr/bin/env node\nimport '../../esm/main.js';\n", {
+    mode: 0o755,
+  });
 }
 
 /** A package and what it needs of this repository, by their names. */
@@ -60,8 +87,9 @@ function entriesOf(parts) {
   const entries = new Map();
   for (const [name, { folder, manifest }] of parts) {
     for (const [entry, target] of Object.entries(manifest.exports)) {
-      if (typeof target === 'object')
-        entries.set(name + entry.slice(1), join(folder, target.types.replace('.d.ts', '.js')));
+      const { types } = target;
+      if (types !== undefined)
+        entries.set(name + entry.slice(1), join(folder, types.replace('.d.ts', '.js')));
     }
   }
   return entries;
@@ -90,10 +118,10 @@ function compile(parts, entries) {
   rmSync(file);
 }
 
-/** The compiler leaves JavaScript and declarations where they are, and what browsers get of the page of a node. */
+/** Copies the JavaScript and declaration files of the sources, which the compiler does not emit. */
 function copyGenerated(from, to) {
   for (const file of filesIn(from)) {
-    if (/\.(js|d\.ts|html|css|svg)$/.test(file)) cpSync(file, join(to, relative(from, file)));
+    if (/\.(js|d\.ts)$/.test(file)) cpSync(file, join(to, relative(from, file)));
   }
 }
 
@@ -114,6 +142,18 @@ function link(file, entries) {
           .replace(/(import\("(?:\.\.\/)+[\w-]+\/)src\//g, '$1dist/'),
   );
   writeFileSync(file, linked.join('\n'));
+}
+
+/** Returns the given declaration files and all that they import, directly or indirectly. */
+function declarationsOf(files) {
+  const found = new Set(files);
+  for (const file of found) {
+    const code = readFileSync(file, 'utf8').replace(/\/\*[\s\S]*?\*\//g, '');
+    for (const [, path] of code.matchAll(/\b(?:from|import)\s*\(?\s*['"](\.[^'"]+)\.[jt]s['"]/g)) {
+      found.add(join(dirname(file), `${path}.d.ts`));
+    }
+  }
+  return found;
 }
 
 function filesIn(folder) {

@@ -14,5 +14,5 @@ it('the root becomes one package that can be imported, and has the command', () 
   expect(run('--input-type=module', '--eval', program)).toBe('function');
   expect(run(bin.smalti, '--version')).toBe(version);
   const options = ['--noEmit', '--strict', '--module', 'nodenext', '--target', 'es2023', '--types', 'node'];
-  expect(run('node_modules/typescript/bin/tsc', ...options, exports['.'].types)).toBe('');
+  expect(run('node_modules/typescript/bin/tsc', ...options, exports['.'].import.types)).toBe('');
 });

@@ -1,15 +1,14 @@
-import { createRequire } from 'node:module';
 import { VERSION } from '../version.ts';
 import type { OpenTelemetryApi, OpenTelemetryMeter, OpenTelemetryTracer } from './open-telemetry.ts';
 
-/** Avoid `import`: a bundle would get its own copy of the package, unaware of the program's setup. */
-const load = createRequire(import.meta.url);
 /** The global in which all copies of version 1 of the package store the program's setup. */
 const SET_UP = Symbol.for('opentelemetry.js.api.1');
 
 /** Returns the program's copy of `@opentelemetry/api`, or null if it is not installed. */
 export function openTelemetryApi(): OpenTelemetryApi | null {
   try {
+    // Bundlers must not see this dependency, which is optional. In a CommonJS bundle, `import.meta` is empty.
+    const load = process.getBuiltinModule('node:module').createRequire(import.meta.url ?? process.argv[1]);
     return load('@opentelemetry/api') as OpenTelemetryApi;
   } catch {
     return null;

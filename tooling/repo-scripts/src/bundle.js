@@ -1,0 +1,75 @@
+/**
+ * Bundles the compiled packages for one-package.js. Libraries in `devDependencies` of the root package.json are included, and those in
+ * `dependencies` stay imports. The result must survive a second bundler, so it never calls `require` and reads no file beside itself.
+ */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { builtinModules } from 'node:module';
+import { basename, join } from 'node:path';
+import { build } from 'rolldown';
+import { esmExternalRequirePlugin } from 'rolldown/plugins';
+
+const BUILT_IN = new RegExp(`^(node:.*|${builtinModules.join('|')})$`);
+
+/** Writes `dist/esm`, `dist/cjs` and the licenses of the included libraries. `entries` and `command` are paths of compiled modules. */
+export async function bundle({ root, entries, command, alias }) {
+  const { dependencies = {} } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  const isInstalled = (id) => Object.keys(dependencies).some((name) => `${id}/`.startsWith(`${name}/`));
+  const named = (paths) => Object.fromEntries(paths.map((path) => [basename(path, '.js'), path]));
+  const common = {
+    cwd: root,
+    platform: 'node',
+    external: isInstalled,
+    resolve: { alias },
+    // These remove the remaining uses of `require`: the optional native add-ons of `ws`, and a check in pino's unused transports.
+    transform: {
+      define: {
+        'process.env.WS_NO_BUFFER_UTIL': 'true',
+        'process.env.WS_NO_UTF_8_VALIDATE': 'true',
+        'require.main': 'undefined',
+      },
+    },
+  };
+  const output = { comments: false, keepNames: true, minifyInternalExports: false };
+  const esm = await build({
+    ...common,
+    input: named([...entries, command]),
+    // Bundlers cannot follow a `require` in an ES module, so the libraries' calls for Node.js modules become imports.
+    plugins: [esmExternalRequirePlugin({ external: [BUILT_IN] })],
+    output: { ...output, dir: 'dist/esm', format: 'esm', chunkFileNames: 'chunks/[name].js' },
+  });
+  const unsafe = esm.output.find(({ code }) => /\b__require\b/.test(code ?? ''));
+  if (unsafe !== undefined)
+    throw new Error(
+      `${unsafe.fileName} calls require, which fails in a user's bundle; list its library in dependencies`,
+    );
+  await build({
+    ...common,
+    input: named(entries),
+    output: {
+      ...output,
+      dir: 'dist/cjs',
+      format: 'cjs',
+      entryFileNames: '[name].cjs',
+      chunkFileNames: 'chunks/[name].cjs',
+      dynamicImportInCjs: false,
+    },
+  });
+  writeFileSync(
+    join(root, 'dist/LICENSES.txt'),
+    licensesOf(esm.output.flatMap((chunk) => chunk.moduleIds ?? [])),
+  );
+}
+
+/** Returns the license texts of the libraries that the modules belong to. @throws Error if a library has no license file. */
+function licensesOf(modules) {
+  const folders = modules.flatMap(
+    (id) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id.replaceAll('\\', '/')) ?? [],
+  );
+  const texts = [...new Set(folders)].map((folder) => {
+    const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+    const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
+    if (file === undefined) throw new Error(`${name} has no license file; list it in dependencies instead`);
+    return `${name} ${version} (${license})\n\n${readFileSync(join(folder, file), 'utf8').trim()}\n`;
+  });
+  return `The bundles in this folder include these libraries.\n\n${texts.sort().join('\n\n')}`;
+}
