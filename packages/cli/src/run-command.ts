@@ -7,6 +7,7 @@ import { runNodeProcess } from './process/index.ts';
 import { ExitCode, type Output, runProgram } from './program/index.ts';
 import { lastLineHere } from './progress/index.ts';
 import { runRecover, terminal } from './recovery/index.ts';
+import type { OfflineSettings } from './settings/index.ts';
 import { lastingOutput, runStart } from './start/index.ts';
 
 /** How long pending output may take to flush before the process exits. */
@@ -25,6 +26,10 @@ export async function runCommand(parts: NodeParts): Promise<void> {
   const output = standardStreams();
   const [, script = '', ...args] = process.argv;
   const program = [process.execPath, ...NODE_OPTIONS, ...process.execArgv, script];
+  const withParts = <Settings extends OfflineSettings>(settings: Settings): Settings => ({
+    ...settings,
+    plugins: { ...parts.plugins, ...settings.plugins },
+  });
   const code = await runProgram(
     args,
     {
@@ -32,11 +37,11 @@ export async function runCommand(parts: NodeParts): Promise<void> {
       start: (settings) => runStart(settings, program, lastingOutput()),
       client: (settings) => runClient(settings, output),
       bench: (settings) => runBench(settings, output, interrupted()),
-      doctor: (settings) => runDoctor(settings, output),
+      doctor: (settings) => runDoctor(withParts(settings), output),
       backup: (settings) => runBackup(settings, output),
       verify: (settings) => runVerify(settings, output),
-      restore: (settings, keys) => runRestore(settings, keys, output),
-      recover: (settings, keys) => runRecover(settings, keys, output, terminal()),
+      restore: (settings, keys) => runRestore(withParts(settings), keys, output),
+      recover: (settings, keys) => runRecover(withParts(settings), keys, output, terminal()),
     },
     output,
   );

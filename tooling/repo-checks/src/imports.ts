@@ -22,12 +22,16 @@ export function checkEntryPoints(repository: Repository): Violation[] {
   });
 }
 
+/** The one source file that imports a path which the user names. */
+const CONFIG_LOADER = 'packages/cli/src/settings/config-module.ts';
+
 /** Every library that published sources import is installed with them. */
 export function checkDeclared(repository: Repository): Violation[] {
   return eachImport(repository, (file, owner, imported) => {
     if (!isSource(file.path) || isRelative(imported.name) || isNode(imported.name)) return undefined;
     // A name that starts with # is a file of the same package, which `imports` in its manifest maps.
     if (imported.name.startsWith('#')) return undefined;
+    if (imported.name === '(computed)' && file.path === CONFIG_LOADER) return undefined;
     const name = packageName(imported.name);
     const { dependencies = {}, peerDependencies = {} } = owner.manifest;
     if (name in dependencies || name in peerDependencies || name === owner.manifest.name) return undefined;

@@ -3,6 +3,7 @@ import {
   type GroupLog,
   invariant,
   type LogStore,
+  SmaltiError,
   type SnapshotStore,
   type StoreCallback,
   silentLogger,
@@ -10,13 +11,13 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
-import { groupsOf, openCheckpoints } from '@smalti/node/internal';
-import { nodePlatform, openDisk } from '@smalti/platform-node';
+import { DirectoryStores, groupsOf, NodePlugins } from '@smalti/node/internal';
+import { nodePlatform } from '@smalti/platform-node';
 import type { Founder } from '@smalti/raft';
-import { openWal } from '@smalti/storage-wal';
+import type { OfflineSettings } from '../settings/index.ts';
 
 /** The identity and location of a new node. */
-export interface NewNodeSettings {
+export interface NewNodeSettings extends OfflineSettings {
   readonly data: string;
   readonly id: string;
   /** The address at which other nodes will reach it. */
@@ -29,8 +30,10 @@ export class NewNode {
   readonly founder: Founder;
   readonly store: SnapshotStore;
   readonly #log: LogStore;
+  readonly #stores: DirectoryStores;
 
-  private constructor(founder: Founder, log: LogStore, store: SnapshotStore) {
+  private constructor(founder: Founder, log: LogStore, store: SnapshotStore, stores: DirectoryStores) {
+    this.#stores = stores;
     this.founder = founder;
     this.#log = log;
     this.store = store;
@@ -42,23 +45,37 @@ export class NewNode {
    */
   static async make(
     folder: string,
-    { data, id, address, network }: NewNodeSettings,
+    { data, id, address, network, plugins }: NewNodeSettings,
     keys: readonly Uint8Array[],
   ): Promise<NewNode> {
     const platform = nodePlatform({ logger: silentLogger });
     const [group] = groupsOf(toNetworkId(network), keys, platform.hasher);
     invariant(group !== undefined, 'a group has a key');
     const node = toPeerId(id);
-    const log = await openWal({ ...platform, disk: await openDisk(folder), node });
+    const stores = new DirectoryStores(data, new NodePlugins(plugins));
+    const log = await stores.openLog(platform, { node }, folder);
     const { incarnation } = log.identity;
-    const store = await openCheckpoints(data, log.identity, group, platform);
+    let store: SnapshotStore;
+    try {
+      store = await stores.openCheckpoints(platform, { ...log.identity, group });
+      const lost = [log, store].find(({ durable }) => durable === false);
+      if (lost !== undefined) {
+        await called((done) => store.close(done));
+        const message = `${lost.descriptor.name} keeps nothing after this command exits; configure a durable store`;
+        throw new SmaltiError('BAD_OPTION', message);
+      }
+    } catch (error) {
+      await called((done) => log.close(done));
+      await stores.release();
+      throw error;
+    }
     const cluster = toHex(platform.random.bytes(16)) as ClusterId;
     const founder = {
       cluster,
       group,
       member: { id: node, incarnation, address, preference: 'normal' },
     } as const;
-    return new NewNode(founder, log, store);
+    return new NewNode(founder, log, store, stores);
   }
 
   /** Opens the empty log, lets `work` initialize it, and closes it. */
@@ -71,6 +88,7 @@ export class NewNode {
   async close(): Promise<void> {
     await called((done) => this.store.close(done));
     await called((done) => this.#log.close(done));
+    await this.#stores.release();
   }
 }
 

@@ -1,6 +1,16 @@
-import { resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import type { LogStore } from '@smalti/core';
-import { NODE_LOCK, refuseUnfinished, type Successor, successorOf } from '@smalti/node/internal';
+import {
+  DirectoryStores,
+  NODE_LOCK,
+  NodePlugins,
+  type Plugins,
+  refuseUnfinished,
+  STORE_RECORD,
+  type Successor,
+  successorOf,
+} from '@smalti/node/internal';
 import { findHolder } from '@smalti/platform-node';
 import { called } from '../backup/index.ts';
 import type { ProgressCallback } from '../progress/index.ts';
@@ -32,9 +42,13 @@ const READS_OF_LOG = 2;
  * meanwhile.
  * @throws the system's error if the directory cannot be read.
  */
-export async function examineNode(directory: string, onProgress: ProgressCallback): Promise<NodeReport> {
+export async function examineNode(
+  directory: string,
+  onProgress: ProgressCallback,
+  plugins?: Plugins,
+): Promise<NodeReport> {
   const before = await findHolder(directory, NODE_LOCK);
-  const first = await look(directory, onProgress);
+  const first = await look(directory, onProgress, plugins);
   const holder = before ?? (await findHolder(directory, NODE_LOCK));
   if (holder === null) return first;
   const usedBy = holder.name;
@@ -43,13 +57,22 @@ export async function examineNode(directory: string, onProgress: ProgressCallbac
     return { ...first, usedBy, findings: [...first.findings, note('STORAGE_LOCKED', text)] };
   }
   if (!first.findings.some(({ weight }) => weight === 'damage')) return { ...first, usedBy };
+  if (existsSync(join(directory, STORE_RECORD))) {
+    // Nothing guarantees that a plugin's files are consistent while it writes them.
+    const advice = 'the node was writing, so stop it and run doctor again to be certain';
+    return {
+      ...first,
+      usedBy,
+      findings: first.findings.map(({ code, message }) => note(code, `${message}; ${advice}`)),
+    };
+  }
   // Data that is being written can look corrupt, so keep only the findings that a second pass confirms.
   const seen = new Set(first.findings.map(({ message }) => message));
-  const second = await look(directory, onProgress);
+  const second = await look(directory, onProgress, plugins);
   return { ...second, usedBy, findings: second.findings.filter(({ message }) => seen.has(message)) };
 }
 
-async function look(directory: string, onProgress: ProgressCallback): Promise<NodeReport> {
+async function look(directory: string, onProgress: ProgressCallback, plugins?: Plugins): Promise<NodeReport> {
   const findings: Finding[] = [];
   const [space, successor] = [await spaceOf(directory), await successorOf(directory)];
   await refuseUnfinished(directory).catch((error: unknown) => findings.push(damageOf(error)));
@@ -61,12 +84,13 @@ async function look(directory: string, onProgress: ProgressCallback): Promise<No
     done += bytes;
     onProgress(Math.min(done, all), all);
   };
+  const stores = new DirectoryStores(directory, new NodePlugins(plugins), { readOnly: 'shared', wasRead });
   let log: LogStore | null = null;
   let checkpoints: ReadCheckpoints | null = null;
   const groups: GroupReport[] = [];
   try {
-    log = owner === null ? null : await readLog(directory, owner, wasRead, findings);
-    if (space.checkpoints > 0) checkpoints = await readCheckpoints(directory, owner, wasRead, findings);
+    log = owner === null ? null : await readLog(directory, owner, stores, findings);
+    if (space.checkpoints > 0) checkpoints = await readCheckpoints(directory, owner, stores, findings);
     for (const group of log?.groups ?? []) {
       const report = await readGroup(log as LogStore, group, checkpoints, findings);
       if (report !== null) groups.push(report);
@@ -74,6 +98,7 @@ async function look(directory: string, onProgress: ProgressCallback): Promise<No
   } finally {
     for (const store of [checkpoints?.store, log])
       if (store != null) await called((closed) => store.close(closed));
+    await stores.release();
   }
   const node = owner?.node ?? checkpoints?.owner.node ?? null;
   return {

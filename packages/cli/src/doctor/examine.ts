@@ -3,7 +3,7 @@ import { access, readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ArchiveReader, verifyArchive } from '@smalti/backup';
 import { SmaltiError } from '@smalti/core';
-import { byName, UsageError } from '@smalti/node/internal';
+import { byName, type Plugins, UsageError } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { BackupFile } from '../backup/backup-file.ts';
 import { type BackupSummary, summaryOf } from '../backup/summary.ts';
@@ -27,7 +27,7 @@ export interface Report {
 }
 
 /** The names of the files in a node's directory. */
-const OF_NODE = /^(?:identity|hard-state|wal-\d{10}\.log|restore-unfinished|given-up)$/;
+const OF_NODE = /^(?:identity|hard-state|wal-\d{10}\.log|restore-unfinished|given-up|store\.json)$/;
 const OF_CHECKPOINTS = /^(?:manifest-\d{16}|pack-\d{10})$/;
 
 /**
@@ -35,7 +35,7 @@ const OF_CHECKPOINTS = /^(?:manifest-\d{16}|pack-\d{10})$/;
  * @throws UsageError, describing what was found instead, if the path holds no Smalti data; SmaltiError `STORAGE_ACCESS` if it cannot be
  * read.
  */
-export async function examine(path: string, section: Section): Promise<Report> {
+export async function examine(path: string, section: Section, plugins?: Plugins): Promise<Report> {
   const found = await readable(path, () => stat(path));
   if (!found.isDirectory()) return await examineFile(path, section);
   const names = await readable(path, () => readdir(path, { withFileTypes: true }));
@@ -44,10 +44,10 @@ export async function examine(path: string, section: Section): Promise<Report> {
     throw new UsageError('PATH', path, rule);
   }
   if (names.some((each) => OF_NODE.test(each.name)))
-    return reportOf(path, { nodes: [await lookAtNode(path, section)] });
+    return reportOf(path, { nodes: [await lookAtNode(path, section, plugins)] });
   const folders = await foldersOfNodes(path, names);
   if (folders.length > 0 || names.some((each) => each.name === FileName.marker))
-    return await examineNodes(path, folders, section);
+    return await examineNodes(path, folders, section, plugins);
   return await examineBackups(path, names, section);
 }
 
@@ -55,9 +55,9 @@ function reportOf(path: string, parts: Partial<Report>): Report {
   return { path, nodes: [], backups: [], findings: [], ...parts };
 }
 
-async function lookAtNode(folder: string, section: Section): Promise<NodeReport> {
+async function lookAtNode(folder: string, section: Section, plugins?: Plugins): Promise<NodeReport> {
   return await readable(folder, () =>
-    section(`reading ${folder}`, (onProgress) => examineNode(folder, onProgress)),
+    section(`reading ${folder}`, (onProgress) => examineNode(folder, onProgress, plugins)),
   );
 }
 
@@ -73,7 +73,12 @@ async function foldersOfNodes(path: string, names: readonly Dirent[]): Promise<r
 }
 
 /** Examines a folder of node directories, whether `smalti start` or a user created it. */
-async function examineNodes(path: string, folders: readonly string[], section: Section): Promise<Report> {
+async function examineNodes(
+  path: string,
+  folders: readonly string[],
+  section: Section,
+  plugins?: Plugins,
+): Promise<Report> {
   const findings: Finding[] = [];
   let marker: Marker | null = null;
   try {
@@ -82,7 +87,7 @@ async function examineNodes(path: string, folders: readonly string[], section: S
     findings.push(damageOf(error));
   }
   const nodes: NodeReport[] = [];
-  for (const folder of folders) nodes.push(await lookAtNode(folder, section));
+  for (const folder of folders) nodes.push(await lookAtNode(folder, section, plugins));
   if (marker !== null && nodes.length > 0 && !(await isWritten(join(path, FileName.key)))) {
     const where = join(path, FileName.key);
     const text = `${where} is missing or empty, and there is data of ${nodes[0]?.node}; put the key back`;

@@ -1,4 +1,5 @@
 import { DecodeError, SmaltiError } from '@smalti/core';
+import { OtherStore } from '@smalti/node/internal';
 
 /** One observation of the doctor. */
 export interface Finding {
@@ -14,7 +15,9 @@ export interface Finding {
 export function damageOf(error: unknown): Finding {
   if (error instanceof DecodeError)
     return damage('STORAGE_CORRUPT', `what is there makes no sense: ${error.message}`);
-  if (!(error instanceof SmaltiError)) throw error;
+  // A store that is wrongly configured is no damage to the data.
+  if (!(error instanceof SmaltiError) || error instanceof OtherStore || error.code === 'PLUGIN_MISMATCH')
+    throw error;
   return { weight: 'damage', code: error.code, message: error.message.replaceAll(/\s+/g, ' ') };
 }
 

@@ -12,15 +12,12 @@ import {
   type SnapshotStore,
   type StoreIdentity,
 } from '@smalti/core';
-import { CHECKPOINTS } from '@smalti/node/internal';
+import { CHECKPOINTS, type DirectoryStores, readStoreRecord } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
-import { type ChunksOwner, findChunksOwner, openChunks } from '@smalti/storage-chunks';
+import { type ChunksOwner, findChunksOwner } from '@smalti/storage-chunks';
 import { called } from '../backup/index.ts';
 import { damage, damageOf, type Finding } from './finding.ts';
 import { heardWarnings, meaningOfCheckpoints } from './heard-warnings.ts';
-
-/** A grace period so long that no chunks are garbage-collected during the examination. */
-const NEVER_MS = 86_400_000;
 
 /** A checkpoint, and whether it is complete. */
 export interface CheckpointReport {
@@ -52,18 +49,22 @@ export interface ReadCheckpoints {
 export async function readCheckpoints(
   directory: string,
   node: StoreIdentity | null,
-  wasRead: (bytes: number) => void,
+  stores: DirectoryStores,
   findings: Finding[],
 ): Promise<ReadCheckpoints | null> {
   const folder = join(directory, CHECKPOINTS);
   const platform = nodePlatform({ logger: heardWarnings(folder, meaningOfCheckpoints, findings) });
   try {
-    const disk = await openDisk(folder, { readOnly: 'shared', wasRead });
-    const found = await findChunksOwner({ ...platform, disk });
+    const disk = await openDisk(folder, { readOnly: 'shared' });
+    const recorded = await readStoreRecord(folder);
+    const found =
+      recorded?.group === undefined
+        ? await findChunksOwner({ ...platform, disk })
+        : { node: recorded.node, incarnation: recorded.incarnation, group: recorded.group };
     if (found === null) return null;
     // Check against the node's identity, because a node accepts only its own checkpoints.
     const owner = { ...found, ...node };
-    const store = await openChunks({ ...platform, disk, owner, options: { graceMs: NEVER_MS } });
+    const store = await stores.openCheckpoints(platform, owner);
     const reports: CheckpointReport[] = [];
     const roots = new Map<PartName, CheckpointRoot>();
     for (const manifest of store.manifests()) {

@@ -15,9 +15,10 @@ import {
   SmaltiError,
   type StoreIdentity,
 } from '@smalti/core';
+import { type DirectoryStores, readStoreRecord } from '@smalti/node/internal';
 import { nodeHasher, nodePlatform, openDisk } from '@smalti/platform-node';
 import { findRemains, type Remains, wentBack } from '@smalti/raft';
-import { findWalOwner, openWal } from '@smalti/storage-wal';
+import { findWalOwner } from '@smalti/storage-wal';
 import { called } from '../backup/index.ts';
 import { damage, damageOf, type Finding, note } from './finding.ts';
 import { heardWarnings, meaningOfLog } from './heard-warnings.ts';
@@ -49,6 +50,8 @@ export interface GroupReport {
 export async function readOwner(directory: string, findings: Finding[]): Promise<StoreIdentity | null> {
   const platform = nodePlatform();
   try {
+    const recorded = await readStoreRecord(directory);
+    if (recorded !== null) return { node: recorded.node, incarnation: recorded.incarnation };
     return await findWalOwner({ ...platform, disk: await openDisk(directory, { readOnly: 'shared' }) });
   } catch (error) {
     findings.push(damageOf(error));
@@ -60,13 +63,12 @@ export async function readOwner(directory: string, findings: Finding[]): Promise
 export async function readLog(
   directory: string,
   { node }: StoreIdentity,
-  wasRead: (bytes: number) => void,
+  stores: DirectoryStores,
   findings: Finding[],
 ): Promise<LogStore | null> {
   const platform = nodePlatform({ logger: heardWarnings(directory, meaningOfLog, findings) });
   try {
-    const disk = await openDisk(directory, { readOnly: 'shared', wasRead });
-    return await openWal({ ...platform, disk, node });
+    return await stores.openLog(platform, { node });
   } catch (error) {
     findings.push(damageOf(error));
     return null;

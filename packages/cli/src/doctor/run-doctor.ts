@@ -8,8 +8,8 @@ import { isWhole, showReport, verdictOf } from './show-report.ts';
  * Reports the contents and the integrity of a path, without changing anything. Returns the exit code.
  * @throws UsageError if the path holds no Smalti data; SmaltiError `STORAGE_ACCESS`.
  */
-export async function runDoctor({ path, json }: DoctorSettings, output: Output): Promise<number> {
-  const report = await examine(path, (what, work) => withProgress(what, json ? null : output, work));
+export async function runDoctor({ path, json, plugins }: DoctorSettings, output: Output): Promise<number> {
+  const report = await examine(path, (what, work) => withProgress(what, json ? null : output, work), plugins);
   const verdict = { whole: isWhole(report), verdict: verdictOf(report) };
   output.out(json ? `${JSON.stringify({ ...report, ...verdict }, null, 2)}\n` : showReport(report));
   return verdict.whole ? ExitCode.done : ExitCode.failed;

@@ -6,6 +6,12 @@ import { repeatable } from './client-commands.ts';
 export type BackupCommand = 'backup' | 'verify' | 'restore' | 'recover';
 type Run = (name: BackupCommand, file: string, flags: Flags) => Promise<void>;
 
+/** The flag with which an offline command reads the configuration of a node. */
+export const CONFIG_FLAG = [
+  '--config <file>',
+  "the node's config file or module, for its plugins and for flags that are not given",
+] as const;
+
 /** Adds the commands that create and verify backups, and that bootstrap a cluster from existing data. */
 export function addBackupCommands(program: Command, run: Run): void {
   const define = (name: BackupCommand, text: string, what = 'file'): Command => {
@@ -21,6 +27,7 @@ export function addBackupCommands(program: Command, run: Run): void {
       repeatable(),
     )
     .option('--fresh', 'fail if no new checkpoint can be taken, instead of using an older one with a warning')
+    .option(...CONFIG_FLAG)
     .option('--force', 'replace a file of that name')
     .option('--timeout <ms>', 'how long the checkpoint may make no progress (default: 60000)')
     .option('--token-file <file>', 'the file with the token of the nodes (default: SMALTI_TOKEN)')
@@ -50,6 +57,7 @@ export function addBackupCommands(program: Command, run: Run): void {
 /** Adds the flags that describe a new node. */
 function addPlace(command: Command): Command {
   return command
+    .option(...CONFIG_FLAG)
     .option('--data <dir>', 'the directory of the new node: empty, or not there')
     .option('--listen <host:port>', 'where other nodes will reach it, as smalti node is told')
     .option('--advertise <host:port>', 'the address that the others are told (default: as --listen says)')

@@ -25,6 +25,7 @@ import {
   type ClientSettings,
   clientSettings,
   type DoctorSettings,
+  dashed,
   doctorSettings,
   type RecoverSettings,
   type RestoreSettings,
@@ -34,8 +35,10 @@ import {
   startSettings,
   type VerifySettings,
   verifySettings,
+  withConfigModule,
+  withNodeConfig,
 } from '../settings/index.ts';
-import { addBackupCommands, type BackupCommand } from './backup-commands.ts';
+import { addBackupCommands, type BackupCommand, CONFIG_FLAG } from './backup-commands.ts';
 import { addBenchCommand, addClientCommands, repeatable } from './client-commands.ts';
 import { completionOf } from './completion/completion-of.ts';
 import { ExitCode } from './exit-codes.ts';
@@ -69,11 +72,11 @@ export async function runProgram(args: readonly string[], actions: Actions, outp
   let code: number = ExitCode.done;
   const program = build(args, output, {
     node: async (flags) => {
-      const settings = nodeSettings(flags);
+      const settings = nodeSettings(await withConfigModule(flags));
       code = await actions.node(settings, readKeyFile(settings.keyFile));
     },
     start: async (flags) => {
-      code = await actions.start(startSettings(flags));
+      code = await actions.start(startSettings(await withConfigModule(flags)));
     },
     client: async (name, words, flags) => {
       code = await actions.client(clientSettings(name, words, flags));
@@ -82,7 +85,7 @@ export async function runProgram(args: readonly string[], actions: Actions, outp
       code = await actions.bench(benchSettings(flags));
     },
     doctor: async (path, flags) => {
-      code = await actions.doctor(doctorSettings(path, flags));
+      code = await actions.doctor(doctorSettings(path, await withNodeConfig(flags, [])));
     },
     backup: async (name, file, flags) => {
       code = await runBackupCommand(name, file, flags, actions);
@@ -99,14 +102,23 @@ export async function runProgram(args: readonly string[], actions: Actions, outp
   }
 }
 
-function runBackupCommand(
+async function runBackupCommand(
   name: BackupCommand,
   file: string,
-  flags: Flags,
+  given: Flags,
   actions: Actions,
 ): Promise<number> {
-  if (name === 'backup') return actions.backup(backupSettings(file, flags));
-  if (name === 'verify') return actions.verify(verifySettings(file, flags));
+  if (name === 'backup') return actions.backup(backupSettings(file, await withNodeConfig(given, ['http'])));
+  if (name === 'verify') return actions.verify(verifySettings(file, given));
+  const flags = await withNodeConfig(given, [
+    'id',
+    'data',
+    'listen',
+    'advertise',
+    'keyFile',
+    'network',
+    'group',
+  ]);
   if (name === 'recover') {
     const settings = recoverSettings(file, flags);
     return actions.recover(settings, readKeyFile(settings.keyFile));
@@ -188,6 +200,7 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
       'Say what a data directory or a backup is, and whether it is whole. It only reads, also while a node uses it.',
     )
     .option('--json', 'tell it as one JSON document, for programs')
+    .option(...CONFIG_FLAG)
     .action((path: string, options: Flags) => run.doctor(path, byFlag(options)));
   program
     .command('completion <shell>')
@@ -214,6 +227,5 @@ function addSettings(command: Command, keys: readonly SettingKey[]): Command {
 
 /** `keyFile` is `key-file` on the command line and in the file. */
 function byFlag(options: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  const dashed = (name: string): string => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [dashed(name), value]));
 }

@@ -104,15 +104,16 @@ async function expectWords({ yes, json }: RecoverSettings, { words }: Findings, 
 }
 
 async function makeNode(
-  { data: from, id, network }: RecoverSettings,
+  settings: RecoverSettings,
   { data, address }: NewPlace,
   keys: readonly Uint8Array[],
   old: SurvivingNode,
   remains: Remains,
 ): Promise<NewNode> {
+  const { data: from, id } = settings;
   const { log: folder, release } = await beginRestore(data);
   try {
-    const node = await NewNode.make(folder, { data, id, address, network }, keys);
+    const node = await NewNode.make(folder, { ...settings, data, address }, keys);
     try {
       await node.writeLog((log) =>
         foundFromRemains(old, remains, node.founder, { log, checkpoints: node.store }, nodeHasher),

@@ -9,23 +9,32 @@ import {
   silentLogger,
   toPeerId,
 } from '@smalti/core';
-import { CHECKPOINTS, type GroupNaming, groupsNamed } from '@smalti/node/internal';
-import { nodePlatform, openDisk } from '@smalti/platform-node';
+import {
+  CHECKPOINTS,
+  DirectoryStores,
+  type GroupNaming,
+  groupsNamed,
+  NodePlugins,
+} from '@smalti/node/internal';
+import { nodePlatform } from '@smalti/platform-node';
 import type { GroupStores } from '@smalti/raft';
-import { openChunks } from '@smalti/storage-chunks';
-import { openWal } from '@smalti/storage-wal';
 import { called } from '../backup/index.ts';
-
-/** A grace period so long that no chunks are garbage-collected while the directory is read. */
-const NEVER_MS = 86_400_000;
+import type { OfflineSettings } from '../settings/index.ts';
 
 /** The data directory of a stopped node, opened read-only and locked against other processes. */
 export class SurvivingNode implements GroupStores {
   readonly log: GroupLog;
   readonly checkpoints: SnapshotStore | null;
   readonly #store: LogStore;
+  readonly #stores: DirectoryStores;
 
-  private constructor(store: LogStore, log: GroupLog, checkpoints: SnapshotStore | null) {
+  private constructor(
+    store: LogStore,
+    log: GroupLog,
+    checkpoints: SnapshotStore | null,
+    stores: DirectoryStores,
+  ) {
+    this.#stores = stores;
     this.#store = store;
     this.log = log;
     this.checkpoints = checkpoints;
@@ -37,33 +46,32 @@ export class SurvivingNode implements GroupStores {
    * `STORAGE_RANGE` if it has no log; `STORAGE_*`.
    */
   static async open(
-    settings: GroupNaming & { readonly id: string },
+    settings: GroupNaming & OfflineSettings & { readonly id: string },
     keys: readonly Uint8Array[],
   ): Promise<SurvivingNode> {
     const platform = nodePlatform({ logger: silentLogger });
     const { data, id } = settings;
     const { named, accept } = groupsNamed(settings, data, keys, platform.hasher);
-    const disk = await openDisk(data, { readOnly: true });
-    const store = await openWal({ ...platform, disk, node: toPeerId(id), accept });
+    const stores = new DirectoryStores(data, new NodePlugins(settings.plugins), { readOnly: true });
+    const store = await stores
+      .openLog(platform, { node: toPeerId(id), accept })
+      .catch(async (error: unknown) => {
+        await stores.release();
+        throw error;
+      });
     try {
       const group = named.find((each) => store.groups.includes(each));
       if (group === undefined) {
         throw new SmaltiError('STORAGE_RANGE', `${data}: has no log; name the data directory of a node`);
       }
       const log = await called<GroupLog>((done) => store.openGroup(group, done));
-      const folder = join(data, CHECKPOINTS);
-      const { node, incarnation } = store.identity;
-      const checkpoints = (await isThere(folder))
-        ? await openChunks({
-            ...platform,
-            disk: await openDisk(folder, { readOnly: true }),
-            owner: { node, incarnation, group },
-            options: { graceMs: NEVER_MS },
-          })
+      const checkpoints = (await isThere(join(data, CHECKPOINTS)))
+        ? await stores.openCheckpoints(platform, { ...store.identity, group })
         : null;
-      return new SurvivingNode(store, log, checkpoints);
+      return new SurvivingNode(store, log, checkpoints, stores);
     } catch (error) {
       await called((done) => store.close(done));
+      await stores.release();
       throw error;
     }
   }
@@ -77,6 +85,7 @@ export class SurvivingNode implements GroupStores {
     if (checkpoints !== null) await called((done) => checkpoints.close(done));
     await called((done) => this.log.close(done));
     await called((done) => this.#store.close(done));
+    await this.#stores.release();
   }
 }
 

@@ -9,6 +9,7 @@ import {
   UsageError,
 } from '@smalti/node/internal';
 import { clientAccess } from './client-settings.ts';
+import { type OfflineSettings, offlineSettings } from './config-module.ts';
 
 /** The validated settings of `smalti backup`. */
 export interface BackupSettings {
@@ -36,7 +37,7 @@ export interface VerifySettings {
 }
 
 /** The validated settings of `smalti restore`. */
-export interface RestoreSettings {
+export interface RestoreSettings extends OfflineSettings {
   readonly file: string;
   readonly data: string;
   readonly id: string;
@@ -58,7 +59,7 @@ export interface NewPlace {
 }
 
 /** The validated settings of `smalti recover`. */
-export interface RecoverSettings {
+export interface RecoverSettings extends OfflineSettings {
   /** The directory of the surviving node. */
   readonly data: string;
   /** The id of that node, which the new node keeps. */
@@ -102,6 +103,7 @@ export function restoreSettings(file: string, flags: Flags): RestoreSettings {
     data: required(flags, 'data', checks.path, 'name the directory of the new node'),
     id: required(flags, 'id', checks.peerId, 'give the new node a name, such as --id n1'),
     ...reachOf(flags),
+    ...offlineSettings(flags),
     network: take(flags, 'network', checks.networkId, 'smalti'),
     keyFile: required(flags, 'key-file', checks.path, "name the file with the new group's key"),
     json: take(flags, 'json', checks.flag, false),
@@ -114,6 +116,7 @@ export function recoverSettings(directory: string, flags: Flags): RecoverSetting
   const keyFile = required(flags, 'key-file', checks.path, "name the file with the group's key");
   return {
     data: checked('DIRECTORY', directory, checks.path),
+    ...offlineSettings(flags),
     id,
     network: take(flags, 'network', checks.networkId, 'smalti'),
     keyFile,

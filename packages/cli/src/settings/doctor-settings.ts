@@ -1,7 +1,8 @@
 import { checked, checks, type Flags, take } from '@smalti/node/internal';
+import { type OfflineSettings, offlineSettings } from './config-module.ts';
 
 /** The validated settings of `smalti doctor`. */
-export interface DoctorSettings {
+export interface DoctorSettings extends OfflineSettings {
   /** A data directory, a backup, or a folder of either. */
   readonly path: string;
   readonly json: boolean;
@@ -9,5 +10,9 @@ export interface DoctorSettings {
 
 /** @throws UsageError. */
 export function doctorSettings(path: string, flags: Flags): DoctorSettings {
-  return { path: checked('PATH', path, checks.path), json: take(flags, 'json', checks.flag, false) };
+  return {
+    ...offlineSettings(flags),
+    path: checked('PATH', path, checks.path),
+    json: take(flags, 'json', checks.flag, false),
+  };
 }

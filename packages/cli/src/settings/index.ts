@@ -11,5 +11,6 @@ export {
 } from './backup-settings.ts';
 export { type BenchSettings, benchSettings } from './bench-settings.ts';
 export { type ClientCommand, type ClientSettings, clientSettings } from './client-settings.ts';
+export { dashed, type OfflineSettings, withConfigModule, withNodeConfig } from './config-module.ts';
 export { type DoctorSettings, doctorSettings } from './doctor-settings.ts';
 export { START_SETTINGS, startSettings } from './start-settings.ts';

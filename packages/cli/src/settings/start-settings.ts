@@ -22,6 +22,7 @@ export const START_SETTINGS = [
   'tlsKeyFile',
   'tlsOptional',
   'logLevel',
+  'config',
 ] as const;
 
 /** @throws UsageError naming the flag, what was given, and what to do. */
@@ -31,6 +32,9 @@ export function startSettings(flags: Flags): StartSettings {
   const basePort = take(flags, 'base-port', checks.wholeNumber(1, highest), START_PORT);
   const source = SettingsSource.ofCommand(flags, process.env);
   const passwordFile = source.get('passwordFile');
+  const config = source.get('config');
+  // Report invalid plugins once here, instead of once for each node.
+  source.get('plugins');
   // Each node logs the warnings itself.
   checkEnvironment(process.env, passwordFile !== null || source.get('password') !== undefined);
   return {
@@ -39,6 +43,7 @@ export function startSettings(flags: Flags): StartSettings {
     data: resolve(take(flags, 'data', checks.path, START_DATA)),
     fresh: take(flags, 'fresh', checks.flag, false),
     logLevel: source.get('logLevel'),
+    ...(config === undefined ? {} : { config: resolve(config) }),
     passwordFile,
     tls: tlsFiles(source),
   };

@@ -7,12 +7,12 @@ import type { Marker } from './marker.ts';
 
 /** The names of the log store's files. */
 export const LOG_FILES =
-  /^(?:wal-\d{10}\.log|identity|identity\.new|hard-state|node-record|node-record\.new|lock|\.smalti-lock.*)$/;
+  /^(?:wal-\d{10}\.log|identity|identity\.new|hard-state|node-record|node-record\.new|store\.json(?:\.new)?|log\.db.*|lock|\.smalti-lock.*)$/;
 /** The log store's files, and the audit log beside them. */
 const NODE_FILES = new RegExp(`${LOG_FILES.source}|^audit\\.jsonl(?:\\.new)?$`);
 /** The names of the checkpoint store's files. */
 const CHECKPOINT_FILES =
-  /^(?:pack-\d{10}|manifest-\d{16}|manifest\.new|identity|identity\.new|lock|\.smalti-lock.*)$/;
+  /^(?:pack-\d{10}|manifest-\d{16}|manifest\.new|identity|identity\.new|store\.json(?:\.new)?|checkpoints\.db.*|lock|\.smalti-lock.*)$/;
 /** The lock keeps this file open, and Windows cannot delete an open file, so it is removed after the lock is released. */
 const HELD_LOCK_FILE = `.smalti-${NODE_LOCK}`;
 

@@ -9,7 +9,12 @@ export function nodeCommand(
   program: readonly string[],
   layout: Layout,
   place: NodePlace,
-  { logLevel, passwordFile, tls }: Pick<StartSettings, 'logLevel' | 'passwordFile' | 'tls'>,
+  {
+    logLevel,
+    passwordFile,
+    tls,
+    config,
+  }: Pick<StartSettings, 'logLevel' | 'passwordFile' | 'tls' | 'config'>,
   cluster: string | null,
 ): string[] {
   const peers = layout.nodes.map(({ id, listen }) => `${id}=${listen}`).join(',');
@@ -23,6 +28,7 @@ export function nodeCommand(
     'key-file': layout.keyFile,
     'admin-token-file': layout.tokenFile,
     'log-level': logLevel,
+    ...(config === undefined ? {} : { config }),
     // The nodes inherit a password that is set in the environment.
     ...(typeof passwordFile === 'string' ? { 'password-file': passwordFile } : {}),
     ...(tls ? { 'tls-cert-file': tls.certFile, 'tls-key-file': tls.keyFile } : {}),

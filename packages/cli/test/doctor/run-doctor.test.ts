@@ -28,7 +28,7 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { called, machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
-import { giveUp, openCheckpoints } from '@smalti/node/internal';
+import { DirectoryStores, giveUp, NodePlugins } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openWal } from '@smalti/storage-wal';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -69,7 +69,10 @@ beforeAll(async () => {
   await called((done) => log.write({ entries: [version] }, done));
   for (let index = 3; index <= 20; index++)
     await called((done) => log.write({ entries: [seal(EntryKind.empty, index)] }, done));
-  const checkpoints = await openCheckpoints(made, wal.identity, GROUP, platform);
+  const checkpoints = await new DirectoryStores(made, new NodePlugins()).openCheckpoints(platform, {
+    ...wal.identity,
+    group: GROUP,
+  });
   await new TestCheckpoints().keep(machineOf(300), 12, true, checkpoints);
   await called((done) => checkpoints.close(done));
   await called((done) => log.close(done));

@@ -1,11 +1,11 @@
 export { broadcastEvents } from './broadcast-events.ts';
 export { checkDirectory, makeDirectory } from './data-directory.ts';
+export { DirectoryStores, OtherStore } from './directory-stores.ts';
 export { GIVEN_UP, giveUp, type Successor, successorOf } from './given-up-directory.ts';
 export { KvNode, type NodeEvents } from './kv-node.ts';
 export { contentOf, lockDirectory, NODE_LOCK, type Release } from './locked-directory.ts';
 export { NodeServers } from './node-servers.ts';
 export { OnlineTracker } from './online-tracker.ts';
-export { openCheckpoints } from './open-checkpoints.ts';
 export { type GroupNaming, type GroupsNamed, groupsNamed, groupsOf } from './open-node.ts';
 export type { NodeParts } from './parts.ts';
 export type {
@@ -23,3 +23,4 @@ export {
   refuseUsed,
 } from './restored-directory.ts';
 export { type StartStage, startStage } from './start-stage.ts';
+export { readStoreRecord, STORE_RECORD } from './store-record.ts';

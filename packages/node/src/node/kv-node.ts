@@ -22,6 +22,7 @@ import { VERSION } from '../version.ts';
 import { awaitedPeers } from './awaited-peers.ts';
 import { broadcastEvents } from './broadcast-events.ts';
 import { checkDirectory, makeDirectory } from './data-directory.ts';
+import { DirectoryStores } from './directory-stores.ts';
 import { refuseGivenUp } from './given-up-directory.ts';
 import { joinOptions } from './join-options.ts';
 import { NodeServers } from './node-servers.ts';
@@ -238,6 +239,8 @@ export class KvNode implements KvService {
     const platform = { ...nodePlatform({ logger, meter: this.metrics.meter }), scheduler };
     const transport = await openTransport(settings, platform, servers.tls, this.plugins);
     this.#transport = transport;
+    const stores = new DirectoryStores(settings.data, this.plugins);
+    this.#closers.push(() => stores.release());
     this.#closers.push(() => transport.close());
     const room: InRoom = (work) => whenRoom(work, platform, signal);
     await room(() => makeDirectory(settings.data, dataName));
@@ -252,7 +255,7 @@ export class KvNode implements KvService {
       platform,
       room,
       (done, all) => events.reading?.(done, all),
-      this.plugins,
+      stores,
     );
     const checkpoints = new WatchedLeases(store, platform.clock);
     // The node closes the transport that it was given.

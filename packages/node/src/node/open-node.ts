@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import {
   deriveGroupId,
   type GroupId,
@@ -11,16 +10,14 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { KvMachine } from '@smalti/keyspace';
-import { openDisk } from '@smalti/platform-node';
 import { createNode, type Platform, type SmaltiNode } from '@smalti/raft';
-import { openWal } from '@smalti/storage-wal';
 import { type WsTransport, wsTransport } from '@smalti/transport-ws';
-import { isHub, NodePlugins, type TransportContext } from '../plugins/index.ts';
+import { isHub, type NodePlugins, type TransportContext } from '../plugins/index.ts';
 import type { NodeTls } from '../service/index.ts';
 import { type MemberSettings, type SettingsOrigin, settingName } from '../settings/index.ts';
 import { MIN_KEY_BYTES } from '../settings/key-file.ts';
-import { openCheckpoints } from './open-checkpoints.ts';
-import { strategies } from './strategies.ts';
+import type { DirectoryStores } from './directory-stores.ts';
+import { BUILT_IN_SIGNATURE } from './strategies.ts';
 import type { InRoom } from './when-room.ts';
 
 /** A transport, with the methods that only some transports have. */
@@ -87,7 +84,7 @@ export async function openNode(
   platform: Platform,
   room: InRoom,
   progress: (done: number, all: number) => void,
-  plugins: NodePlugins,
+  stores: DirectoryStores,
 ): Promise<OpenNode> {
   const { data } = settings;
   const { named, fromComments, accept } = groupsNamed(
@@ -95,19 +92,8 @@ export async function openNode(
     `${settingName(settings, 'data')} ${data}`,
     keys,
     platform.hasher,
-    plugins,
   );
-  const openLog = async () =>
-    plugins.open('logStore', plugins.given.logStore ?? openWal, {
-      ...platform,
-      directory: data,
-      file: join(data, 'log.db'),
-      disk: await openDisk(data),
-      node: toPeerId(settings.id),
-      accept,
-      progress,
-    });
-  const store = await room(openLog);
+  const store = await room(() => stores.openLog(platform, { node: toPeerId(settings.id), accept, progress }));
   const node = createNode({ network: toNetworkId(settings.network), platform, store, transport });
   const group = named.find((id) => store.groups.includes(id)) ?? (named[0] as GroupId);
   const isFromComment = group !== settings.group && fromComments.includes(group);
@@ -119,7 +105,7 @@ export async function openNode(
     );
   }
   try {
-    const open = () => openCheckpoints(data, store.identity, group, platform, plugins);
+    const open = () => stores.openCheckpoints(platform, { ...store.identity, group });
     return { node, checkpoints: await room(open), group: isFromComment ? group : settings.group };
   } catch (error) {
     await node.close().catch(() => {});
@@ -152,15 +138,13 @@ export function groupsNamed(
   where: string,
   keys: readonly Uint8Array[],
   hasher: Hasher,
-  plugins = new NodePlugins(),
 ): GroupsNamed {
   const { data, network, keyFile, keyComments = [], group } = naming;
-  const derived = groupsOf(toNetworkId(network), keys, hasher, plugins);
+  const derived = groupsOf(toNetworkId(network), keys, hasher);
   const commented = groupsOf(
     toNetworkId(network),
     keyComments.filter(({ length }) => length >= MIN_KEY_BYTES),
     hasher,
-    plugins,
   );
   const fromComments = commented.filter((id) => !derived.includes(id));
   const named = [...(group === null ? [] : [group]), ...derived, ...fromComments];
@@ -179,18 +163,13 @@ export function groupsNamed(
 }
 
 /** Returns the group id that each key derives, in the order of the keys. */
-export function groupsOf(
-  network: NetworkId,
-  keys: readonly Uint8Array[],
-  hasher: Hasher,
-  plugins = new NodePlugins(),
-): GroupId[] {
+export function groupsOf(network: NetworkId, keys: readonly Uint8Array[], hasher: Hasher): GroupId[] {
   return keys.map((key) =>
     deriveGroupId(hasher, {
       network,
       key,
       machine: new KvMachine().signature,
-      strategies: strategies(plugins).map((strategy) => strategy.signature),
+      strategies: [BUILT_IN_SIGNATURE],
       validators: [],
     }),
   );

@@ -85,7 +85,7 @@ export async function finishRestore(data: string): Promise<void> {
   for (const name of names.filter((each) => each !== IDENTITY))
     await retryFileCall(() => rename(join(log, name), join(data, name)));
   await syncFolder(data);
-  await retryFileCall(() => rename(join(log, IDENTITY), join(data, IDENTITY)));
+  if (names.includes(IDENTITY)) await retryFileCall(() => rename(join(log, IDENTITY), join(data, IDENTITY)));
   await syncFolder(data);
   await rm(log, { recursive: true });
   await syncFolder(data);

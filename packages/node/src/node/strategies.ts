@@ -6,6 +6,12 @@ import type { NodePlugins } from '../plugins/index.ts';
 import type { SyncChoice } from '../settings/index.ts';
 
 /**
+ * The signature of the built-in strategies. A node's group id is derived from it whichever strategies are configured, so that they can
+ * change while the group runs. All releases derive the same id.
+ */
+export const BUILT_IN_SIGNATURE = 'smalti/auto-sync/1(smalti/log-replay/1 smalti/snapshot-sync/1)';
+
+/**
  * Returns the node's sync strategies in order of preference: the configured ones, and then the two built-in ones, combined. A configured
  * strategy with the name of a built-in one takes its place, which is how a program sets its options.
  */

@@ -37,6 +37,7 @@ export function nodeReport(
     catchUp: events.catchUp(sync?.session?.progress ?? null),
     checkpoints: status.checkpoints === null ? null : checkpointReport(status.checkpoints),
     events: events.told,
+    plugins: service.plugins?.status ?? [],
   };
 }
 

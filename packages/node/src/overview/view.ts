@@ -66,6 +66,8 @@ export interface NodeReport {
   readonly checkpoints: CheckpointReport | null;
   /** The recent events, oldest first. */
   readonly events: readonly EventReport[];
+  /** The plugins that the node uses. */
+  readonly plugins?: readonly { readonly kind: string; readonly name: string; readonly version: string }[];
 }
 
 export interface FollowerReport {

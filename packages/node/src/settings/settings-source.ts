@@ -16,6 +16,9 @@ import {
 import { checked, type Flags } from './take.ts';
 import { UsageError } from './usage-error.ts';
 
+/** The key under which the CLI adds the default export of a config module to the flags. */
+export const CONFIG_MODULE = 'config module';
+
 /** A value as it was given. */
 interface Given {
   readonly value: unknown;
@@ -38,7 +41,8 @@ export class SettingsSource implements SettingsOrigin {
     const find = (setting: Setting) => inFlags(flags, setting) ?? inEnvironment(environment, setting);
     const named = find(SETTINGS.config);
     if (named === undefined) return new SettingsSource('flags', find);
-    const inFile = configFile(checked(named.where(), named.value, SETTINGS.config.type.check));
+    const file = checked(named.where(), named.value, SETTINGS.config.type.check);
+    const inFile = configFile(file, (flags[CONFIG_MODULE] as Flags | undefined) ?? readConfig(file));
     return new SettingsSource('flags', (setting) => find(setting) ?? inFile(setting));
   }
 
@@ -122,8 +126,7 @@ function inEnvironment(environment: Environment, setting: Setting): Given | unde
   return { value: environment[variable], where: () => variable };
 }
 
-function configFile(file: string): (setting: Setting) => Given | undefined {
-  const config = readConfig(file);
+function configFile(file: string, config: Flags): (setting: Setting) => Given | undefined {
   const known = SETTING_ROWS.flatMap(([, setting]) => fileKeyOf(setting) ?? []);
   for (const key of Object.keys(config)) {
     if (!known.includes(key)) throw unknownKey(`"${key}" in ${file}`, key, known);

@@ -105,6 +105,8 @@ export interface StartSettings {
   readonly basePort: number;
   readonly data: string;
   readonly fresh: boolean;
+  /** The nodes' config file or module, if there is one. */
+  readonly config?: string;
   readonly logLevel: LogLevel;
   /** The nodes' password file; null to use the environment. */
   readonly passwordFile?: string | null;

@@ -1,4 +1,4 @@
-import { type KvService, memoryTrouble } from '@smalti/node/internal';
+import { type KvService, memoryTrouble, type PluginStatus } from '@smalti/node/internal';
 import type { MemoryUse } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
 import { checkpointView } from './checkpoint-view.ts';
@@ -81,6 +81,8 @@ interface NodeFacts {
   readonly memory: (MemoryUse & { readonly full: readonly string[] }) | null;
   /** `until` when the certificate is good, and whether TLS is `optional` for clients; null without TLS. */
   readonly tls: NonNullable<KvService['tls']> | null;
+  /** The `kind`, `name` and `version` of each plugin that this node uses. */
+  readonly plugins: readonly PluginStatus[];
   /** `sha256` of the whole state at `index`, which is the same on all nodes. */
   readonly digest: Digest | null;
 }
@@ -104,6 +106,7 @@ function statusOf(service: KvService, digest: Digest | null): NodeFacts & Record
     memory: service.memory == null ? null : { ...service.memory.use, full: service.memory.full },
     trouble: status.trouble ?? memoryTrouble(service.memory),
     tls: service.tls ?? null,
+    plugins: service.plugins?.status ?? [],
     digest,
   };
 }

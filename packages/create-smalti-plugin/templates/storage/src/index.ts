@@ -33,8 +33,15 @@ interface Saved extends StoreIdentity {
 }
 const savedCodec = jsonCodec<Saved>();
 
+/** The store's share of what a node passes to `plugins.logStore`. */
+export interface StoreOptions {
+  readonly disk: Disk;
+  readonly random: Random;
+  readonly node: PeerId;
+}
+
 /** Stores a node's logs in one file. Every change replaces the file, so a crash leaves either the old or the new version. */
-export async function openStore(disk: Disk, random: Random, node: PeerId): Promise<LogStore> {
+export async function openStore({ disk, random, node }: StoreOptions): Promise<LogStore> {
   // Lock first: a second process must not even read the data.
   const lock = await ask<DiskLock>((done) => disk.lock('lock', done)).catch(({ message }: Error) => {
     throw new SmaltiError('STORAGE_LOCKED', `${disk.location}: ${message}`);

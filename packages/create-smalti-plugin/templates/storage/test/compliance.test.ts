@@ -6,7 +6,7 @@ import { openStore } from '../src/index.ts';
 const store = simulatedLogStore({
   // Add 'full' once the store can recover from a full disk.
   abilities: ['reopen', 'crash', 'failure', 'lock', 'foreign', 'files'],
-  open: (ports, node) => openStore(ports.disk, ports.random, node),
+  open: (ports, node) => openStore({ ...ports, node }),
 });
 
 registerCases({ describe, it }, 'the store', logStoreSuite(store));

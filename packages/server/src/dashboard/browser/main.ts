@@ -6,7 +6,7 @@ import { showKeys } from './data-view.ts';
 import { arrange, byId, make, say } from './dom.ts';
 import { elsewhere, type Place } from './elsewhere.ts';
 import { NodeRow, showActions } from './node-row.ts';
-import { showCheckpoints, showDistances, showEvents } from './panels.ts';
+import { showCheckpoints, showDistances, showEvents, showPlugins } from './panels.ts';
 import { question } from './question.ts';
 import { showTraffic } from './traffic.ts';
 
@@ -33,6 +33,7 @@ function show(seen: ClusterView): void {
   showEvents(seen);
   showDistances(seen);
   showCheckpoints(seen);
+  showPlugins(seen);
   showOrigin(seen);
 }
 

@@ -35,6 +35,22 @@ function checkpointsIn({ newest, kept, cutting }: CheckpointReport): string {
   return last + now;
 }
 
+/** Lists the plugins of all nodes. A plugin that only some nodes have, as during a rolling restart, is followed by their ids. */
+export function showPlugins({ members }: ClusterView): void {
+  const reports = members.flatMap(({ report }) => (report?.plugins === undefined ? [] : [report]));
+  const users = new Map<string, string[]>();
+  for (const { id, plugins = [] } of reports) {
+    for (const { kind, name, version } of plugins) {
+      const plugin = `${kind}: ${name} ${version}`;
+      users.set(plugin, [...(users.get(plugin) ?? []), id]);
+    }
+  }
+  const items = [...users].map(([plugin, ids]) =>
+    ids.length === reports.length ? plugin : `${plugin} (on ${ids.join(', ')})`,
+  );
+  say(byId('plugins'), items.join('\n'));
+}
+
 const lines = new Map<string, HTMLElement>();
 
 export function showEvents(view: ClusterView): void {

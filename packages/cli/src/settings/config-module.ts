@@ -1,0 +1,69 @@
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import {
+  CONFIG_MODULE,
+  type Environment,
+  type Flags,
+  type Plugins,
+  SettingsSource,
+  UsageError,
+} from '@smalti/node/internal';
+
+const MODULE_FILE = /\.[cm]?[jt]s$/;
+
+/**
+ * Imports the config module that `--config` or `SMALTI_CONFIG` names, and returns the flags with its default export added.
+ * A JSON file is left to `SettingsSource`.
+ * @throws UsageError.
+ */
+export async function withConfigModule(flags: Flags, environment: Environment = process.env): Promise<Flags> {
+  const file = flags.config ?? environment.SMALTI_CONFIG;
+  if (typeof file !== 'string' || !MODULE_FILE.test(file)) return flags;
+  const where = flags.config === undefined ? 'SMALTI_CONFIG' : '--config';
+  if (!existsSync(file)) throw new UsageError(where, file, `is not found in ${process.cwd()}`);
+  let config: unknown;
+  try {
+    config = await (await import(pathToFileURL(resolve(file)).href)).default;
+  } catch (error) {
+    throw new UsageError(where, file, `cannot be imported: ${String(error)}`);
+  }
+  if (typeof config !== 'object' || config === null || Array.isArray(config)) {
+    const rule = 'must have an object as its default export: export default { plugins: { … } }';
+    throw new UsageError(where, file, rule);
+  }
+  // A module may write `keyFile` for `key-file`.
+  const entries = Object.entries(config).filter(([, value]) => value !== undefined);
+  const values = Object.fromEntries(entries.map(([key, value]) => [dashed(key), value]));
+  return { ...flags, config: file, [CONFIG_MODULE]: values };
+}
+
+/**
+ * Returns the flags of an offline command, completed from a node's configuration: its plugins, and the settings in `keys`.
+ * @throws UsageError.
+ */
+export async function withNodeConfig(
+  given: Flags,
+  keys: readonly ('id' | 'data' | 'listen' | 'advertise' | 'keyFile' | 'network' | 'group' | 'http')[],
+): Promise<Flags> {
+  const flags = await withConfigModule(given);
+  if (flags.config === undefined) return flags;
+  const source = SettingsSource.ofCommand(flags, {});
+  const settings = keys.map((key) => [dashed(key), source.raw(key)]);
+  return { ...Object.fromEntries(settings), ...flags, plugins: source.get('plugins') };
+}
+
+/** What a command that opens a data directory takes from the node's configuration. */
+export interface OfflineSettings {
+  readonly plugins?: Plugins;
+}
+
+/** @param flags the result of {@link withNodeConfig}, which has checked these values. */
+export function offlineSettings({ plugins }: Flags): OfflineSettings {
+  return plugins === undefined ? {} : { plugins: plugins as Plugins };
+}
+
+/** Converts `keyFile` to `key-file`. */
+export function dashed(name: string): string {
+  return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}

@@ -1,0 +1,227 @@
+import { copyFile, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Disk, type LogStore, SmaltiError, type SnapshotStore } from '@smalti/core';
+import { findHolder, openDisk } from '@smalti/platform-node';
+import type { Platform } from '@smalti/raft';
+import { openChunks } from '@smalti/storage-chunks';
+import { openWal } from '@smalti/storage-wal';
+import type {
+  CheckpointStoreContext,
+  LogStoreContext,
+  NodePlugins,
+  PluginFactory,
+  StoreContext,
+} from '../plugins/index.ts';
+import { makeDirectory } from './data-directory.ts';
+import { NODE_LOCK } from './locked-directory.ts';
+import { CHECKPOINTS } from './restored-directory.ts';
+import { readStoreRecord, type StoreRecord, writeStoreRecord } from './store-record.ts';
+
+/** For each kind of store: the built-in one, the start of its `identity` file, and the name of `StoreContext.file`. */
+const STORES = {
+  logStore: { builtIn: '@smalti/storage-wal', identity: 'smalti wal ', file: 'log.db' },
+  checkpointStore: { builtIn: '@smalti/storage-chunks', identity: 'smalti chunks ', file: 'checkpoints.db' },
+} as const;
+type StoreKind = keyof typeof STORES;
+type Store = LogStore | SnapshotStore;
+
+/** A grace period so long that no chunks are garbage-collected while a tool reads the checkpoints. */
+const NEVER_MS = 86_400_000;
+
+/** How a tool opens a directory without changing it. */
+export interface ReadOnlyAccess {
+  /** With `shared`, a node may be using the directory. */
+  readonly readOnly: true | 'shared';
+  readonly wasRead?: (bytes: number) => void;
+}
+
+/** The directory was written by another store than the configured one. The code is `STORAGE_FOREIGN`. */
+export class OtherStore extends SmaltiError {
+  constructor(kind: StoreKind, directory: string, writtenBy: string, configured: string) {
+    const advice =
+      writtenBy === STORES[kind].builtIn
+        ? `remove plugins.${kind}`
+        : `set plugins.${kind} to that store (on the command line, in the module that --config names)`;
+    const message =
+      `${directory} was written by ${writtenBy}, and cannot be opened with ${configured}: ${advice}. ` +
+      'To change the store, replace the node by one with an empty directory, or restore a backup';
+    super('STORAGE_FOREIGN', message, { details: { directory, kind, writtenBy, configured } });
+  }
+}
+
+/**
+ * Opens the log store and the checkpoint store of a data directory with the configured plugins, for nodes and offline commands alike.
+ * A store sees another store's directory as empty, so this class records which store wrote a directory, and refuses every other.
+ */
+export class DirectoryStores {
+  readonly #data: string;
+  readonly #plugins: NodePlugins;
+  readonly #access: ReadOnlyAccess | undefined;
+  /** True once the lock is held. A log is opened again if the disk was full. */
+  #isLocked = false;
+  readonly #releases: (() => Promise<void>)[] = [];
+
+  constructor(data: string, plugins: NodePlugins, access?: ReadOnlyAccess) {
+    this.#data = data;
+    this.#plugins = plugins;
+    this.#access = access;
+  }
+
+  /**
+   * @param directory differs from the data directory while a restore builds the log.
+   * @throws SmaltiError `STORAGE_*`, `PLUGIN_MISMATCH`.
+   */
+  async openLog(
+    platform: Platform,
+    given: Pick<LogStoreContext, 'node'> & Partial<Pick<LogStoreContext, 'accept' | 'progress'>>,
+    directory = this.#data,
+  ): Promise<LogStore> {
+    const { node, accept = () => {}, progress = () => {} } = given;
+    const factory = this.#plugins.given.logStore ?? openWal;
+    const isBuiltIn = factory === openWal;
+    const recorded = await this.#recordOf('logStore', directory, isBuiltIn);
+    if (!isBuiltIn && this.#access?.readOnly !== 'shared' && !this.#isLocked) await refuseHeld(directory);
+    const place = await this.#placeOf('logStore', directory, platform, isBuiltIn);
+    const store = await this.#open('logStore', factory, { ...place, node, accept, progress }, recorded);
+    return await closedOnError(store, async () => {
+      if (!isBuiltIn) await this.#holdLock(place.disk);
+      if (recorded?.durable && recorded.incarnation !== store.identity.incarnation)
+        throw otherLog(directory, store);
+      accept(store.groups);
+      if (this.#access !== undefined || recorded?.incarnation === store.identity.incarnation) return;
+      // These checkpoints belong to a log that was lost with the previous process.
+      if (recorded !== null) await rm(join(this.#data, CHECKPOINTS), { recursive: true, force: true });
+      await record('logStore', directory, store, store.identity);
+    });
+  }
+
+  /** @throws SmaltiError `STORAGE_*`, `PLUGIN_MISMATCH`. */
+  async openCheckpoints(platform: Platform, owner: CheckpointStoreContext['owner']): Promise<SnapshotStore> {
+    const directory = join(this.#data, CHECKPOINTS);
+    const given = this.#plugins.given.checkpointStore ?? openChunks;
+    const isBuiltIn = given === openChunks;
+    if (this.#access === undefined) await makeDirectory(directory);
+    const recorded = await this.#recordOf('checkpointStore', directory, isBuiltIn);
+    const factory =
+      isBuiltIn && this.#access !== undefined
+        ? (context: CheckpointStoreContext) => openChunks({ ...context, options: { graceMs: NEVER_MS } })
+        : given;
+    const place = await this.#placeOf('checkpointStore', directory, platform, isBuiltIn);
+    const store = await this.#open('checkpointStore', factory, { ...place, owner }, recorded);
+    if (this.#access !== undefined || recorded !== null) return store;
+    return await closedOnError(store, () => record('checkpointStore', directory, store, owner));
+  }
+
+  /** Releases the directory. Call it after the stores have closed. */
+  async release(): Promise<void> {
+    for (const release of this.#releases.splice(0)) await release();
+  }
+
+  async #recordOf(kind: StoreKind, directory: string, isBuiltIn: boolean): Promise<StoreRecord | null> {
+    const recorded = await readStoreRecord(directory);
+    if (recorded !== null && isBuiltIn)
+      throw new OtherStore(kind, directory, recorded.name, STORES[kind].builtIn);
+    return recorded;
+  }
+
+  async #placeOf(
+    kind: StoreKind,
+    directory: string,
+    platform: Platform,
+    isBuiltIn: boolean,
+  ): Promise<StoreContext> {
+    const disk = await openDisk(directory, this.#access);
+    const { file } = STORES[kind];
+    if (this.#access === undefined || isBuiltIn)
+      return { ...platform, directory, disk, file: join(directory, file) };
+    // Only `disk` can be made read-only, so a store that opens `file` by itself gets a copy.
+    const copy = await mkdtemp(join(tmpdir(), 'smalti-store-'));
+    this.#releases.push(() => rm(copy, { recursive: true, force: true }));
+    for (const name of await filesOf(kind, directory))
+      await copyFile(join(directory, name), join(copy, name));
+    return { ...platform, directory, disk, file: join(copy, file) };
+  }
+
+  /** A plugin's name is known only once it is open, so the wrong one is closed again, and the file that it created is removed. */
+  async #open<Context extends StoreContext, Opened extends Store>(
+    kind: StoreKind,
+    factory: PluginFactory<Context, Opened>,
+    context: Context,
+    recorded: StoreRecord | null,
+  ): Promise<Opened> {
+    const { directory } = context;
+    const { builtIn, identity } = STORES[kind];
+    const identityFile = await readFile(join(directory, 'identity'), 'utf8').catch(() => '');
+    const writtenBy = recorded?.name ?? (identityFile.startsWith(identity) ? builtIn : null);
+    const hadFiles = (await filesOf(kind, directory)).length > 0;
+    const store = await this.#plugins.open(kind, factory, context).catch((error: unknown) => {
+      if (recorded === null || !(error instanceof SmaltiError) || error.code !== 'STORAGE_FOREIGN')
+        throw error;
+      const message = `${error.message} (the directory was written by ${recorded.name}, for node ${recorded.node})`;
+      throw new SmaltiError(error.code, message, { cause: error, details: error.details });
+    });
+    if (writtenBy === null || writtenBy === store.descriptor.name) return store;
+    await close(store);
+    if (!hadFiles && this.#access === undefined)
+      for (const name of await filesOf(kind, directory)) await rm(join(directory, name), { force: true });
+    throw new OtherStore(kind, directory, writtenBy, store.descriptor.name);
+  }
+
+  /** Other commands recognize a running node by this lock. If it is taken now, the store has taken it. */
+  #holdLock(disk: Disk): Promise<void> {
+    return new Promise((resolve) => {
+      disk.lock(NODE_LOCK, (error, lock) => {
+        this.#isLocked ||= error === null;
+        if (error === null) this.#releases.push(() => new Promise((done) => lock.release(() => done())));
+        resolve();
+      });
+    });
+  }
+}
+
+async function refuseHeld(directory: string): Promise<void> {
+  const holder = await findHolder(directory, NODE_LOCK).catch(() => null);
+  if (holder === null || !holder.isSeen) return;
+  const message = `${directory} is in use by ${holder.name}. Two nodes cannot share a directory`;
+  throw new SmaltiError('STORAGE_LOCKED', message, { details: { directory } });
+}
+
+function otherLog(directory: string, { descriptor }: LogStore): SmaltiError {
+  const message =
+    `${directory}: ${descriptor.name} opened another log than the one that this node wrote. Restore the store's files or its ` +
+    'configuration, or give the node an empty directory';
+  return new SmaltiError('STORAGE_FOREIGN', message, { details: { directory } });
+}
+
+async function record(
+  kind: StoreKind,
+  directory: string,
+  { descriptor: { name }, durable = false }: Store,
+  owner: Omit<StoreRecord, 'name' | 'durable'>,
+): Promise<void> {
+  if (name !== STORES[kind].builtIn) await writeStoreRecord(directory, { name, durable, ...owner });
+}
+
+/** Lists `StoreContext.file` and the files beside it with suffixes. */
+async function filesOf(kind: StoreKind, directory: string): Promise<string[]> {
+  const names = await readdir(directory).catch(() => []);
+  return names.filter((name) => name.startsWith(STORES[kind].file));
+}
+
+async function closedOnError<Opened extends Store>(
+  store: Opened,
+  work: () => Promise<void>,
+): Promise<Opened> {
+  try {
+    await work();
+    return store;
+  } catch (error) {
+    await close(store);
+    throw error;
+  }
+}
+
+function close(store: Store): Promise<void> {
+  return new Promise((resolve) => store.close(() => resolve()));
+}

@@ -1,0 +1,67 @@
+import { open, readFile, rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type GroupId, SmaltiError, type StoreIdentity } from '@smalti/core';
+import { retryFileCall } from '@smalti/platform-node';
+import { syncFolder } from '../service/index.ts';
+
+/** The file that names the store of a directory. The built-in stores have none, because their `identity` file identifies them. */
+export const STORE_RECORD = 'store.json';
+const FORMAT = 1;
+
+/** The plugin that wrote a directory, and the node that it wrote for. */
+export interface StoreRecord extends StoreIdentity {
+  /** The name in the plugin's descriptor. */
+  readonly name: string;
+  readonly durable: boolean;
+  /** Only a checkpoint store belongs to one group. */
+  readonly group?: GroupId;
+}
+
+/**
+ * Returns the record of a directory, or null if it has none.
+ * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_VERSION`, `STORAGE_ACCESS`.
+ */
+export async function readStoreRecord(directory: string): Promise<StoreRecord | null> {
+  const file = join(directory, STORE_RECORD);
+  let record: (StoreRecord & { readonly format: unknown }) | null = null;
+  try {
+    record = JSON.parse(await readFile(file, 'utf8'));
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT' || code === 'ENOTDIR') return null;
+    if (code !== undefined)
+      throw new SmaltiError('STORAGE_ACCESS', `${file} cannot be read (${code})`, { cause: error });
+  }
+  if (typeof record?.format === 'number' && record.format !== FORMAT) {
+    const message = `${file} has format ${record.format}, and this release reads format ${FORMAT}; use the release that wrote it`;
+    throw new SmaltiError('STORAGE_VERSION', message);
+  }
+  if (
+    typeof record?.durable === 'boolean' &&
+    [record.name, record.node, record.incarnation].every((field) => typeof field === 'string')
+  )
+    return record;
+  const message = `${file} is corrupt. Check that the node has the plugins that wrote this directory, and then delete the file`;
+  throw new SmaltiError('STORAGE_CORRUPT', message);
+}
+
+/** Replaces the record atomically and durably. @throws SmaltiError `STORAGE_FULL`, `STORAGE_ACCESS`. */
+export async function writeStoreRecord(directory: string, record: StoreRecord): Promise<void> {
+  const path = join(directory, STORE_RECORD);
+  try {
+    const file = await open(`${path}.new`, 'w', 0o600);
+    try {
+      await file.writeFile(`${JSON.stringify({ format: FORMAT, ...record }, null, 2)}\n`);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await retryFileCall(() => rename(`${path}.new`, path));
+    await syncFolder(directory);
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException;
+    const retryable = code === 'ENOSPC' || code === 'EDQUOT';
+    const message = `${path} cannot be written (${code})`;
+    throw new SmaltiError(retryable ? 'STORAGE_FULL' : 'STORAGE_ACCESS', message, { cause, retryable });
+  }
+}
