@@ -75,6 +75,8 @@ export {
   type KeyspaceClient,
   type Lagged,
   type MapChange,
+  type Mirror,
+  type MirrorOptions,
   type Name,
   type Placed,
   type Positioned,

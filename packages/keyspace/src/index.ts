@@ -4,7 +4,7 @@ export type { KvExpireIf } from './keys/operations.ts';
 export { type KvLimits, OUT_OF_MEMORY, TOO_MUCH_WORK } from './machine/budget.ts';
 export { KvCapture } from './machine/capture.ts';
 export { kvCommands, kvQueries } from './machine/codecs.ts';
-export { type Demands, demandsOf, priorityOf, sizeOf } from './machine/demands.ts';
+export { type Demands, demandsOf, priorityOf, sizeOf, touchesOf } from './machine/demands.ts';
 export { type KvInteger, parseInteger } from './machine/integer.ts';
 export { expiryOf, type KvItem, textOf } from './machine/item.ts';
 export { Latin1Writer, latin1Of } from './machine/latin1-bytes.ts';
@@ -14,6 +14,7 @@ export { downgrade, needsMemory, needsVersion } from './machine/requirements.ts'
 export { type KvJob, type KvResult, type KvScored, OK } from './machine/result.ts';
 export { kvResults } from './machine/result-codec.ts';
 export { MAX_HASH } from './machine/scan-order.ts';
+export type { Right, Touches } from './machine/touches.ts';
 export { conditionBytes } from './machine/transaction-codec.ts';
 export type {
   KvCommand,
@@ -29,6 +30,7 @@ export { kept, scored } from './sorted-sets/member.ts';
 export type { KvSetIf } from './strings/set.ts';
 export {
   deadIn,
+  type ExpiredLease,
   effectiveTerms,
   idOf,
   type JobTerms,
@@ -36,9 +38,15 @@ export {
   NO_TERMS,
   shownId,
   suspectsKey,
+  type TakenJob,
+  takenIn,
 } from './system/kept-job.ts';
-export { leaseKey, MAX_LOCK_NAME_BYTES } from './system/leases.ts';
-export { type ExpiredLease, type TakenJob, takenIn } from './system/take-jobs.ts';
-export { waiterRefreshMs, waitersKey } from './system/waiters.ts';
+export {
+  leaseKey,
+  MAX_LOCK_NAME_BYTES,
+  TRANSACTION_LOCK_PREFIX,
+  waiterRefreshMs,
+  waitersKey,
+} from './system/lock-keys.ts';
 export { guardConditions } from './watch/guards.ts';
 export type { KeyWatch } from './watch/key-watch.ts';

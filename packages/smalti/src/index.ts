@@ -23,6 +23,8 @@ export type {
   Lock,
   LockOptions,
   MapChange,
+  Mirror,
+  MirrorOptions,
   Name,
   Positioned,
   PutOptions,

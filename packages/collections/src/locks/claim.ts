@@ -1,6 +1,7 @@
-import { type KvCommand, type KvResult, latin1Of, waiterRefreshMs } from '@smalti/keyspace';
-import { type CallOptions, execute, type KeyspaceClient } from '../typed/keyspace-client.ts';
+import { type KvCommand, type KvResult, latin1Of, waiterRefreshMs } from '@smalti/keyspace/wire';
+import { type CallOptions, execute } from '../typed/keyspace-client.ts';
 import { checked } from '../typed/results.ts';
+import type { Backend } from '../typed/state-view.ts';
 import type { Terms } from './options.ts';
 
 /** A granted lock. */
@@ -36,18 +37,18 @@ export const RENEW_SHARE = SAFE_SHARE - 1 / 3;
 const ID_BYTES = 16;
 
 /** Returns a random id for a holder or a process. */
-export function randomId(client: KeyspaceClient): string {
+export function randomId(client: Backend): string {
   return latin1Of(client.random.bytes(ID_BYTES), 0);
 }
 
 /** Sends the commands of one holder, or would-be holder, of a lock. */
 export class Claim {
-  readonly client: KeyspaceClient;
+  readonly client: Backend;
   readonly terms: Terms;
   readonly holder: string;
   #mayHold = false;
 
-  constructor(client: KeyspaceClient, terms: Terms) {
+  constructor(client: Backend, terms: Terms) {
     this.client = client;
     this.terms = terms;
     this.holder = randomId(client);

@@ -1,7 +1,7 @@
 // `Held` is `AsyncDisposable`, which a consumer without the types of Node.js gets from nowhere else.
 /// <reference lib="esnext.disposable" preserve="true" />
 import { SmaltiError, type Timer } from '@smalti/core';
-import { type KvCondition, leaseKey } from '@smalti/keyspace';
+import { type KvCondition, leaseKey } from '@smalti/keyspace/wire';
 import { isFinal } from '../typed/results.ts';
 import { toText } from '../typed/texts.ts';
 import { onAbort } from '../waiting/abort.ts';

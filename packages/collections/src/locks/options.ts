@@ -1,5 +1,5 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
-import { MAX_LOCK_NAME_BYTES } from '@smalti/keyspace';
+import { MAX_LOCK_NAME_BYTES } from '@smalti/keyspace/wire';
 import { badOption, readOptions } from '../typed/options.ts';
 import { type Name, toStored, toText } from '../typed/texts.ts';
 

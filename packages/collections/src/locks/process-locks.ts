@@ -1,6 +1,7 @@
 import { SmaltiError, type Timer } from '@smalti/core';
-import type { CallOptions, KeyspaceClient } from '../typed/keyspace-client.ts';
+import type { CallOptions } from '../typed/keyspace-client.ts';
 import { scoredOf } from '../typed/results.ts';
+import type { Backend } from '../typed/state-view.ts';
 import { toText } from '../typed/texts.ts';
 import { withSignal } from '../waiting/abort.ts';
 import { Deadline } from '../waiting/deadline.ts';
@@ -22,12 +23,12 @@ interface Holding {
 
 /** Acquires locks for this process, and knows which it holds. */
 export class ProcessLocks {
-  readonly client: KeyspaceClient;
+  readonly client: Backend;
   readonly shutdown: Shutdown;
   readonly #waiters: Waiters;
   readonly #holdings = new Map<string, Holding>();
 
-  constructor(client: KeyspaceClient, shutdown: Shutdown) {
+  constructor(client: Backend, shutdown: Shutdown) {
     this.client = client;
     this.shutdown = shutdown;
     this.#waiters = new Waiters(client, (command) => void shutdown.track(command));
@@ -116,7 +117,8 @@ export class ProcessLocks {
   #timeoutMessage({ name, where, permits }: Terms, timeoutMs: number): string {
     if ((this.#holdings.get(name)?.count ?? 0) >= permits)
       return `${where} was held by this process itself for ${timeoutMs} ms; ${NOT_REENTRANT}`;
-    const holders = scoredOf(this.client.peek({ op: 'holders', name }));
+    // A client has no copy from which to read the notes at once.
+    const holders = 'view' in this.client ? [] : scoredOf(this.client.peek({ op: 'holders', name }));
     const notes = holders.map((each) => toText(each?.value ?? '')).filter((note) => note !== '');
     return `${where} was held by others for ${timeoutMs} ms${notes.length === 0 ? '' : `: ${notes.join(', ')}`}`;
   }

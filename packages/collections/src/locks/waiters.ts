@@ -1,6 +1,8 @@
-import { leaseKey, waiterRefreshMs, waitersKey } from '@smalti/keyspace';
-import { execute, type KeyspaceClient } from '../typed/keyspace-client.ts';
+import { waiterRefreshMs } from '@smalti/keyspace/wire';
+import { execute } from '../typed/keyspace-client.ts';
+import { viewOf } from '../typed/local-view.ts';
 import { textIn } from '../typed/results.ts';
+import type { Backend } from '../typed/state-view.ts';
 import { aborting, type Deadline } from '../waiting/deadline.ts';
 import { type Place, WaitQueues } from '../waiting/wait-queues.ts';
 import { type Claim, NOT_WAITING, type Permit, randomId } from './claim.ts';
@@ -28,13 +30,13 @@ interface Registration {
  * commands, and the group compares its arrival time with those of the other processes.
  */
 export class Waiters {
-  readonly #client: KeyspaceClient;
+  readonly #client: Backend;
   readonly #track: (command: Promise<unknown>) => void;
   readonly #lines = new WaitQueues<Waiter, Registration>(() => ({ mayExist: false, known: null }));
   #id: string | null = null;
 
   /** @param track receives the commands that are sent without being awaited. They never reject. */
-  constructor(client: KeyspaceClient, track: (command: Promise<unknown>) => void = () => {}) {
+  constructor(client: Backend, track: (command: Promise<unknown>) => void = () => {}) {
     this.#client = client;
     this.#track = track;
   }
@@ -101,22 +103,29 @@ export class Waiters {
     return waiter.since;
   }
 
-  /** Waits until the local copy of the state says that the waiter would get a permit, or until it is time to ask anyway. */
+  /** Waits until the state shows that the waiter would get a permit, or until it is time to ask anyway. */
   async #untilTurn({ terms }: Claim, { since }: Waiter, askAt: number, deadline: Deadline): Promise<void> {
-    const { clock, ended, systemChanges } = this.#client;
+    const { clock, ended } = this.#client;
     const { name, permits } = terms;
-    const changes = [leaseKey(name), waitersKey(name)].map(
-      (key) => (wake: () => void) => systemChanges.follow(key, wake),
-    );
-    let nudgeAt = Number.POSITIVE_INFINITY;
-    while (!ended.aborted) {
-      const turn = textIn(
-        this.#client.peek({ op: 'lockturn', name, permits, process: this.#process, since }),
-      );
-      nudgeAt = turn === 'other' ? Math.min(nudgeAt, clock.now() + NUDGE_MS) : Number.POSITIVE_INFINITY;
-      const waitMs = Math.min(askAt, nudgeAt) - clock.now();
-      if (turn === 'mine' || waitMs <= 0) return;
-      await deadline.wait(waitMs, aborting(ended), ...changes);
+    const state = viewOf(this.#client).observe({
+      op: 'lockturn',
+      name,
+      permits,
+      process: this.#process,
+      since,
+    });
+    try {
+      let nudgeAt = Number.POSITIVE_INFINITY;
+      while (!ended.aborted) {
+        const current = state.current();
+        const turn = current && textIn(current);
+        nudgeAt = turn === 'other' ? Math.min(nudgeAt, clock.now() + NUDGE_MS) : Number.POSITIVE_INFINITY;
+        const waitMs = Math.min(askAt, nudgeAt) - clock.now();
+        if (turn === 'mine' || waitMs <= 0) return;
+        await deadline.wait(waitMs, aborting(ended), state.changed);
+      }
+    } finally {
+      state.close();
     }
   }
 

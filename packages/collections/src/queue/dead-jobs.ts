@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { deadIn, idOf, shownId } from '@smalti/keyspace';
+import { deadIn, idOf, shownId } from '@smalti/keyspace/wire';
 import type { CallOptions, Changed, ReadOptions } from '../typed/keyspace-client.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toText } from '../typed/texts.ts';

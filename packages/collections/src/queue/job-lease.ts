@@ -1,5 +1,5 @@
 import { SmaltiError, type Timer } from '@smalti/core';
-import { type JobTerms, type KvPlainCommand, shownId, type TakenJob } from '@smalti/keyspace';
+import { type JobTerms, type KvPlainCommand, shownId, type TakenJob } from '@smalti/keyspace/wire';
 import { RENEW_SHARE, SAFE_SHARE } from '../locks/claim.ts';
 import type { CallOptions } from '../typed/keyspace-client.ts';
 import { integerOf } from '../typed/results.ts';

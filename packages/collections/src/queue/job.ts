@@ -1,5 +1,5 @@
 import type { OptionNames } from '@smalti/core';
-import { jobsKey, type KvPlainCommand } from '@smalti/keyspace';
+import { jobsKey, type KvPlainCommand } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions, type Condition, callOf } from '../typed/keyspace-client.ts';
 import { toNumber } from '../typed/options.ts';
 import type { Values } from '../typed/values.ts';

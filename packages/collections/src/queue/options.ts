@@ -1,5 +1,5 @@
 import type { OptionNames } from '@smalti/core';
-import { type JobTerms, NO_TERMS } from '@smalti/keyspace';
+import { type JobTerms, NO_TERMS } from '@smalti/keyspace/wire';
 import {
   CALL_OPTIONS,
   type CallOptions,

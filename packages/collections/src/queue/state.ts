@@ -1,4 +1,4 @@
-import type { KvResult, KvScored } from '@smalti/keyspace';
+import type { KvResult, KvScored } from '@smalti/keyspace/wire';
 import { integerOf, scoredOf } from '../typed/results.ts';
 
 /** The state of a queue, as the query `jobs` returns it. */

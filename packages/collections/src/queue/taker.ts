@@ -3,14 +3,15 @@ import {
   type ExpiredLease,
   effectiveTerms,
   type JobTerms,
-  jobsKey,
+  OK,
   shownId,
-  suspectsKey,
   type TakenJob,
   takenIn,
-} from '@smalti/keyspace';
+} from '@smalti/keyspace/wire';
 import type { CallOptions } from '../typed/keyspace-client.ts';
+import { viewOf } from '../typed/local-view.ts';
 import { integerOf, isFinal } from '../typed/results.ts';
+import type { Observation } from '../typed/state-view.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toText } from '../typed/texts.ts';
 import { onAbort } from '../waiting/abort.ts';
@@ -39,6 +40,8 @@ export class Taker {
   readonly terms: JobTerms;
   readonly #shutdown: Shutdown;
   readonly #lines = new WaitQueues<null, null>(() => null);
+  #observation: Observation | null = null;
+  #followers = 0;
 
   constructor(at: StoredKey, terms: JobTerms, shutdown: Shutdown) {
     this.at = at;
@@ -46,19 +49,34 @@ export class Taker {
     this.#shutdown = shutdown;
   }
 
-  /** True if the local copy of the queue has a job that waits to be run in isolation. */
+  /** Follows the state of the queue while `work` runs. {@link hasSuspects} and {@link changes} need that. */
+  async following<T>(work: () => Promise<T>): Promise<T> {
+    this.#followers++;
+    this.#observation ??= viewOf(this.at.client).observe({
+      op: 'jobs',
+      name: this.at.key,
+      after: null,
+      dead: 0,
+    });
+    try {
+      return await work();
+    } finally {
+      if (--this.#followers === 0) {
+        this.#observation?.close();
+        this.#observation = null;
+      }
+    }
+  }
+
+  /** True if the queue is known to have a job that waits to be run in isolation. */
   get hasSuspects(): boolean {
     return this.#state.suspects > 0;
   }
 
-  /** The event that the queue has changed, or that this process has left the group. */
+  /** The events that the queue has changed, and that this process has left the group. */
   get changes(): readonly Listen[] {
-    const { client, key } = this.at;
-    const follow =
-      (each: string): Listen =>
-      (wake) =>
-        client.systemChanges.follow(each, wake);
-    return [follow(jobsKey(key)), follow(suspectsKey(key)), aborting(client.ended)];
+    const ended = aborting(this.at.client.ended);
+    return this.#observation === null ? [ended] : [this.#observation.changed, ended];
   }
 
   /**
@@ -80,11 +98,13 @@ export class Taker {
     const place = this.#lines.join('', null);
     try {
       await place.untilFirst(deadline);
-      for (let minWaitMs = 0; await this.#untilDue(deadline, minWaitMs, interrupt); minWaitMs = MIN_POLL_MS) {
-        const leases = await request();
-        if (leases.length > 0) return leases;
-      }
-      return [];
+      return await this.following(async () => {
+        for (let minMs = 0; await this.#untilDue(deadline, minMs, interrupt); minMs = MIN_POLL_MS) {
+          const leases = await request();
+          if (leases.length > 0) return leases;
+        }
+        return [];
+      });
     } catch (error) {
       if (error instanceof SmaltiError && error.code === 'TIMEOUT') return [];
       throw error;
@@ -102,7 +122,7 @@ export class Taker {
     return new Deadline(this.at.client.clock, options, () => `${this.at.where} has no job`);
   }
 
-  /** Waits until the local copy has a due job. Returns false if it was interrupted. */
+  /** Waits until the queue has a due job. Returns false if it was interrupted. */
   async #untilDue(deadline: Deadline, minWaitMs: number, interrupt: Interrupt | null): Promise<boolean> {
     const { client } = this.at;
     // After this process has left the group, the request fails with the reason.
@@ -117,8 +137,9 @@ export class Taker {
     return true;
   }
 
+  /** The queue counts as empty until its state is known. */
   get #state(): QueueState {
-    return stateOf(this.at.client.peek({ op: 'jobs', name: this.at.key, after: null, dead: 0 }));
+    return stateOf(this.#observation?.current() ?? OK);
   }
 
   /** Repeats the request until the group answers or the deadline passes. */

@@ -3,10 +3,10 @@ import {
   type CallOptions,
   type Changed,
   callOf,
-  type KeyspaceClient,
   type ReadOptions,
 } from '../typed/keyspace-client.ts';
 import { checkFunction } from '../typed/options.ts';
+import type { Backend } from '../typed/state-view.ts';
 import { StoredKey } from '../typed/stored-key.ts';
 import type { Name } from '../typed/texts.ts';
 import { Values } from '../typed/values.ts';
@@ -28,7 +28,7 @@ export class WorkQueue<V> {
   readonly #workers: ProcessWorkers;
 
   /** `Collections.queue` creates it. */
-  constructor(client: KeyspaceClient, name: Name, options: WorkQueueOptions<V>, workers: ProcessWorkers) {
+  constructor(client: Backend, name: Name, options: WorkQueueOptions<V>, workers: ProcessWorkers) {
     this.#workers = workers;
     this.#at = new StoredKey(client, 'queue', name);
     this.#values = new Values(this.#at, options);

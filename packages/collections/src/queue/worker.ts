@@ -1,5 +1,5 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
-import { effectiveTerms, NO_TERMS } from '@smalti/keyspace';
+import { effectiveTerms, NO_TERMS } from '@smalti/keyspace/wire';
 import { wholeNumber } from '../typed/options.ts';
 import { isFinal } from '../typed/results.ts';
 import { toText } from '../typed/texts.ts';
@@ -76,7 +76,11 @@ export class Worker<V> {
   }
 
   /** Runs jobs until the signal aborts or the group is closed, and then waits for the running jobs. */
-  async run(): Promise<void> {
+  run(): Promise<void> {
+    return this.#taker.following(() => this.#run());
+  }
+
+  async #run(): Promise<void> {
     const { clock } = this.#taker.at.client;
     const signal = this.#stop;
     const interrupt = {

@@ -1,7 +1,9 @@
 import { type Logger, SmaltiError } from '@smalti/core';
-import { type KvQuery, type KvResult, type KvStep, OK } from '@smalti/keyspace';
+import { type KvQuery, type KvResult, type KvStep, OK } from '@smalti/keyspace/wire';
 import type { Job } from '../queue/job.ts';
-import type { Condition, KeyspaceClient, Placed } from '../typed/keyspace-client.ts';
+import type { Condition, Placed } from '../typed/keyspace-client.ts';
+import { conditionsOn, viewOf } from '../typed/local-view.ts';
+import type { Backend, Looked, RemoteBackend, StateView } from '../typed/state-view.ts';
 import { type InTransaction, isUnfit, isWrite } from './in-transaction.ts';
 import { type Source, sourceOf } from './sources.ts';
 
@@ -38,7 +40,7 @@ export class Attempt implements Transaction {
   readonly needed: Condition[] = [];
   /** The conditions that everything which was read is unchanged. */
   readonly read: Condition[] = [];
-  readonly #client: KeyspaceClient;
+  readonly #client: Backend;
   readonly #upToDate: () => Promise<Placed>;
   readonly #calls: Call[] = [];
   readonly #jobs: Job<unknown>[] = [];
@@ -47,7 +49,7 @@ export class Attempt implements Transaction {
   #over = false;
 
   /** @param upToDate resolves when this process has applied every write that was acknowledged before the transaction. */
-  constructor(client: KeyspaceClient, upToDate: () => Promise<Placed>) {
+  constructor(client: Backend, upToDate: () => Promise<Placed>) {
     this.#client = client;
     this.#upToDate = upToDate;
   }
@@ -86,8 +88,9 @@ export class Attempt implements Transaction {
   }
 
   /** Returns the condition of a read whose value has changed since. Without one, all reads were true at the same moment. */
-  get conflict(): Condition | undefined {
-    return this.read.find((each) => !this.#client.holds(each));
+  async conflict(): Promise<Condition | undefined> {
+    if (this.read.length === 0) return undefined;
+    return this.read[(await viewOf(this.#client).holds(this.read)).indexOf(false)];
   }
 
   /** Called when the transaction was applied. */
@@ -99,7 +102,7 @@ export class Attempt implements Transaction {
     const what = `${typeof name === 'symbol' ? 'a loop' : String(name)} of ${where}`;
     if (this.#over) throw tooLate(what);
     if (isUnfit(name)) throw unfit(what);
-    const call = (client: KeyspaceClient): unknown => {
+    const call = (client: Backend): unknown => {
       const collection = make(client) as Record<PropertyKey, (...given: readonly unknown[]) => unknown>;
       return collection[name]?.(...given);
     };
@@ -126,42 +129,54 @@ export class Attempt implements Transaction {
     return answer;
   }
 
-  #reading(what: string): KeyspaceClient {
-    return only(what, {
-      query: async (query) => {
-        const { at } = await this.#upToDate();
-        return { result: this.#look(what, query), at };
-      },
+  #reading(what: string): Backend {
+    const look = async (query: KvQuery): Promise<Looked & { readonly placed: Placed }> => {
+      const { at } = await this.#upToDate();
+      const looked = await viewOf(this.#client).look(this.#readable(what, query));
+      this.#require(what, looked.conditions);
+      return { ...looked, at: at.index, placed: { result: looked.result, at } };
+    };
+    return only<RemoteBackend>(what, {
+      query: async (query) => (await look(query)).placed,
       pages: (query) => this.#pages(what, query),
       logger: this.#client.logger,
-      peek: (query) => this.#look(what, query),
-      conditionOn: (key) => this.#client.conditionOn(key),
+      peek: (query) => this.#peek(what, query),
+      view: only<StateView>(what, { look }),
     });
   }
 
-  /** Reads this process's copy. */
-  #look(what: string, query: KvQuery): KvResult {
-    this.#require(what, query);
-    return this.#client.peek(query);
+  #peek(what: string, query: KvQuery): KvResult {
+    const client = this.#client;
+    if ('view' in client) throw bad(`${what} cannot be part of a transaction on a client: use get`);
+    this.#require(what, conditionsOn(this.#readable(what, query), client));
+    return client.peek(query);
   }
 
-  /** A write between the conditions and the snapshot makes the conditions fail, so the transaction is retried. */
   async *#pages(what: string, query: KvQuery): AsyncIterable<KvResult> {
     await this.#upToDate();
-    this.#require(what, query);
-    yield* this.#client.pages?.(query, 'weak') ?? [this.#client.peek(query)];
+    for await (const { result, conditions } of viewOf(this.#client).lookPages(this.#readable(what, query))) {
+      this.#require(what, conditions);
+      yield result;
+    }
   }
 
-  /** Makes it a condition of the transaction that the query's keys do not change from now on. */
-  #require(what: string, query: KvQuery): void {
+  /** @throws SmaltiError `BAD_OPTION` if no condition can cover the query. */
+  #readable(what: string, query: KvQuery): KvQuery {
     if (this.#over) throw tooLate(what);
-    this.read.push(...conditionsOn(what, query, this.#client));
+    if (!('key' in query || 'keys' in query)) throw unfit(what);
+    return query;
+  }
+
+  /** Makes the transaction depend on the conditions of a read. */
+  #require(what: string, conditions: readonly Condition[]): void {
+    if (this.#over) throw tooLate(what);
+    for (const condition of conditions) this.read.push(condition);
   }
 }
 
 /** Returns a client that collects the steps of a call and returns placeholder results. */
-function writing(what: string, steps: KvStep[], logger: Logger): KeyspaceClient {
-  return only(what, {
+function writing(what: string, steps: KvStep[], logger: Logger): Backend {
+  return only<RemoteBackend>(what, {
     logger,
     // The whole transaction is downgraded when it is sent.
     downgrades: true,
@@ -179,22 +194,11 @@ function writing(what: string, steps: KvStep[], logger: Logger): KeyspaceClient 
   });
 }
 
-/** Returns the conditions that the members which a query names are unchanged, or its whole keys if it names none. */
-function conditionsOn(what: string, query: KvQuery, client: KeyspaceClient): readonly Condition[] {
-  if ('keys' in query) return query.keys.map((key) => client.conditionOn(key));
-  if (!('key' in query)) throw unfit(what);
-  const { key } = query;
-  const members = 'fields' in query ? query.fields : 'members' in query ? query.members : null;
-  return members === null
-    ? [client.conditionOn(key)]
-    : members.map((member) => client.conditionOn(key, member));
-}
-
-/** Returns a client with only these members. A method that uses another cannot be part of a transaction. */
-function only(what: string, allowed: Partial<KeyspaceClient>): KeyspaceClient {
-  return new Proxy(allowed as KeyspaceClient, {
-    get(client, name) {
-      if (name in client) return Reflect.get(client, name);
+/** Returns an object with only these members. A method that uses another cannot be part of a transaction. */
+function only<T extends object>(what: string, allowed: Partial<T>): T {
+  return new Proxy(allowed as T, {
+    get(target, name) {
+      if (name in target) return Reflect.get(target, name);
       throw unfit(what);
     },
   });

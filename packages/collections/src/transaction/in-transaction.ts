@@ -27,7 +27,7 @@ const WRITES = [
 type Write = (typeof WRITES)[number];
 
 /** The methods that wait, or are transactions themselves. */
-const UNFIT = ['compareExchange', 'dead', 'take', 'update', 'wait', 'watch', 'work'] as const;
+const UNFIT = ['compareExchange', 'dead', 'mirror', 'take', 'update', 'wait', 'watch', 'work'] as const;
 
 type Unfit = (typeof UNFIT)[number];
 

@@ -1,30 +1,26 @@
 import { SmaltiError } from '@smalti/core';
-import type { KeyspaceClient } from '../typed/keyspace-client.ts';
+import type { Backend } from '../typed/state-view.ts';
 
 /** The origin of a collection handle. */
 export interface Source {
-  readonly client: KeyspaceClient;
+  readonly client: Backend;
   /** Names the collection in messages: `map users`. */
   readonly where: string;
   /** Creates a handle to the same collection on another client. */
-  readonly make: (client: KeyspaceClient) => object;
+  readonly make: (client: Backend) => object;
 }
 
 const sources = new WeakMap<object, Source>();
 
 /** Makes a collection that can take part in transactions. */
-export function made<C extends object>(
-  client: KeyspaceClient,
-  where: string,
-  make: (client: KeyspaceClient) => C,
-): C {
+export function made<C extends object>(client: Backend, where: string, make: (client: Backend) => C): C {
   const collection = make(client);
   sources.set(collection, { client, where, make });
   return collection;
 }
 
 /** @throws SmaltiError `BAD_OPTION` */
-export function sourceOf(collection: object, client: KeyspaceClient): Source {
+export function sourceOf(collection: object, client: Backend): Source {
   const source = sources.get(collection);
   if (source?.client === client) return source;
   const text =

@@ -1,16 +1,17 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
-import type { KvResult } from '@smalti/keyspace';
+import type { KvResult } from '@smalti/keyspace/wire';
 import {
   CALL_OPTIONS,
   type CallOptions,
   type Condition,
   callOf,
   execute,
-  type KeyspaceClient,
   type Placed,
 } from '../typed/keyspace-client.ts';
+import { BARRIER, viewOf } from '../typed/local-view.ts';
 import { checkFunction, readOptions } from '../typed/options.ts';
 import { checked } from '../typed/results.ts';
+import type { Backend } from '../typed/state-view.ts';
 import { Attempt, type TransactionWork, type WrittenStep } from './attempt.ts';
 import { Turn } from './turn.ts';
 
@@ -34,7 +35,7 @@ const MAX_TURN_MS = 2_000;
 
 /** Runs `work` again and again, until nothing that it has read has changed before its writes are applied. */
 export async function transact(
-  client: KeyspaceClient,
+  client: Backend,
   work: TransactionWork,
   options: TransactionOptions = {},
 ): Promise<Transacted> {
@@ -56,7 +57,7 @@ export async function transact(
   });
   let fresh: Promise<Placed> | null = null;
   const upToDate = (): Promise<Placed> => {
-    fresh ??= client.query({ op: 'exists', keys: [] }, 'strong', turn.deadline.call);
+    fresh ??= client.query(BARRIER, 'strong', turn.deadline.call);
     return fresh;
   };
   let hasCommitted = false;
@@ -64,21 +65,21 @@ export async function transact(
     for (;;) {
       tries++;
       const attempt = new Attempt(client, upToDate);
-      const written = await attempt.run(work).catch((error) => {
-        if (attempt.conflict === undefined) throw error;
+      const written = await attempt.run(work).catch(async (error) => {
+        if ((await attempt.conflict()) === undefined) throw error;
         // The work has seen values that never existed together.
         return null;
       });
-      if (written?.length === 0 && attempt.conflict === undefined) {
+      if (written?.length === 0 && (await attempt.conflict()) === undefined) {
         hasCommitted = true;
         return { at: client.applied(), applied: false };
       }
       turn.deadline.check();
       if (written !== null && written.length > 0) {
-        const contended = turn.contended(attempt.read);
+        const contended = await turn.contended(attempt.read);
         if (contended !== undefined) {
           await turn.yieldTo(contended);
-          if (attempt.conflict !== undefined) continue;
+          if ((await attempt.conflict()) !== undefined) continue;
         }
         const conditions = [...given, ...attempt.needed, ...attempt.read];
         const steps = written.map(({ step }) => step);
@@ -94,11 +95,12 @@ export async function transact(
           return { at: at.index, applied: true };
         }
         // Only the transaction's own reads can be repeated.
-        if (![...given, ...attempt.needed].every((each) => client.holds(each)))
+        const required = [...given, ...attempt.needed];
+        if (required.length > 0 && (await viewOf(client).holds(required)).includes(false))
           return { at: at.index, applied: false };
       }
       // The value may have been changed and changed back since, so that no condition fails now.
-      const conflict = attempt.conflict ?? attempt.read[0];
+      const conflict = (await attempt.conflict()) ?? attempt.read[0];
       if (conflict !== undefined) await turn.afterConflict(conflict);
     }
   } finally {

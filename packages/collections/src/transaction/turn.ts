@@ -1,9 +1,11 @@
 import { SmaltiError, type Timer } from '@smalti/core';
-import { MAX_LOCK_NAME_BYTES } from '@smalti/keyspace';
+import { MAX_LOCK_NAME_BYTES, TRANSACTION_LOCK_PREFIX } from '@smalti/keyspace/wire';
 import { Claim } from '../locks/claim.ts';
 import { Waiters } from '../locks/waiters.ts';
-import type { CallOptions, Condition, KeyspaceClient } from '../typed/keyspace-client.ts';
+import type { CallOptions, Condition } from '../typed/keyspace-client.ts';
+import { viewOf } from '../typed/local-view.ts';
 import { textIn } from '../typed/results.ts';
+import type { Backend } from '../typed/state-view.ts';
 import { Deadline } from '../waiting/deadline.ts';
 import { type Place, WaitQueues } from '../waiting/wait-queues.ts';
 
@@ -20,8 +22,6 @@ const MAX_CONFLICTS = 2;
 const LOCK_TTL_MS = 1_000;
 /** A line passes the lock from one caller to the next for this long, which saves two log entries for each. */
 const LOCK_SLICE_MS = 100;
-/** Keeps these locks apart from the locks of programs. Long keys are cut off, and may then share a lock. */
-const LOCK_PREFIX = '\0transaction\0';
 
 interface LineState {
   /** When a caller of the line last committed, on the local clock. */
@@ -34,9 +34,9 @@ interface Contention {
   readonly waiters: Waiters;
 }
 
-const contentions = new WeakMap<KeyspaceClient, Contention>();
+const contentions = new WeakMap<Backend, Contention>();
 
-function contentionOf(client: KeyspaceClient): Contention {
+function contentionOf(client: Backend): Contention {
   const found = contentions.get(client) ?? {
     lines: new WaitQueues<null, LineState>(() => ({ committedAt: 0, lock: null })),
     waiters: new Waiters(client),
@@ -48,7 +48,7 @@ function contentionOf(client: KeyspaceClient): Contention {
 /** Decides when one optimistic write may try, and holds its deadline. */
 export class Turn {
   readonly deadline: Deadline;
-  readonly #client: KeyspaceClient;
+  readonly #client: Backend;
   readonly #contention: Contention;
   readonly #maxTurnMs: number;
   #startedAt: number;
@@ -62,7 +62,7 @@ export class Turn {
 
   /** @param maxTurnMs the next caller in the line goes ahead after this time, so that one slow function cannot block the line. */
   constructor(
-    client: KeyspaceClient,
+    client: Backend,
     options: CallOptions,
     maxTurnMs: number,
     message: (timeoutMs: number) => string,
@@ -89,18 +89,19 @@ export class Turn {
   }
 
   /** Returns a condition whose key other callers have queued for, if this one must let them go first. */
-  contended(conditions: readonly Condition[]): Condition | undefined {
+  async contended(conditions: readonly Condition[]): Promise<Condition | undefined> {
     if (this.#hasLock) return undefined;
-    return conditions.find((condition) => {
-      const name = lockNameOf(condition);
-      return (this.#place === null && this.#contention.lines.has(name)) || this.#isLocked(name);
-    });
+    const names = conditions.map(lockNameOf);
+    const locked = await Promise.all(names.map((name) => this.#isLocked(name)));
+    return conditions[
+      names.findIndex((name, at) => locked[at] || (this.#place === null && this.#contention.lines.has(name)))
+    ];
   }
 
   /** Waits behind the callers that have queued for the key. */
   async yieldTo(condition: Condition): Promise<void> {
     if (this.#place === null) await this.queueFor(condition);
-    if (!this.#hasLock && this.#isLocked(lockNameOf(condition))) await this.#lock(condition);
+    if (!this.#hasLock && (await this.#isLocked(lockNameOf(condition)))) await this.#lock(condition);
   }
 
   /** Waits until it is time to try again, after the condition has failed. */
@@ -124,10 +125,9 @@ export class Turn {
     return this.#client.clock.now() < (this.#place?.line.shared.lock?.until ?? Number.NEGATIVE_INFINITY);
   }
 
-  #isLocked(name: string): boolean {
-    return (
-      textIn(this.#client.peek({ op: 'lockturn', name, permits: 1, process: null, since: null })) !== 'mine'
-    );
+  async #isLocked(name: string): Promise<boolean> {
+    const query = { op: 'lockturn', name, permits: 1, process: null, since: null } as const;
+    return textIn((await viewOf(this.#client).look(query)).result) !== 'mine';
   }
 
   async #lock(condition: Condition): Promise<void> {
@@ -170,8 +170,9 @@ function unlock(line: LineState): void {
   line.lock = null;
 }
 
+/** Long keys are cut off, and may then share a lock. */
 function lockNameOf(condition: Condition): string {
-  return `${LOCK_PREFIX}${condition.key}\0${'member' in condition ? condition.member : ''}`.slice(
+  return `${TRANSACTION_LOCK_PREFIX}${condition.key}\0${'member' in condition ? condition.member : ''}`.slice(
     0,
     MAX_LOCK_NAME_BYTES,
   );

@@ -18,13 +18,7 @@ import {
   transact,
 } from '../transaction/index.ts';
 import { Shutdown } from '../waiting/shutdown.ts';
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  type KeyspaceClient,
-  VALUE_OPTIONS,
-  type ValueOptions,
-} from './keyspace-client.ts';
+import { CALL_OPTIONS, type CallOptions, VALUE_OPTIONS, type ValueOptions } from './keyspace-client.ts';
 import { checkFunction, readOptions, wholeNumber } from './options.ts';
 import { ReplicatedCell } from './replicated-cell.ts';
 import { ReplicatedMap } from './replicated-map.ts';
@@ -32,6 +26,7 @@ import { ReplicatedOnce } from './replicated-once.ts';
 import { QUEUE_OPTIONS, type QueueOptions, ReplicatedPriorityQueue } from './replicated-priority-queue.ts';
 import { ReplicatedSet } from './replicated-set.ts';
 import { ReplicatedVec } from './replicated-vec.ts';
+import type { Backend } from './state-view.ts';
 import { type Name, toStored, toText } from './texts.ts';
 
 /** The options of `close`. */
@@ -48,12 +43,12 @@ const CLOSE_MS = 5_000;
  * keyspace, where Redis clients see it too.
  */
 export class Collections {
-  readonly #client: KeyspaceClient;
+  readonly #client: Backend;
   readonly #shutdown: Shutdown;
   readonly #locks: ProcessLocks;
   readonly #workers: ProcessWorkers;
 
-  constructor(client: KeyspaceClient) {
+  constructor(client: Backend) {
     this.#client = client;
     this.#shutdown = new Shutdown(client.clock);
     this.#locks = new ProcessLocks(client, this.#shutdown);
@@ -111,14 +106,13 @@ export class Collections {
   }
 
   priorityQueue<V = unknown>(name: Name, options?: QueueOptions<V>): ReplicatedPriorityQueue<V> {
-    const make = (client: KeyspaceClient, read: QueueOptions<V>) =>
-      new ReplicatedPriorityQueue(client, name, read);
+    const make = (client: Backend, read: QueueOptions<V>) => new ReplicatedPriorityQueue(client, name, read);
     return this.#made('priority queue', name, options, QUEUE_OPTIONS, make);
   }
 
   /** Returns a job queue. Redis clients can neither see nor remove its jobs. */
   queue<V = unknown>(name: Name, options?: WorkQueueOptions<V>): WorkQueue<V> {
-    const make = (client: KeyspaceClient, read: WorkQueueOptions<V>) =>
+    const make = (client: Backend, read: WorkQueueOptions<V>) =>
       new WorkQueue(client, name, read, this.#workers);
     return this.#made('queue', name, options, WORK_QUEUE_OPTIONS, make);
   }
@@ -188,7 +182,7 @@ export class Collections {
     name: Name,
     options: Options | undefined,
     known: OptionNames<Options>,
-    make: (client: KeyspaceClient, options: Options) => C,
+    make: (client: Backend, options: Options) => C,
   ): C {
     const where = `${what} ${toText(toStored(name, `the name of a ${what}`))}`;
     const read = readOptions(where, options === undefined ? ({} as Options) : options, known);

@@ -25,5 +25,6 @@ export {
 export { ReplicatedSet, type SetChange } from './replicated-set.ts';
 export { ReplicatedVec, type Taken, type VecChange } from './replicated-vec.ts';
 export type { IncrementOptions, ReplaceOptions, Updated, Updater } from './single-value.ts';
+export type { Mirror, MirrorOptions } from './state-view.ts';
 export type { Name } from './texts.ts';
 export type { Cleared, Lagged, Positioned, WatchOptions } from './watch.ts';

@@ -1,12 +1,12 @@
 import type { Clock, Codec, Cursor, Logger, OptionNames, Random } from '@smalti/core';
 import {
   type Changes,
-  downgrade,
   type KvCommand,
   type KvCondition,
   type KvQuery,
   type KvResult,
-} from '@smalti/keyspace';
+  withFallbacks,
+} from '@smalti/keyspace/wire';
 
 /** The timeout and the abort signal of a call. */
 export interface CallOptions {
@@ -135,12 +135,13 @@ export interface ValueOptions<V> {
 
 export const VALUE_OPTIONS: OptionNames<ValueOptions<unknown>> = { codec: true, schema: true };
 
-/** The machine version that a client gets commands for if it does not downgrade them itself. */
-const BASE_VERSION = 3;
-
 /** Sends a command, which may use the operations of the newest machine version. */
-export function execute(client: KeyspaceClient, command: KvCommand, options: CallOptions): Promise<Placed> {
-  return client.execute(client.downgrades ? command : downgrade(command, BASE_VERSION), options);
+export function execute(
+  client: Pick<KeyspaceClient, 'execute' | 'downgrades'>,
+  command: KvCommand,
+  options: CallOptions,
+): Promise<Placed> {
+  return client.execute(client.downgrades ? command : withFallbacks(command), options);
 }
 
 /** Picks the options that are passed on to the group. */

@@ -1,5 +1,6 @@
 import type { OptionNames } from '@smalti/core';
-import { type Change, textOf } from '@smalti/keyspace';
+import type { KvResult } from '@smalti/keyspace/wire';
+import { textOf } from '@smalti/keyspace/wire';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -7,7 +8,6 @@ import {
   type Condition,
   callOf,
   type Exchanged,
-  type KeyspaceClient,
   type ReadOptions,
   type Seen,
   type ValueOptions,
@@ -20,6 +20,7 @@ import {
   type Updated,
   type Updater,
 } from './single-value.ts';
+import type { Backend, FeedChange, Mirror, MirrorOptions } from './state-view.ts';
 import { StoredKey } from './stored-key.ts';
 import type { Name } from './texts.ts';
 import { Values } from './values.ts';
@@ -53,7 +54,7 @@ export class ReplicatedCell<V> {
   readonly #at: StoredKey;
   readonly #values: Values<V>;
 
-  constructor(client: KeyspaceClient, name: Name, options?: ValueOptions<V>) {
+  constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
     this.#at = new StoredKey(client, 'cell', name);
     this.#values = new Values(this.#at, options);
   }
@@ -121,10 +122,8 @@ export class ReplicatedCell<V> {
 
   /** Returns the current value, and a condition that stops a transaction if the value has changed. */
   async see(options: ReadOptions = {}): Promise<Seen<V>> {
-    const { key, client } = this.#at;
-    const { at } = await this.#at.query({ op: 'get', key }, options);
-    // The local copy may be newer than the query's result, so the value and its condition are both taken from that copy.
-    return { at: at.index, value: this.peek(), unchanged: client.conditionOn(key) };
+    const { result, at, conditions } = await this.#at.look({ op: 'get', key: this.#at.key }, options);
+    return { at, value: this.#read(textIn(result)), unchanged: conditions[0] as Condition };
   }
 
   /** Returns a condition that stops a transaction if the value changes from now on. */
@@ -138,17 +137,32 @@ export class ReplicatedCell<V> {
    */
   watch(options: WatchOptions = {}): AsyncIterableIterator<CellChange<V>> {
     const { codec } = this.#values;
-    const event = ({ item }: Change, place: Positioned): CellWritten<V> => {
+    const event = ({ item }: FeedChange, place: Positioned): CellWritten<V> => {
       return { type: 'set', ...place, value: this.#values.fromStored(item === null ? '' : textOf(item)) };
     };
-    return watch(this.#at, { type: 'string', codec, event, state: (decode) => this.#whole(decode) }, options);
+    return watch(
+      this.#at,
+      {
+        type: 'string',
+        codec,
+        event,
+        content: { op: 'get', key: this.#at.key },
+        state: (pages, decode) => this.#whole(pages, decode),
+      },
+      options,
+    );
   }
 
   async get(options: ReadOptions = {}): Promise<V | undefined> {
     return this.#read(textIn((await this.#at.query({ op: 'get', key: this.#at.key }, options)).result));
   }
 
-  /** Reads the local copy synchronously. The result may be stale. */
+  /** Keeps a live local copy of this cell on a client, so that `peek` works there. Resolves when the copy is complete. */
+  mirror(options: MirrorOptions = {}): Promise<Mirror> {
+    return this.#at.mirror('string', { op: 'get', key: this.#at.key }, options);
+  }
+
+  /** Reads the local copy synchronously. The result may be stale. A client needs {@link mirror} for it. */
   peek(): V | undefined {
     return this.#read(textIn(this.#at.peek({ op: 'get', key: this.#at.key })));
   }
@@ -164,9 +178,8 @@ export class ReplicatedCell<V> {
     });
   }
 
-  async #whole(decode: Decode): Promise<V | undefined> {
-    for await (const page of this.#at.peekPages({ op: 'get', key: this.#at.key }))
-      return decode(() => this.#read(textIn(page)))[0];
+  async #whole(pages: AsyncIterable<KvResult>, decode: Decode): Promise<V | undefined> {
+    for await (const page of pages) return decode(() => this.#read(textIn(page)))[0];
     return undefined;
   }
 

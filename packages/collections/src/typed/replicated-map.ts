@@ -1,5 +1,5 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
-import { type Change, type KvQuery, type KvResult, textOf } from '@smalti/keyspace';
+import { type KvQuery, type KvResult, textOf } from '@smalti/keyspace/wire';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -7,7 +7,6 @@ import {
   type Condition,
   callOf,
   type Exchanged,
-  type KeyspaceClient,
   type ReadOptions,
   type Seen,
   type ValueOptions,
@@ -20,6 +19,7 @@ import {
   type Updated,
   type Updater,
 } from './single-value.ts';
+import type { Backend, FeedChange, Mirror, MirrorOptions } from './state-view.ts';
 import { StoredKey } from './stored-key.ts';
 import { kindOf, type Name, toText } from './texts.ts';
 import { Values } from './values.ts';
@@ -56,7 +56,7 @@ export class ReplicatedMap<V> {
   readonly #at: StoredKey;
   readonly #values: Values<V>;
 
-  constructor(client: KeyspaceClient, name: Name, options?: ValueOptions<V>) {
+  constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
     this.#at = new StoredKey(client, 'map', name);
     this.#values = new Values(this.#at, options);
   }
@@ -175,7 +175,12 @@ export class ReplicatedMap<V> {
     return this.#read(valuesOf((await this.#at.query(query, options)).result)[0] ?? null, query.fields[0]);
   }
 
-  /** Reads the local copy synchronously. The result may be stale. */
+  /** Keeps a live local copy of this map on a client, so that `peek` works there. Resolves when the copy is complete. */
+  mirror(options: MirrorOptions = {}): Promise<Mirror> {
+    return this.#at.mirror('hash', this.#all, options);
+  }
+
+  /** Reads the local copy synchronously. The result may be stale. A client needs {@link mirror} for it. */
   peek(key: Name): V | undefined {
     const query = { op: 'hget', key: this.#at.key, fields: [this.#at.member(key)] } as const;
     return this.#read(valuesOf(this.#at.peek(query))[0] ?? null, query.fields[0]);
@@ -212,7 +217,8 @@ export class ReplicatedMap<V> {
         type: 'hash',
         codec,
         event: (change, place) => this.#event(change, place),
-        state: (decode) => this.#whole(decode),
+        content: this.#all,
+        state: (pages, decode) => this.#whole(pages, decode),
       },
       options,
     );
@@ -230,15 +236,15 @@ export class ReplicatedMap<V> {
     });
   }
 
-  #event({ member, item }: Change, place: Positioned): MapEntryChange<V> {
+  #event({ member, item }: FeedChange, place: Positioned): MapEntryChange<V> {
     const key = toText(member ?? '');
     if (item === null) return { type: 'delete', ...place, key };
     return { type: 'set', ...place, key, value: this.#values.fromStored(textOf(item), key) };
   }
 
-  async #whole(decode: Decode): Promise<ReadonlyMap<string, V> | undefined> {
+  async #whole(pages: AsyncIterable<KvResult>, decode: Decode): Promise<ReadonlyMap<string, V> | undefined> {
     const state = new Map<string, V>();
-    for await (const page of wholePairs(this.#at.peekPages(this.#all))) {
+    for await (const page of wholePairs(pages)) {
       for (const [key, value] of this.#pairs(page, decode)) state.set(key, value);
     }
     return state.size === 0 ? undefined : state;

@@ -3,12 +3,12 @@ import {
   CALL_OPTIONS,
   type CallOptions,
   type Exchanged,
-  type KeyspaceClient,
   type ReadOptions,
   type ValueOptions,
 } from './keyspace-client.ts';
 import { type CellChange, ReplicatedCell } from './replicated-cell.ts';
 import { textIn } from './results.ts';
+import type { Backend, Mirror, MirrorOptions } from './state-view.ts';
 import { StoredKey } from './stored-key.ts';
 import type { Name } from './texts.ts';
 import { Values } from './values.ts';
@@ -22,7 +22,7 @@ export class ReplicatedOnce<V> {
   readonly #values: Values<V>;
   readonly #cell: ReplicatedCell<V>;
 
-  constructor(client: KeyspaceClient, name: Name, options?: ValueOptions<V>) {
+  constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
     this.#at = new StoredKey(client, 'once', name);
     this.#values = new Values(this.#at, options);
     this.#cell = new ReplicatedCell(client, name, options);
@@ -50,7 +50,12 @@ export class ReplicatedOnce<V> {
     return this.#cell.get(options);
   }
 
-  /** Reads the local copy synchronously. The result may be stale. */
+  /** Keeps a live local copy of the value on a client, so that `peek` works there. Resolves when the copy is complete. */
+  mirror(options: MirrorOptions = {}): Promise<Mirror> {
+    return this.#cell.mirror(options);
+  }
+
+  /** Reads the local copy synchronously. The result may be stale. A client needs {@link mirror} for it. */
   peek(): V | undefined {
     return this.#cell.peek();
   }
@@ -67,7 +72,7 @@ export class ReplicatedOnce<V> {
     ended.catch(() => {});
     try {
       const changes = this.#cell.watch({ signal: done.signal });
-      const now = this.#cell.peek();
+      const now = await this.#cell.get({ consistency: 'weak', ...(call.signal && { signal: call.signal }) });
       if (now !== undefined) return now;
       for await (const change of changes) {
         const found = valueIn(change);

@@ -1,6 +1,5 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import {
-  type Change,
   type KvPlainCommand,
   type KvQuery,
   type KvResult,
@@ -8,14 +7,13 @@ import {
   type KvStep,
   kept,
   scored,
-} from '@smalti/keyspace';
+} from '@smalti/keyspace/wire';
 import {
   CALL_OPTIONS,
   type CallOptions,
   type Changed,
   type Condition,
   type Exchanged,
-  type KeyspaceClient,
   READ_OPTIONS,
   type ReadOptions,
   type Seen,
@@ -24,6 +22,7 @@ import {
 } from './keyspace-client.ts';
 import type { Taken } from './replicated-vec.ts';
 import { integerOf, scoredOf } from './results.ts';
+import type { Backend, FeedChange } from './state-view.ts';
 import { StoredKey } from './stored-key.ts';
 import { kindOf, type Name, toText } from './texts.ts';
 import { Values } from './values.ts';
@@ -92,7 +91,7 @@ export class ReplicatedPriorityQueue<V> {
   readonly #values: Values<V>;
   readonly #capacity: number | null;
 
-  constructor(client: KeyspaceClient, name: Name, options: QueueOptions<V> = {}) {
+  constructor(client: Backend, name: Name, options: QueueOptions<V> = {}) {
     const { capacity = null } = options;
     this.#at = new StoredKey(client, 'priority queue', name);
     this.#values = new Values(this.#at, options);
@@ -251,21 +250,25 @@ export class ReplicatedPriorityQueue<V> {
         type: 'zset',
         codec,
         event: (change, place) => this.#event(change, place),
-        state: (decode) => this.#whole(decode),
+        content: this.#range('up', null),
+        state: (pages, decode) => this.#whole(pages, decode),
       },
       options,
     );
   }
 
-  #event({ member, item }: Change, place: Positioned): QueueEntryChange<V> {
+  #event({ member, item }: FeedChange, place: Positioned): QueueEntryChange<V> {
     const key = member ?? '';
     if (item === null) return { type: 'delete', ...place, key: toText(key) };
     return { type: 'set', ...place, entry: this.#entry(scored(key, item)) };
   }
 
-  async #whole(decode: Decode): Promise<readonly QueueEntry<V>[] | undefined> {
+  async #whole(
+    pages: AsyncIterable<KvResult>,
+    decode: Decode,
+  ): Promise<readonly QueueEntry<V>[] | undefined> {
     const state: QueueEntry<V>[] = [];
-    for await (const page of this.#at.peekPages(this.#range('up', null))) {
+    for await (const page of pages) {
       for (const entry of this.#all(page, decode)) state.push(entry);
     }
     return state.length === 0 ? undefined : state;

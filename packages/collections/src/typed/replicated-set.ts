@@ -1,13 +1,7 @@
-import type { Change } from '@smalti/keyspace';
-import type {
-  CallOptions,
-  Changed,
-  Condition,
-  KeyspaceClient,
-  ReadOptions,
-  ValueOptions,
-} from './keyspace-client.ts';
+import type { KvResult } from '@smalti/keyspace/wire';
+import type { CallOptions, Changed, Condition, ReadOptions, ValueOptions } from './keyspace-client.ts';
 import { integerOf, valuesOf } from './results.ts';
+import type { Backend, FeedChange, Mirror, MirrorOptions } from './state-view.ts';
 import { StoredKey } from './stored-key.ts';
 import { type Name, texts, toStored, toText } from './texts.ts';
 import { Values } from './values.ts';
@@ -36,7 +30,7 @@ export class ReplicatedSet<T = string> {
   readonly #at: StoredKey;
   readonly #values: Values<T>;
 
-  constructor(client: KeyspaceClient, name: Name, options: ValueOptions<T> = {}) {
+  constructor(client: Backend, name: Name, options: ValueOptions<T> = {}) {
     this.#at = new StoredKey(client, 'set', name);
     this.#values = new Values(this.#at, { codec: texts as never, ...options });
   }
@@ -64,7 +58,12 @@ export class ReplicatedSet<T = string> {
     return valuesOf((await this.#at.query(query, options)).result)[0] != null;
   }
 
-  /** Reads the local copy synchronously. The result may be stale. */
+  /** Keeps a live local copy of this set on a client, so that `peek` works there. Resolves when the copy is complete. */
+  mirror(options: MirrorOptions = {}): Promise<Mirror> {
+    return this.#at.mirror('set', this.#union, options);
+  }
+
+  /** Reads the local copy synchronously. The result may be stale. A client needs {@link mirror} for it. */
   peek(value: T): boolean {
     const found = this.#at.peek({
       op: 'shas',
@@ -113,19 +112,20 @@ export class ReplicatedSet<T = string> {
         type: 'set',
         codec,
         event: (change, place) => this.#event(change, place),
-        state: (decode) => this.#whole(decode),
+        content: this.#union,
+        state: (pages, decode) => this.#whole(pages, decode),
       },
       options,
     );
   }
 
-  #event({ member, item }: Change, place: Positioned): SetValueChange<T> {
+  #event({ member, item }: FeedChange, place: Positioned): SetValueChange<T> {
     return { type: item === null ? 'delete' : 'add', ...place, value: this.#read(member ?? '') };
   }
 
-  async #whole(decode: Decode): Promise<ReadonlySet<T> | undefined> {
+  async #whole(pages: AsyncIterable<KvResult>, decode: Decode): Promise<ReadonlySet<T> | undefined> {
     const state = new Set<T>();
-    for await (const page of this.#at.peekPages(this.#union)) {
+    for await (const page of pages) {
       for (const value of this.#all(valuesOf(page), decode)) state.add(value);
     }
     return state.size === 0 ? undefined : state;

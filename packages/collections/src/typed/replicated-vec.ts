@@ -1,13 +1,7 @@
-import type { KvResult } from '@smalti/keyspace';
-import type {
-  CallOptions,
-  Changed,
-  Condition,
-  KeyspaceClient,
-  ReadOptions,
-  ValueOptions,
-} from './keyspace-client.ts';
+import type { KvResult } from '@smalti/keyspace/wire';
+import type { CallOptions, Changed, Condition, ReadOptions, ValueOptions } from './keyspace-client.ts';
 import { integerOf, valuesOf } from './results.ts';
+import type { Backend, Mirror, MirrorOptions } from './state-view.ts';
 import { StoredKey } from './stored-key.ts';
 import type { Name } from './texts.ts';
 import { Values } from './values.ts';
@@ -42,7 +36,7 @@ export class ReplicatedVec<V> {
   readonly #at: StoredKey;
   readonly #values: Values<V>;
 
-  constructor(client: KeyspaceClient, name: Name, options?: ValueOptions<V>) {
+  constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
     this.#at = new StoredKey(client, 'vec', name);
     this.#values = new Values(this.#at, options);
   }
@@ -136,7 +130,12 @@ export class ReplicatedVec<V> {
     return this.#read(valuesOf((await this.#at.query(this.#one(index), options)).result)[0], index);
   }
 
-  /** Reads the local copy synchronously. The result may be stale. */
+  /** Keeps a live local copy of this vec on a client, so that `peek` works there. Resolves when the copy is complete. Each change transfers the whole vec. */
+  mirror(options: MirrorOptions = {}): Promise<Mirror> {
+    return this.#at.mirror('list', this.#range, options);
+  }
+
+  /** Reads the local copy synchronously. The result may be stale. A client needs {@link mirror} for it. */
   peek(index: number): V | undefined {
     return this.#read(valuesOf(this.#at.peek(this.#one(index)))[0], index);
   }
@@ -175,14 +174,21 @@ export class ReplicatedVec<V> {
     const event = (_: unknown, place: Positioned): VecSomeChange => ({ type: 'changed', ...place });
     return watch(
       this.#at,
-      { type: 'list', codec, event, state: (decode) => this.#whole(decode), merges: true },
+      {
+        type: 'list',
+        codec,
+        event,
+        content: this.#range,
+        state: (pages, decode) => this.#whole(pages, decode),
+        merges: true,
+      },
       options,
     );
   }
 
-  async #whole(decode: Decode): Promise<readonly V[] | undefined> {
+  async #whole(pages: AsyncIterable<KvResult>, decode: Decode): Promise<readonly V[] | undefined> {
     const state: V[] = [];
-    for await (const page of this.#decoded(this.#at.peekPages(this.#range), decode)) {
+    for await (const page of this.#decoded(pages, decode)) {
       for (const value of page) state.push(value);
     }
     return state.length === 0 ? undefined : state;

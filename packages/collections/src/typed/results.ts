@@ -1,5 +1,5 @@
 import { type ErrorCode, SmaltiError } from '@smalti/core';
-import { type KvResult, type KvScored, OUT_OF_MEMORY } from '@smalti/keyspace';
+import { type KvResult, type KvScored, OUT_OF_MEMORY } from '@smalti/keyspace/wire';
 
 /** @throws SmaltiError `REJECTED` if the result is an error. */
 export function checked(result: KvResult, where: string): KvResult {
@@ -21,12 +21,14 @@ export function checked(result: KvResult, where: string): KvResult {
 const FINAL_CODES: ReadonlySet<ErrorCode> = new Set([
   'ABORTED',
   'BAD_OPTION',
+  'DENIED',
   'ENCODING',
   'GROUP_CLOSED',
   'MACHINE_FAILED',
   'REJECTED',
   'REMOVED',
   'STOPPED',
+  'WRONG_CLUSTER',
 ]);
 
 /** Returns true if repeating the call would fail in the same way. */

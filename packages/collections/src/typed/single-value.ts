@@ -1,5 +1,5 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
-import type { KvStep } from '@smalti/keyspace';
+import type { KvStep } from '@smalti/keyspace/wire';
 import { Turn } from '../transaction/turn.ts';
 import {
   CALL_OPTIONS,
@@ -93,7 +93,7 @@ export class SingleValue<V> {
     const turn = new Turn(client, callOf(read), MAX_UPDATE_MS, (timeoutMs) => {
       return `${where}: update timed out after ${timeoutMs} ms, because its function is slow or others keep changing the value`;
     });
-    // One linearizable read brings the local copy up to date. It runs while the call queues, and later reads are local.
+    // One linearizable read brings this process up to date. It runs while the call queues, and later reads can be weak.
     const upToDate = this.#at.nothing(turn.deadline.call);
     upToDate.catch(() => {});
     let hasCommitted = false;
@@ -102,7 +102,7 @@ export class SingleValue<V> {
       await upToDate;
       for (;;) {
         await turn.yieldTo(condition);
-        const seen = await this.#address.see({ consistency: 'weak' });
+        const seen = await this.#address.see({ ...turn.deadline.call, consistency: 'weak' });
         const { step, value } = await this.#replacement(await updater(seen.value), expiry);
         turn.deadline.check();
         const done = await this.#at.transact([seen.unchanged], [step], turn.deadline.call);

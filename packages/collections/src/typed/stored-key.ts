@@ -1,5 +1,5 @@
 import type { OptionNames } from '@smalti/core';
-import type { KvCommand, KvPlainCommand, KvQuery, KvResult, KvStep } from '@smalti/keyspace';
+import type { KvCommand, KvPlainCommand, KvQuery, KvResult, KvStep } from '@smalti/keyspace/wire';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -7,24 +7,27 @@ import {
   type Condition,
   callOf,
   execute,
-  type KeyspaceClient,
   type Placed,
   READ_OPTIONS,
   type ReadOptions,
 } from './keyspace-client.ts';
+import { BARRIER, viewOf } from './local-view.ts';
 import { readOptions, toNumber, wholeNumber } from './options.ts';
-import { checked, integerOf, isOfAnother } from './results.ts';
+import { checked, integerOf } from './results.ts';
+import type { Backend, FeedSubject, Looked, Mirror, MirrorOptions } from './state-view.ts';
 import { type Name, toStored, toText } from './texts.ts';
+
+const MIRROR_OPTIONS: OptionNames<MirrorOptions> = { ...CALL_OPTIONS, maxBytes: true };
 
 /** The key at which a collection is stored, and the calls that all kinds of collections make on it. */
 export class StoredKey {
-  readonly client: KeyspaceClient;
+  readonly client: Backend;
   readonly key: string;
   /** Names the collection in messages: `map users`. */
   readonly where: string;
   readonly #member: string;
 
-  constructor(client: KeyspaceClient, what: string, name: Name) {
+  constructor(client: Backend, what: string, name: Name) {
     this.client = client;
     this.key = toStored(name, `the name of a ${what}`);
     this.where = `${what} ${toText(this.key)}`;
@@ -102,7 +105,7 @@ export class StoredKey {
     return placed;
   }
 
-  /** Yields the result of a query in parts, all from one snapshot: see {@link KeyspaceClient.pages}. */
+  /** Yields the result of a query in parts, all from one snapshot: see `pages` of the backend. */
   async *pages(query: KvQuery, options: ReadOptions): AsyncIterable<KvResult> {
     if (this.client.pages === undefined) return yield (await this.query(query, options)).result;
     const read = this.options(options, READ_OPTIONS);
@@ -124,17 +127,23 @@ export class StoredKey {
     return checked(this.client.peek(query), this.where);
   }
 
-  /** Yields the result of a query on the local copy in parts. It yields nothing if the key holds another type. */
-  async *peekPages(query: KvQuery): AsyncIterable<KvResult> {
-    for await (const page of this.client.peekPages?.(query) ?? [this.client.peek(query)]) {
-      if (!isOfAnother(page)) yield checked(page, this.where);
-    }
+  /** Runs a query, and returns with its result the conditions that what it read is unchanged. */
+  async look(query: KvQuery, options: ReadOptions): Promise<Looked> {
+    const looked = await viewOf(this.client).look(query, this.options(options, READ_OPTIONS));
+    checked(looked.result, this.where);
+    return looked;
   }
 
-  /** Brings the local copy up to date, and returns the condition that the whole collection is unchanged from then on. */
+  /** Returns the condition that the whole collection is unchanged from now on. */
   async unchanged(options: ReadOptions): Promise<Condition> {
-    await this.query({ op: 'exists', keys: [] }, options);
-    return this.client.conditionOn(this.key);
+    return (await this.look({ op: 'exists', keys: [this.key] }, options)).conditions[0] as Condition;
+  }
+
+  /** Keeps a local copy of the collection. @param content the query that returns all of it. */
+  async mirror(type: FeedSubject['type'], content: KvQuery, options: MirrorOptions): Promise<Mirror> {
+    const read = this.options(options, MIRROR_OPTIONS);
+    if (read.maxBytes !== undefined) this.whole('maxBytes', read.maxBytes, 1);
+    return await viewOf(this.client).mirror({ key: this.key, type, content }, read);
   }
 
   clear(options: CallOptions): Promise<Changed> {
@@ -144,7 +153,7 @@ export class StoredKey {
   /** Stands in for an empty write: it returns the current log index. */
   async nothing(options: CallOptions): Promise<Changed> {
     const call = this.callOf(options, CALL_OPTIONS);
-    const { at } = await this.client.query({ op: 'exists', keys: [] }, 'strong', call);
+    const { at } = await this.client.query(BARRIER, 'strong', call);
     return { at: at.index, changed: false };
   }
 }

@@ -1,5 +1,5 @@
 import { type Codec, SmaltiError } from '@smalti/core';
-import { Latin1Writer, latin1Of } from '@smalti/keyspace';
+import { Latin1Writer, latin1Of } from '@smalti/keyspace/wire';
 
 /** A name or a key: a string, which is stored as UTF-8, or bytes. */
 export type Name = string | Uint8Array;

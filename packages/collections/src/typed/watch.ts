@@ -1,9 +1,11 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
-import type { Change } from '@smalti/keyspace';
-import { withSignal } from '../waiting/abort.ts';
+import type { KvQuery, KvResult } from '@smalti/keyspace/wire';
 import { aborting, firstOf } from '../waiting/deadline.ts';
 import type { CallOptions } from './keyspace-client.ts';
+import { viewOf } from './local-view.ts';
 import { badOption } from './options.ts';
+import { checked, isOfAnother } from './results.ts';
+import type { Feed, FeedChange, FeedContent, FeedStart, FeedSubject } from './state-view.ts';
 import type { StoredKey } from './stored-key.ts';
 
 /** The options of `watch`. */
@@ -44,19 +46,15 @@ export type Decode = <T>(read: () => T) => readonly T[];
 /** How one kind of collection turns stored changes into events. */
 export interface Watched<State, Event> {
   /** The stored type of the collection. */
-  readonly type: Exclude<Change['type'], null>;
+  readonly type: FeedSubject['type'];
   readonly codec: object;
-  readonly event: (change: Change, place: Positioned) => Event;
-  /** Returns the local content as it is at the call; undefined if the collection is empty. */
-  readonly state: (decode: Decode) => Promise<State | undefined>;
+  readonly event: (change: FeedChange, place: Positioned) => Event;
+  /** The query that returns the whole content. */
+  readonly content: KvQuery;
+  /** Decodes the pages of that query. Returns undefined if the collection is empty. */
+  readonly state: (pages: AsyncIterable<KvResult>, decode: Decode) => Promise<State | undefined>;
   /** True if one event stands for all changes up to it. */
   readonly merges?: boolean;
-}
-
-/** A parsed `from`. Without an ordinal, it is unknown how many changes of that log entry the reader has seen. */
-interface Start {
-  readonly index: number;
-  readonly ordinal?: number;
 }
 
 /**
@@ -70,17 +68,22 @@ export function watch<State, Event extends object>(
 ): AsyncIterableIterator<Event | Cleared | Lagged<State>> {
   const { from, ...read } = stored.options(options, WATCH_OPTIONS);
   const start = from === undefined ? null : startOf(stored, from);
+  const { client, key } = stored;
+  const { type, content, merges = false } = watched;
   const left = new AbortController();
-  // The place is taken now, so changes before the first `next()` are not missed.
-  const events = eventsOf(stored, watched, start ?? stored.client.changes.place, read, left.signal);
+  // The feed starts now, so changes before the first `next()` are not missed.
+  const feed = viewOf(client).feed({ key, type, content, merges, from: start, signal: read.signal });
+  const events = eventsOf(stored, watched, feed, read, left.signal);
   const { return: end, throw: fail } = events;
   // A generator queues `return` and `throw` behind a pending `next`, which on a quiet collection would never end.
   events.return = (value) => {
     left.abort(null);
+    feed.close();
     return end.call(events, value);
   };
   events.throw = (error) => {
     left.abort(null);
+    feed.close();
     return fail.call(events, error);
   };
   return events;
@@ -89,70 +92,40 @@ export function watch<State, Event extends object>(
 async function* eventsOf<State, Event extends object>(
   stored: StoredKey,
   watched: Watched<State, Event>,
-  start: Start | number,
+  feed: Feed,
   { signal, onError }: WatchOptions,
   left: AbortSignal,
 ): AsyncGenerator<Event | Cleared | Lagged<State>, void, void> {
-  const { client, key } = stored;
-  const { changes } = client;
+  const { client, where } = stored;
   const ends = [client.ended, left, signal];
-  let wake = (): void => {};
-  const unfollow = changes.follow(key, () => wake());
-  const changed = (wakeUp: () => void): (() => void) => {
-    wake = wakeUp;
-    return () => {};
-  };
+  const hasEnded = (): boolean => ends.some((each) => each?.aborted);
   try {
-    let place =
-      typeof start === 'number'
-        ? changes.keepsAllAfter(start)
-          ? start
-          : null
-        : await placeOf(stored, start, ends);
-    while (!ends.some((each) => each?.aborted)) {
-      const change = place === null ? 'lost' : changes.next(key, place, watched.merges);
+    while (!hasEnded()) {
+      const change = feed.next();
       if (change === null) {
-        await firstOf(client.clock, Number.POSITIVE_INFINITY, changed, aborting(...ends));
-      } else if (change !== 'lost' && change.type === watched.type) {
-        place = change.place;
+        await firstOf(client.clock, Number.POSITIVE_INFINITY, feed.changed, aborting(...ends));
+      } else if (change === 'content') {
+        let event: Cleared | Lagged<State> | undefined;
+        while (event === undefined && !hasEnded())
+          event = await wholeOf(feed.content(), watched, where, onError);
+        if (event !== undefined && !hasEnded()) yield event;
+      } else {
         const event = eventOf(change, watched, onError);
         if (event !== undefined) yield event;
-      } else if (change === 'lost' || change.member === null) {
-        const now = changes.place;
-        const event = await wholeOf(changes.stateOf(key), watched, client.applied(), onError);
-        if (event === undefined || ends.some((each) => each?.aborted)) continue;
-        place = now;
-        yield event;
-      } else {
-        // A collection of another type has replaced this one.
-        place = change.place;
       }
     }
   } finally {
-    unfollow();
+    feed.close();
   }
 }
 
 /** @throws SmaltiError `BAD_OPTION` */
-function startOf(stored: StoredKey, from: number | string): Start {
+function startOf(stored: StoredKey, from: number | string): FeedStart {
   if (typeof from !== 'string') return { index: stored.whole('from', from, 0) };
   const [, index, ordinal] = /^(\d{1,15})(?::(\d{1,15}|end))?$/.exec(from) ?? [];
   if (index === undefined) throw badOption(stored.where, 'from', from, 'the position or the at of a change');
   if (ordinal === undefined) return { index: Number(index) };
   return { index: Number(index), ordinal: ordinal === 'end' ? Number.POSITIVE_INFINITY : Number(ordinal) };
-}
-
-/** Waits until this process has applied the entry, and returns the place after `start`; null if the watcher gets the whole content. */
-async function placeOf(
-  { client, key }: StoredKey,
-  { index, ordinal }: Start,
-  ends: readonly (AbortSignal | undefined)[],
-): Promise<number | null> {
-  if (index === 0) return null;
-  await withSignal(ends, (signal) => client.reaches(index, { signal })).catch(() => {});
-  return ordinal === undefined
-    ? client.changes.placeToResume(key, index)
-    : client.changes.placeAfter(index, ordinal);
 }
 
 /** An event that watchers with the same type and codec share if they reach it at about the same time, so that it is decoded once. */
@@ -181,7 +154,7 @@ function share(
 
 /** Returns the event of a single change; undefined if its value is skipped. */
 function eventOf<State, Event extends object>(
-  change: Change,
+  change: FeedChange,
   watched: Watched<State, Event>,
   onError: WatchOptions['onError'],
 ): Event | undefined {
@@ -195,9 +168,9 @@ function eventOf<State, Event extends object>(
 
 /** Returns the event with the whole content. Returns undefined if it has waited in vain for another watcher's, and must be called again. */
 async function wholeOf<State, Event>(
-  source: object,
+  { identity: source, at, pages }: FeedContent,
   watched: Watched<State, Event>,
-  at: number,
+  name: string,
   onError: WatchOptions['onError'],
 ): Promise<Cleared | Lagged<State> | undefined> {
   const known = sharedOf(source, watched);
@@ -209,9 +182,11 @@ async function wholeOf<State, Event>(
     isComplete = false;
     onError?.(error);
   };
-  const read = watched.state(decoder(where, onError && skip)).then((state): Cleared | Lagged<State> => {
-    return state === undefined ? { type: 'clear', ...where } : { type: 'lagged', ...where, state };
-  });
+  const read = watched
+    .state(checkedPages(pages(), name), decoder(where, onError && skip))
+    .then((state): Cleared | Lagged<State> => {
+      return state === undefined ? { type: 'clear', ...where } : { type: 'lagged', ...where, state };
+    });
   const settled = (event: object | undefined): object | undefined => {
     if (event === undefined) sharedEvents.delete(source);
     else share(source, watched, new WeakRef(event));
@@ -226,6 +201,11 @@ async function wholeOf<State, Event>(
     ),
   );
   return await read;
+}
+
+/** Yields nothing if the key holds another type. */
+async function* checkedPages(pages: AsyncIterable<KvResult>, where: string): AsyncIterable<KvResult> {
+  for await (const page of pages) if (!isOfAnother(page)) yield checked(page, where);
 }
 
 function decoder({ position }: Positioned, onError: WatchOptions['onError']): Decode {

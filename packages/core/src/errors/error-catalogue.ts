@@ -115,6 +115,12 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
     meaning: 'The state at that index was asked for too late: later entries are applied.',
     advice: 'Name an index that is still to come.',
   },
+  DENIED: {
+    about: 'calls',
+    meaning:
+      'A node has refused the password, the ticket or the origin of a client, or the ticket does not grant the call.',
+    advice: 'Check the credentials, or issue a ticket with the right that the message names.',
+  },
   LOCK_LOST: {
     about: 'calls',
     meaning: 'This process holds the lock no more.',

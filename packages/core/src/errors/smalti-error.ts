@@ -64,6 +64,7 @@ export type ErrorCode =
   | 'SKIP_REFUSED'
   | 'INDEX_PASSED'
   | 'LOCK_LOST'
+  | 'DENIED'
   | 'SESSION_UNKNOWN'
   | 'OUT_OF_ORDER'
   | 'REPLY_GONE'

@@ -7,6 +7,7 @@ import { addIntegers, parseInteger } from '../machine/integer.ts';
 import { expiryOf, isLive, type KvItem, textOf } from '../machine/item.ts';
 import { listQuery, operation } from '../machine/operation.ts';
 import { error, NO, NO_FLOAT, NOT_A_FLOAT, OVERFLOW, TOO_LATE, TOO_MUCH, YES } from '../machine/result.ts';
+import { readsKey, writesKey } from '../machine/touches.ts';
 import { mapSteps, type Steps, valueListing } from '../reads/listing.ts';
 import { addDecimals, parseDecimal } from '../strings/decimal.ts';
 
@@ -22,6 +23,7 @@ const hset = operation({
   op: 'hset',
   number: 70,
   since: 3,
+  touches: writesKey,
   grows: true,
   fields: { key: text, when: oneOf(['always', 'nx', 'xx']), expiry, items: list(tuple(text, text)) },
   run(database, { key, when, expiry, items }) {
@@ -47,6 +49,7 @@ const hget = listQuery({
   op: 'hget',
   number: 30,
   since: 3,
+  touches: readsKey,
   fields: { key: text, fields: list(text) },
   list(database, { key, fields }) {
     return database.read(key, 'hash', (hash) =>
@@ -60,6 +63,7 @@ const hdel = operation({
   op: 'hdel',
   number: 71,
   since: 3,
+  touches: writesKey,
   fields: { key: text, fields: list(text) },
   run(database, { key, fields }) {
     return database.change(key, 'hash', (hash) => {
@@ -73,6 +77,7 @@ const hexpire = operation({
   op: 'hexpire',
   number: 121,
   since: 4,
+  touches: writesKey,
   fields: { key: text, field: text, in: optional(position) },
   run(database, { key, field, in: ms }) {
     return database.change(key, 'hash', (hash) => {
@@ -91,6 +96,7 @@ const hincrby = operation({
   op: 'hincrby',
   number: 72,
   since: 3,
+  touches: writesKey,
   grows: true,
   fields: { key: text, field: text, delta: integer },
   run(database, { key, field, delta }) {
@@ -111,6 +117,7 @@ const hincrbyfloat = operation({
   op: 'hincrbyfloat',
   number: 73,
   since: 3,
+  touches: writesKey,
   grows: true,
   fields: { key: text, field: text, delta: text },
   run(database, { key, field, delta }) {
@@ -134,6 +141,7 @@ const hall = listQuery({
   op: 'hall',
   number: 31,
   since: 3,
+  touches: readsKey,
   fields: { key: text, what: oneOf(['both', 'fields', 'values']) },
   list(database, { key, what }) {
     const { time } = database;
@@ -149,6 +157,7 @@ const hrandom = operation({
   op: 'hrandom',
   number: 32,
   since: 3,
+  touches: readsKey,
   fields: { key: text, seed: natural, count: integer },
   cost: (database, { key, count }) =>
     costAt(database, key, 'hash', (hash) => sampleCost(hash, Number(count))),

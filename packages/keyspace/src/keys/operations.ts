@@ -5,6 +5,7 @@ import { addIntegers, type KvInteger } from '../machine/integer.ts';
 import { Latin1Writer, varintBytes } from '../machine/latin1-bytes.ts';
 import { operation } from '../machine/operation.ts';
 import { type KvResult, NO, NONE, OK, TOO_LATE, YES } from '../machine/result.ts';
+import { readsKey, readsKeys, touchesAll, writesKey, writesKeys } from '../machine/touches.ts';
 
 /**
  * The condition of an `expire`: always, only if the key has no expiry yet (`nx`), only if it has one (`xx`), only if the new one is later
@@ -19,6 +20,7 @@ const del = operation({
   op: 'del',
   number: 2,
   since: 1,
+  touches: writesKeys,
   fields: { keys: list(text) },
   run: (database, { keys }) => count(keys, (key) => database.remove(key)),
 });
@@ -28,6 +30,7 @@ const expire = operation({
   op: 'expire',
   number: 6,
   since: 1,
+  touches: writesKey,
   fields: { when: expireIf, in: integer, key: rest },
   run: (database, { when, in: ms, key }) => expireAt(database, key, addIntegers(database.time, ms), when),
 });
@@ -37,6 +40,7 @@ const persist = operation({
   op: 'persist',
   number: 7,
   since: 1,
+  touches: writesKey,
   fields: { key: rest },
   run(database, { key }) {
     if ((database.expiry(key) ?? null) === null) return NO;
@@ -49,6 +53,7 @@ const flushall = operation({
   op: 'flushall',
   number: 8,
   since: 1,
+  touches: touchesAll,
   fields: {},
   run(database) {
     database.clear();
@@ -61,6 +66,7 @@ const expireat = operation({
   op: 'expireat',
   number: 10,
   since: 2,
+  touches: writesKey,
   fields: { when: expireIf, at: integer, key: rest },
   run: (database, { when, at, key }) => expireAt(database, key, at, when),
 });
@@ -70,6 +76,7 @@ const exists = operation({
   op: 'exists',
   number: 17,
   since: 1,
+  touches: readsKeys,
   fields: { keys: list(text) },
   run: (database, { keys }) => count(keys, (key) => database.typeOf(key) !== null),
 });
@@ -78,6 +85,7 @@ const dbsize = operation({
   op: 'dbsize',
   number: 18,
   since: 1,
+  touches: touchesAll,
   fields: {},
   run: (database) => ({ kind: 'integer', value: database.size }),
 });
@@ -87,6 +95,7 @@ const expiry = operation({
   op: 'expiry',
   number: 21,
   since: 1,
+  touches: readsKey,
   fields: { key: rest },
   run(database, { key }) {
     const at = database.expiry(key);
@@ -99,6 +108,7 @@ const scan = operation({
   op: 'scan',
   number: 22,
   since: 1,
+  touches: touchesAll,
   // As a step, a few bytes could make every replica examine many keys, again and again.
   step: false,
   fields: { after: optional(rest), count: natural },

@@ -18,6 +18,7 @@ import type { KvInteger } from '../machine/integer.ts';
 import { textOf } from '../machine/item.ts';
 import { listQuery, operation } from '../machine/operation.ts';
 import { type KvResult, NO, NO_INDEX, NO_KEY, NONE, OK, TOO_MUCH } from '../machine/result.ts';
+import { movesKey, readsKey, writesKey, writesKeys } from '../machine/touches.ts';
 import { itemsOf, limitSteps, mapSteps, type Steps, valueListing } from '../reads/listing.ts';
 import { removeMembers, shouldRebuild } from '../remove-members.ts';
 import { rankOf, type Span, spanOf } from '../span.ts';
@@ -31,6 +32,7 @@ const push = operation({
   op: 'push',
   number: 80,
   since: 3,
+  touches: writesKey,
   grows: true,
   fields: { key: text, side, when: oneOf(['always', 'xx']), values: list(text) },
   run(database, { key, side, when, values }) {
@@ -49,6 +51,7 @@ const pop = operation({
   op: 'pop',
   number: 81,
   since: 3,
+  touches: writesKeys,
   fields: { keys: list(text), side, count: optional(natural) },
   cost: (database, { keys, side, count }, maxWork) =>
     costAtFirst(database, keys, 'list', (found) =>
@@ -75,6 +78,7 @@ const lset = operation({
   op: 'lset',
   number: 82,
   since: 3,
+  touches: writesKey,
   grows: true,
   fields: { key: text, index: integer, value: text },
   run(database, { key, index, value }) {
@@ -96,6 +100,7 @@ const linsert = operation({
   op: 'linsert',
   number: 83,
   since: 3,
+  touches: writesKey,
   grows: true,
   fields: { key: text, where: oneOf(['before', 'after']), pivot: text, value: text },
   cost: (database, { key, pivot }, maxWork) =>
@@ -117,6 +122,7 @@ const lrem = operation({
   op: 'lrem',
   number: 84,
   since: 3,
+  touches: writesKey,
   fields: { key: text, count: integer, value: text },
   cost: (database, { key, count, value }, maxWork) =>
     costAt(database, key, 'list', (found) => {
@@ -143,6 +149,7 @@ const ltrim = operation({
   op: 'ltrim',
   number: 85,
   since: 3,
+  touches: writesKey,
   fields: { key: text, from: integer, to: integer },
   cost: (database, { key, from, to }) =>
     costAt(database, key, 'list', ({ size }) => {
@@ -169,6 +176,7 @@ const lmove = operation({
   op: 'lmove',
   number: 86,
   since: 3,
+  touches: movesKey,
   grows: true,
   fields: { key: text, to: text, from: side, side },
   run(database, { key, to, from, side }) {
@@ -205,6 +213,7 @@ const splice = operation({
   op: 'splice',
   number: 87,
   since: 3,
+  touches: writesKey,
   grows: ({ values }) => values.length > 0,
   fields: { key: text, index: integer, remove: natural, values: list(text) },
   cost: (database, { key, index, remove, values }, maxWork) =>
@@ -236,6 +245,7 @@ const lswap = operation({
   op: 'lswap',
   number: 88,
   since: 3,
+  touches: writesKey,
   fields: { key: text, a: integer, b: integer },
   run(database, { key, a, b }) {
     return database.change(key, 'list', (found) => {
@@ -254,6 +264,7 @@ const lrange = listQuery({
   op: 'lrange',
   number: 34,
   since: 3,
+  touches: readsKey,
   fields: { key: text, from: integer, to: integer },
   list(database, { key, from, to }) {
     return database.read(key, 'list', (found) => {
@@ -271,6 +282,7 @@ const lfind = listQuery({
   op: 'lfind',
   number: 35,
   since: 3,
+  touches: readsKey,
   fields: { key: text, value: text, rank: integer, count: natural, most: natural },
   cost: (database, { key, value, rank, count, most }, maxWork) =>
     costAt(database, key, 'list', (found) => {

@@ -1,7 +1,11 @@
+import { jobsKey } from '../system/kept-job.ts';
+import { leaseKey } from '../system/lock-keys.ts';
+import { GUARDS_KEY } from '../watch/guards.ts';
 import type { Priority } from './operation.ts';
 import { operationOf } from './operations.ts';
 import { canGrow } from './requirements.ts';
-import type { KvCommand, KvQuery, KvStep } from './types.ts';
+import type { Touches } from './touches.ts';
+import type { KvCommand, KvCondition, KvQuery, KvStep } from './types.ts';
 
 /** The encoding of a number, or of a string's length, takes at most this many bytes. */
 const FIELD_BYTES = 10;
@@ -64,6 +68,23 @@ export function priorityOf(command: KvCommand): Priority {
   return command.steps.some((step) => priorityOf(step as KvCommand) === 'completion')
     ? 'completion'
     : 'normal';
+}
+
+/** Returns the names that a command or query uses, including the steps and conditions of a transaction. */
+export function touchesOf(operation: KvCommand | KvQuery): Touches {
+  if (operation.op !== 'transaction') return operationOf(operation.op).touches(operation);
+  const parts = [...operation.conditions.map(touchesOfCondition), ...operation.steps.map(touchesOf)];
+  return parts.every((part) => part !== 'all') ? parts.flat() : 'all';
+}
+
+/** A condition is a read. One with a token names a raw key of the system database. */
+function touchesOfCondition(condition: KvCondition): Touches {
+  const { key } = condition;
+  if (!('token' in condition)) return [['read', key]];
+  const name = key.slice(1);
+  if (key === leaseKey(name)) return [['lock', name]];
+  if (key === jobsKey(name)) return [['work', name]];
+  return key === GUARDS_KEY ? [['read', condition.member]] : 'all';
 }
 
 function weigh(value: unknown): number {

@@ -1,4 +1,5 @@
 import { DecodeError } from '@smalti/core';
+import { PortableBuffer } from './portable-buffer.ts';
 
 /** The part of `Buffer` that this package needs from Node.js or a compatible host. No other API is as fast with latin1. */
 export interface HostBuffer extends Uint8Array {
@@ -12,12 +13,24 @@ export interface HostBuffer extends Uint8Array {
   readDoubleLE(at: number): number;
 }
 
-declare const Buffer: {
+interface HostBufferClass {
   readonly prototype: { latin1Slice(this: Uint8Array, from: number, to: number): string };
   allocUnsafe(length: number): HostBuffer;
   allocUnsafeSlow(length: number): HostBuffer;
   from(memory: ArrayBufferLike, from: number, length: number): HostBuffer;
-};
+}
+
+const native = (globalThis as { readonly Buffer?: unknown }).Buffer as HostBufferClass | undefined;
+/** The `Buffer` that bundlers add to a page has no `latin1Slice`. */
+const Buffer: HostBufferClass =
+  native?.prototype.latin1Slice === undefined
+    ? {
+        prototype: PortableBuffer.prototype,
+        allocUnsafe: (length) => new PortableBuffer(new ArrayBuffer(length)),
+        allocUnsafeSlow: (length) => new PortableBuffer(new ArrayBuffer(length)),
+        from: (memory, from, length) => new PortableBuffer(memory as ArrayBuffer, from, length),
+      }
+    : native;
 
 /** Allocates uninitialized, unpooled memory for long-lived data. */
 export function lastingBytes(length: number): HostBuffer {

@@ -5,6 +5,7 @@ import type { Database } from './database.ts';
 import type { Field, ValueOf } from './fields.ts';
 import type { Latin1Reader } from './latin1-bytes.ts';
 import type { KvError, KvResult } from './result.ts';
+import type { Touches } from './touches.ts';
 
 /** The fields of an operation by name, in the order in which they are encoded. */
 export type Fields = Readonly<Record<string, Field<unknown>>>;
@@ -24,6 +25,8 @@ export interface Operation<Op extends string, F extends Fields> {
   readonly number: number;
   /** The machine version that introduced the operation. */
   readonly since: 1 | 2 | 3 | 4;
+  /** Returns every key, lock or queue that the operation can use. A ticket must grant them all. `touches.ts` has the usual cases. */
+  touches(operation: NoInfer<ValuesOf<F>>): Touches;
   /** Set if the operation can make the state larger, so that it is refused while a voter is out of memory. */
   readonly grows?: true | ((operation: ValuesOf<F>) => boolean);
   /** Default: `normal`. */
@@ -36,7 +39,7 @@ export interface Operation<Op extends string, F extends Fields> {
     encode(number: number, operation: ValuesOf<F>): Uint8Array;
     decode(reader: Latin1Reader): { readonly op: NoInfer<Op> } & ValuesOf<F>;
   };
-  /** Returns the older operation that is sent instead while `since` is not in force. */
+  /** Returns the older operation that is sent instead while `since` is not in force. It is an entry of `FALLBACKS`. */
   fallback?(operation: ValuesOf<F>): { readonly op: string };
   /**
    * Set if the work or the memory of `run` depends on the state. It must not write, and may stop counting once the work exceeds `maxWork`.

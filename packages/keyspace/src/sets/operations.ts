@@ -4,6 +4,7 @@ import { answerCost, costAt, FREE, plusWork, removalCost, sampleCost, storeCost 
 import { integer, list, natural, oneOf, optional, text } from '../machine/fields.ts';
 import { listQuery, operation } from '../machine/operation.ts';
 import { NO, TOO_MUCH, YES } from '../machine/result.ts';
+import { movesKey, readsKey, readsKeys, storesAt, writesKey } from '../machine/touches.ts';
 import { putCollection } from '../put-collection.ts';
 import { itemsOf, limitSteps, mapSteps, type Steps, valueListing } from '../reads/listing.ts';
 import { removeMembers } from '../remove-members.ts';
@@ -16,6 +17,7 @@ const sadd = operation({
   op: 'sadd',
   number: 90,
   since: 3,
+  touches: writesKey,
   grows: true,
   fields: { key: text, members: list(text) },
   run(database, { key, members }) {
@@ -31,6 +33,7 @@ const srem = operation({
   op: 'srem',
   number: 91,
   since: 3,
+  touches: writesKey,
   fields: { key: text, members: list(text) },
   run(database, { key, members }) {
     return database.change(key, 'set', (set) => {
@@ -44,6 +47,7 @@ const spop = operation({
   op: 'spop',
   number: 92,
   since: 3,
+  touches: writesKey,
   fields: { key: text, seed: natural, count: optional(natural) },
   cost: (database, { key, count }) =>
     costAt(database, key, 'set', (set) =>
@@ -66,6 +70,7 @@ const smove = operation({
   op: 'smove',
   number: 93,
   since: 3,
+  touches: movesKey,
   grows: true,
   fields: { key: text, to: text, member: text },
   run(database, { key, to, member }) {
@@ -91,6 +96,7 @@ const sstore = operation({
   op: 'sstore',
   number: 94,
   since: 3,
+  touches: storesAt,
   grows: true,
   fields: { to: text, how, keys: list(text) },
   cost(database, { to, how, keys }, maxWork) {
@@ -113,6 +119,7 @@ const scombine = listQuery({
   op: 'scombine',
   number: 40,
   since: 3,
+  touches: readsKeys,
   fields: { how, keys: list(text), limit: natural },
   cost(database, { how, keys, limit }, maxWork) {
     const sets = openSets(database, how, keys);
@@ -137,6 +144,7 @@ const shas = listQuery({
   op: 'shas',
   number: 41,
   since: 3,
+  touches: readsKey,
   fields: { key: text, members: list(text) },
   list(database, { key, members }) {
     return database.read(key, 'set', (set) =>
@@ -152,6 +160,7 @@ const srandom = operation({
   op: 'srandom',
   number: 42,
   since: 3,
+  touches: readsKey,
   fields: { key: text, seed: natural, count: optional(integer) },
   cost: (database, { key, count }) =>
     costAt(database, key, 'set', (set) => sampleCost(set, Number(count ?? 1))),

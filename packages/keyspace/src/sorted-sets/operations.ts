@@ -18,6 +18,7 @@ import type { Database } from '../machine/database.ts';
 import { flags, float, integer, list, natural, oneOf, optional, text, tuple } from '../machine/fields.ts';
 import { listQuery, operation } from '../machine/operation.ts';
 import { error, type KvResult, type KvScored, NONE, TOO_MUCH } from '../machine/result.ts';
+import { readsKey, readsKeys, storesAt, writesKey, writesKeys } from '../machine/touches.ts';
 import { putCollection } from '../put-collection.ts';
 import { itemsOf, mapSteps, type Steps, scoredListing } from '../reads/listing.ts';
 import { removeMembers, shouldRebuild } from '../remove-members.ts';
@@ -49,6 +50,7 @@ const zadd = operation({
   op: 'zadd',
   number: 100,
   since: 3,
+  touches: writesKey,
   grows: true,
   fields: {
     key: text,
@@ -79,6 +81,7 @@ const zincrby = operation({
   op: 'zincrby',
   number: 101,
   since: 3,
+  touches: writesKey,
   grows: true,
   fields: { key: text, when, delta: float, member: text },
   run(database, { key, when, delta, member }) {
@@ -99,6 +102,7 @@ const zrem = operation({
   op: 'zrem',
   number: 102,
   since: 3,
+  touches: writesKey,
   fields: { key: text, members: list(text) },
   run(database, { key, members }) {
     return database.change(key, 'zset', (set) => {
@@ -112,6 +116,7 @@ const zremrange = operation({
   op: 'zremrange',
   number: 103,
   since: 3,
+  touches: writesKey,
   fields: { key: text, range },
   cost: (database, { key, range }) =>
     costAt(database, key, 'zset', (set) => {
@@ -139,6 +144,7 @@ const zpop = operation({
   op: 'zpop',
   number: 104,
   since: 3,
+  touches: writesKeys,
   fields: { keys: list(text), side: oneOf(['min', 'max']), count: natural },
   cost: (database, { keys, side, count }, maxWork) =>
     costAtFirst(database, keys, 'zset', (set) =>
@@ -172,6 +178,7 @@ const zstore = operation({
   op: 'zstore',
   number: 105,
   since: 3,
+  touches: storesAt,
   grows: true,
   fields: { to: text, ...combined },
   cost(database, { to, ...asked }, maxWork) {
@@ -194,6 +201,7 @@ const zstorerange = operation({
   op: 'zstorerange',
   number: 106,
   since: 3,
+  touches: storesAt,
   grows: true,
   fields: { to: text, key: text, range, direction, offset: natural, count: optional(natural) },
   cost: (database, { to, key, ...asked }, maxWork) =>
@@ -224,6 +232,7 @@ const zget = listQuery({
   op: 'zget',
   number: 50,
   since: 3,
+  touches: readsKey,
   fields: { key: text, members: list(text) },
   list(database, { key, members }) {
     return database.read(key, 'zset', (set) => scoredListing(members.length, () => lookUpAll(set, members)));
@@ -238,6 +247,7 @@ const zrange = listQuery({
   op: 'zrange',
   number: 51,
   since: 3,
+  touches: readsKey,
   fields: { key: text, range, direction, offset: natural, count: optional(natural) },
   list(database, { key, range, direction, offset, count }) {
     return database.read(key, 'zset', (set) => {
@@ -255,6 +265,7 @@ const zcombine = operation({
   op: 'zcombine',
   number: 54,
   since: 3,
+  touches: readsKeys,
   fields: { ...combined, limit: natural },
   cost(database, asked, maxWork) {
     const open = openCombination(database, asked);
@@ -279,6 +290,7 @@ const zrandom = operation({
   op: 'zrandom',
   number: 55,
   since: 3,
+  touches: readsKey,
   fields: { key: text, seed: natural, count: integer },
   cost: (database, { key, count }) => costAt(database, key, 'zset', (set) => sampleCost(set, Number(count))),
   run(database, { key, seed, count }) {
@@ -301,6 +313,7 @@ const zcount = operation({
   op: 'zcount',
   number: 52,
   since: 3,
+  touches: readsKey,
   fields: { key: text, range },
   run(database, { key, range }) {
     return database.read(key, 'zset', (set) => {
@@ -316,6 +329,7 @@ const zrank = operation({
   op: 'zrank',
   number: 53,
   since: 3,
+  touches: readsKey,
   fields: { key: text, member: text, direction },
   run(database, { key, member, direction }) {
     return database.read(key, 'zset', (set) => {

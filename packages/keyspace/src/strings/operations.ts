@@ -23,6 +23,7 @@ import {
   TOO_MUCH,
   YES,
 } from '../machine/result.ts';
+import { movesKey, readsKey, readsKeys, storesAt, writesKey } from '../machine/touches.ts';
 import { mapSteps, type Steps, valueListing } from '../reads/listing.ts';
 import { MAX_DIRECT_STEPS } from '../reads/stream.ts';
 import { addDecimals, parseDecimal } from './decimal.ts';
@@ -39,6 +40,7 @@ const mset = operation({
   op: 'mset',
   number: 4,
   since: 1,
+  touches: ({ items }) => items.map(([key]) => ['write', key]),
   grows: true,
   fields: { items: list(tuple(text, text)) },
   run(database, { items }) {
@@ -52,6 +54,7 @@ const incrby = operation({
   op: 'incrby',
   number: 3,
   since: 1,
+  touches: writesKey,
   grows: true,
   fields: { delta: integer, key: rest },
   run(database, { key, delta }) {
@@ -71,6 +74,7 @@ const append = operation({
   op: 'append',
   number: 5,
   since: 1,
+  touches: writesKey,
   grows: true,
   fields: { key: text, value: rest },
   cost(database, { key }) {
@@ -94,6 +98,7 @@ const getdel = operation({
   op: 'getdel',
   number: 9,
   since: 2,
+  touches: writesKey,
   fields: { key: rest },
   run(database, { key }) {
     const before = stringAt(database, key);
@@ -106,6 +111,7 @@ const get = operation({
   op: 'get',
   number: 16,
   since: 1,
+  touches: readsKey,
   fields: { key: rest },
   run: (database, { key }) => stringAt(database, key),
 });
@@ -115,6 +121,7 @@ const mget = operation({
   op: 'mget',
   number: 19,
   since: 1,
+  touches: readsKeys,
   fields: { keys: list(text) },
   run: (database, { keys }) => ({
     kind: 'values',
@@ -136,6 +143,7 @@ const strlen = operation({
   op: 'strlen',
   number: 20,
   since: 1,
+  touches: readsKey,
   fields: { key: rest },
   run: (database, { key }) =>
     database.text(key, (item) => ({ kind: 'integer', value: textOrNull(item)?.length ?? 0 })),
@@ -146,6 +154,7 @@ const incrbyfloat = operation({
   op: 'incrbyfloat',
   number: 64,
   since: 3,
+  touches: writesKey,
   grows: true,
   fields: { key: text, delta: text },
   run(database, { key, delta }) {
@@ -165,6 +174,7 @@ const setrange = operation({
   op: 'setrange',
   number: 65,
   since: 3,
+  touches: writesKey,
   grows: true,
   fields: { key: text, offset: natural, value: text },
   cost(database, { key, offset, value }) {
@@ -197,6 +207,7 @@ const rename = operation({
   op: 'rename',
   number: 66,
   since: 3,
+  touches: movesKey,
   fields: { key: text, to: text, when: oneOf(['always', 'nx']) },
   run(database, { key, to, when }) {
     if (database.typeOf(key) === null) return NO_KEY;
@@ -213,6 +224,7 @@ const getex = operation({
   op: 'getex',
   number: 67,
   since: 3,
+  touches: writesKey,
   fields: { key: text, expiry, at: optional(integer) },
   run(database, { key, expiry, at }) {
     return database.text(key, (item) => {
@@ -232,6 +244,7 @@ const msetnx = operation({
   op: 'msetnx',
   number: 68,
   since: 3,
+  touches: ({ items }) => items.map(([key]) => ['write', key]),
   grows: true,
   fields: { items: list(tuple(text, text)) },
   run(database, { items }) {
@@ -246,6 +259,7 @@ const setat = operation({
   op: 'setat',
   number: 69,
   since: 3,
+  touches: writesKey,
   grows: true,
   fields: {
     key: text,
@@ -268,6 +282,7 @@ const copy = operation({
   op: 'copy',
   number: 74,
   since: 3,
+  touches: storesAt,
   grows: true,
   fields: { key: text, to: text, when: oneOf(['always', 'nx']) },
   // The copy shares its memory with the original, but not after a restart.
@@ -286,6 +301,7 @@ const type = operation({
   op: 'type',
   number: 23,
   since: 3,
+  touches: readsKey,
   fields: { key: text },
   run: (database, { key }) => ({ kind: 'value', value: database.typeOf(key) }),
 });
@@ -295,6 +311,7 @@ const getrange = operation({
   op: 'getrange',
   number: 24,
   since: 3,
+  touches: readsKey,
   fields: { key: text, from: integer, to: integer },
   run(database, { key, from, to }) {
     return database.text(key, (item) => {
@@ -315,6 +332,7 @@ const size = operation({
   op: 'size',
   number: 25,
   since: 3,
+  touches: readsKey,
   fields: { key: text, type: oneOf(TYPES) },
   run(database, { key, type }) {
     return database.read(key, type, (found) => ({ kind: 'integer', value: found?.size ?? 0 }));
@@ -326,6 +344,7 @@ const members = operation({
   op: 'members',
   number: 26,
   since: 3,
+  touches: readsKey,
   fields: { key: text, type: oneOf(TYPES), after: optional(text), count: natural },
   run(database, { key, type, after, count }) {
     return database.read(key, type, (found) =>

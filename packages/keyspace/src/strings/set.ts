@@ -6,6 +6,7 @@ import { textOf } from '../machine/item.ts';
 import { fieldBytes, type Latin1Reader, Latin1Writer } from '../machine/latin1-bytes.ts';
 import { operation } from '../machine/operation.ts';
 import { type KvResult, NONE, OK, TOO_LATE } from '../machine/result.ts';
+import { writesKey } from '../machine/touches.ts';
 
 /** The condition of a `set`: always, only if the key is absent (`nx`), or only if it exists (`xx`). */
 export type KvSetIf = 'always' | 'nx' | 'xx';
@@ -23,6 +24,7 @@ export const set = operation({
   op: 'set',
   number: 1,
   since: 1,
+  touches: writesKey,
   grows: true,
   fields: { when: oneOf(SET_IF), expiry, get: boolean, key: text, value: rest },
   codec: {

@@ -3,6 +3,7 @@ import type { Content, Draft } from '../entries/types.ts';
 import { MAX_COLLECTION_KEY_BYTES } from '../limits.ts';
 import { BYTES_PER_WORK, costAt, WRITE_WORK } from '../machine/cost.ts';
 import { contentAt, type Database } from '../machine/database.ts';
+import { FALLBACKS } from '../machine/fallbacks.ts';
 import {
   atLeast,
   type Field,
@@ -15,8 +16,9 @@ import {
   tuple,
 } from '../machine/fields.ts';
 import { textOf } from '../machine/item.ts';
-import { operation, type Sent } from '../machine/operation.ts';
+import { operation } from '../machine/operation.ts';
 import { error, type KvResult, type KvScored, NO, YES } from '../machine/result.ts';
+import { needs } from '../machine/touches.ts';
 import { kept, scored } from '../sorted-sets/member.ts';
 import {
   deadIn,
@@ -62,6 +64,7 @@ const put = operation({
   op: 'put',
   number: 112,
   since: 3,
+  touches: needs('put'),
   grows: true,
   fields: { name: text, delay: milliseconds, payloads: list(text) },
   run: (database, command): KvResult => putjobs.run(database, { ...command, terms: NO_TERMS }),
@@ -72,9 +75,10 @@ const putjobs = operation({
   op: 'putjobs',
   number: 118,
   since: 4,
+  touches: needs('put'),
   grows: true,
   fields: { name: text, delay: milliseconds, terms: jobTerms, payloads: list(text) },
-  fallback: ({ name, delay, payloads }): Sent<typeof put> => ({ op: 'put', name, delay, payloads }),
+  fallback: FALLBACKS.putjobs,
   run({ system, time }, { name, delay, terms, payloads }) {
     if (name.length > MAX_QUEUE_NAME_BYTES) return NAME_TOO_LONG;
     if (payloads.length === 0) return NO;
@@ -97,6 +101,7 @@ export const take = operation({
   op: 'take',
   number: 113,
   since: 3,
+  touches: needs('work'),
   shortens: true,
   step: false,
   fields: { name: text, lease: atLeast(1, milliseconds), attempts: atLeast(1, natural), count: natural },
@@ -125,6 +130,7 @@ const settle = operation({
   op: 'settle',
   number: 114,
   since: 3,
+  touches: needs('work'),
   priority: ({ how }) => (how === 'keep' ? 'renewal' : 'completion'),
   fields: {
     name: text,
@@ -157,13 +163,12 @@ const bury = operation({
   op: 'bury',
   number: 120,
   since: 4,
+  touches: needs('work'),
   priority: () => 'completion',
   grows: true,
   step: false,
   fields: { name: text, id: text, token: atLeast(1, position), reason: text, error: text },
-  fallback: ({ name, id, token, reason }): Sent<typeof settle> => {
-    return { op: 'settle', name, id, token, how: 'dead', delay: 0, reason };
-  },
+  fallback: FALLBACKS.bury,
   run({ system }, { name, id, token, reason, error }) {
     return system.change(jobsKey(name), 'zset', (jobs) => {
       const job = jobIn(jobs, id);
@@ -179,6 +184,7 @@ const deadjobs = operation({
   op: 'deadjobs',
   number: 115,
   since: 3,
+  touches: needs('work'),
   fields: { name: text, ids: list(text), how: oneOf(['remove', 'revive']) },
   // Requeuing copies each job.
   cost: ({ system }, { name, ids, how }) =>
@@ -215,6 +221,7 @@ const jobs = operation({
   op: 'jobs',
   number: 61,
   since: 3,
+  touches: ({ name, dead }) => [[dead > 0 ? 'work' : 'inspect', name]],
   step: false,
   fields: { name: text, after: optional(text), dead: natural },
   run({ system, time }, { name, after, dead: count }) {

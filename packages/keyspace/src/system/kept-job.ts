@@ -1,5 +1,6 @@
 import { expiryIn, expiryText } from '../entries/number-text.ts';
 import type { Content } from '../entries/types.ts';
+import type { KvJob, KvResult } from '../machine/result.ts';
 import { scored } from '../sorted-sets/member.ts';
 import { TOKEN_BYTES, tokenIn, tokenText } from './token.ts';
 
@@ -176,4 +177,34 @@ function countText(count: number): string {
 
 function countIn(text: string, from: number): number {
   return Number(expiryIn(`\0\0\0\0${text.slice(from, from + COUNT_BYTES)}`, 0));
+}
+
+export interface TakenJob extends KvJob, JobHeader {}
+
+/** A lease that a take found expired. */
+export interface ExpiredLease {
+  readonly id: string;
+  readonly lostLeases: number;
+  /** True if the job was moved to the dead-letter queue. */
+  readonly isDead: boolean;
+}
+
+export interface TakenJobs {
+  readonly jobs: readonly TakenJob[];
+  readonly expired: readonly ExpiredLease[];
+}
+
+/** Reads the result of `takejobs`, or of its fallback `take`. */
+export function takenIn(result: KvResult): TakenJobs {
+  if (result.kind === 'jobs')
+    return { jobs: result.jobs.map((job) => ({ ...job, ...NO_HEADER })), expired: [] };
+  const [taken, expired] = result.kind === 'results' ? result.results : [];
+  return {
+    jobs: (taken?.kind === 'jobs' ? taken.jobs : []).map((job) => {
+      return { ...job, ...headerIn(job.value, 0), value: job.value.slice(JOB_HEADER_BYTES) };
+    }),
+    expired: (expired?.kind === 'scored' ? expired.members : []).flatMap((each) => {
+      return each === null ? [] : { id: each.member, lostLeases: each.score, isDead: each.value !== null };
+    }),
+  };
 }

@@ -1,23 +1,16 @@
-import { MAX_COLLECTION_KEY_BYTES } from '../limits.ts';
 import type { Database } from '../machine/database.ts';
 import { atLeast, integer, natural, oneOf, text } from '../machine/fields.ts';
 import { addIntegers } from '../machine/integer.ts';
 import { expiryOf, textOf } from '../machine/item.ts';
 import { operation } from '../machine/operation.ts';
 import { error, type KvResult, type KvScored, NO, NONE, TOO_LATE, TOO_MUCH, YES } from '../machine/result.ts';
+import { needs } from '../machine/touches.ts';
+import { leaseKey, MAX_LOCK_NAME_BYTES } from './lock-keys.ts';
 import { newToken, TOKEN_BYTES, tokenIn, tokenText } from './token.ts';
-
-/** The maximum length of a lock's name. The key of its holders adds a one-byte prefix. */
-export const MAX_LOCK_NAME_BYTES = MAX_COLLECTION_KEY_BYTES - 1;
 
 const LOCKS_PER_PAGE = 1_000;
 
 const NAME_TOO_LONG = error(`ERR the name of a lock has at most ${MAX_LOCK_NAME_BYTES} bytes`);
-
-/** Returns the key of a lock's holders in the system database: a hash with expiring fields, each holding a token and a note. */
-export function leaseKey(name: string): string {
-  return `l${name}`;
-}
 
 /**
  * Grants `holder` one of the lock's permits for `ttl` milliseconds. A current holder renews its lease and keeps its fencing token. The
@@ -28,6 +21,7 @@ export const acquire = operation({
   op: 'acquire',
   number: 110,
   since: 3,
+  touches: needs('lock'),
   priority: ({ when }) => (when === 'held' ? 'renewal' : 'normal'),
   // This is not marked `grows`, so it works while memory is full: a holder that could not renew its lock would lose its work.
   step: false,
@@ -60,6 +54,7 @@ export const release = operation({
   op: 'release',
   number: 111,
   since: 3,
+  touches: needs('lock'),
   priority: () => 'completion',
   step: false,
   fields: { name: text, holder: text },
@@ -73,6 +68,7 @@ const holders = operation({
   op: 'holders',
   number: 60,
   since: 3,
+  touches: needs('lock'),
   fields: { name: text },
   run(database, { name }) {
     return database.system.read(leaseKey(name), 'hash', (found) => {

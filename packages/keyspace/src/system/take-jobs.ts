@@ -1,24 +1,21 @@
 import { memberAt } from '../entries/collection.ts';
 import type { Draft } from '../entries/types.ts';
 import { contentAt, type Database } from '../machine/database.ts';
+import { FALLBACKS } from '../machine/fallbacks.ts';
 import { boolean, natural, text } from '../machine/fields.ts';
-import { operation, type Sent } from '../machine/operation.ts';
-import { type KvJob, type KvResult, type KvScored, OK } from '../machine/result.ts';
+import { operation } from '../machine/operation.ts';
+import { type KvResult, type KvScored, OK } from '../machine/result.ts';
+import { needs } from '../machine/touches.ts';
 import { kept } from '../sorted-sets/member.ts';
-import { giveUp, jobTerms, MAX_JOBS_PER_ENTRY, type take } from './jobs.ts';
+import { giveUp, jobTerms, MAX_JOBS_PER_ENTRY } from './jobs.ts';
 import {
   effectiveTerms,
-  headerIn,
   headerText,
-  JOB_HEADER_BYTES,
-  type JobHeader,
   type JobTerms,
   jobIn,
   jobsKey,
   jobText,
   type KeptJob,
-  NO_HEADER,
-  NO_TERMS,
   suspectsKey,
 } from './kept-job.ts';
 import { newToken } from './token.ts';
@@ -32,19 +29,17 @@ const SUSPECT_LOST_LEASES = 2;
 /**
  * Leases at most `count` due jobs to a worker whose options are `terms`. A due job that still has a token has lost its lease, which is
  * counted apart from its failures. Jobs that keep losing leases are set aside as suspects, and in the end move to the dead-letter queue. With
- * `suspect`, the worker gets one suspect and nothing else, if there is one. {@link takenIn} reads the result.
+ * `suspect`, the worker gets one suspect and nothing else, if there is one. `takenIn` reads the result.
  */
 export const takejobs = operation({
   op: 'takejobs',
   number: 119,
   since: 4,
+  touches: needs('work'),
   step: false,
   shortens: true,
   fields: { name: text, terms: jobTerms, count: natural, suspect: boolean },
-  fallback({ name, terms, count }): Sent<typeof take> {
-    const { leaseMs: lease, attempts } = effectiveTerms(NO_TERMS, terms);
-    return { op: 'take', name, lease, attempts, count };
-  },
+  fallback: FALLBACKS.takejobs,
   run({ system, time }, { name, terms, count, suspect }) {
     return system.change(jobsKey(name), 'zset', (jobs) => {
       const { ready, expired } = sortOutDue(system, name, jobs, terms, Math.min(count, MAX_JOBS_PER_ENTRY));
@@ -133,34 +128,4 @@ function removeSuspect(system: Database, name: string): KeptJob | null {
     return OK;
   });
   return job;
-}
-
-export interface TakenJob extends KvJob, JobHeader {}
-
-/** A lease that a take found expired. */
-export interface ExpiredLease {
-  readonly id: string;
-  readonly lostLeases: number;
-  /** True if the job was moved to the dead-letter queue. */
-  readonly isDead: boolean;
-}
-
-export interface TakenJobs {
-  readonly jobs: readonly TakenJob[];
-  readonly expired: readonly ExpiredLease[];
-}
-
-/** Reads the result of `takejobs`, or of its fallback `take`. */
-export function takenIn(result: KvResult): TakenJobs {
-  if (result.kind === 'jobs')
-    return { jobs: result.jobs.map((job) => ({ ...job, ...NO_HEADER })), expired: [] };
-  const [taken, expired] = result.kind === 'results' ? result.results : [];
-  return {
-    jobs: (taken?.kind === 'jobs' ? taken.jobs : []).map((job) => {
-      return { ...job, ...headerIn(job.value, 0), value: job.value.slice(JOB_HEADER_BYTES) };
-    }),
-    expired: (expired?.kind === 'scored' ? expired.members : []).flatMap((each) => {
-      return each === null ? [] : { id: each.member, lostLeases: each.score, isDead: each.value !== null };
-    }),
-  };
 }

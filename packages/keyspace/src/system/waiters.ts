@@ -1,10 +1,13 @@
 import { expiryIn, expiryText } from '../entries/number-text.ts';
 import { contentAt, type Database } from '../machine/database.ts';
+import { FALLBACKS } from '../machine/fallbacks.ts';
 import { atLeast, natural, optional, position, text } from '../machine/fields.ts';
 import { expiryOf, textOf } from '../machine/item.ts';
-import { operation, type Sent } from '../machine/operation.ts';
+import { operation } from '../machine/operation.ts';
 import { OK } from '../machine/result.ts';
-import { acquire, leaseKey, release } from './leases.ts';
+import { needs } from '../machine/touches.ts';
+import { acquire, release } from './leases.ts';
+import { leaseKey, waiterRefreshMs, waitersKey } from './lock-keys.ts';
 
 /*
  * Fair locks. Each process queues its own waiters, and registers only the one that has waited longest: a hash of the system database has one
@@ -14,17 +17,6 @@ import { acquire, leaseKey, release } from './leases.ts';
 
 /** A waiter whose turn has come loses its field after this time, so a dead process delays the others no longer. */
 const MAX_CLAIM_MS = 1_000;
-const MAX_REFRESH_MS = 60_000;
-
-/** Returns the key of the processes that wait for a lock. */
-export function waitersKey(name: string): string {
-  return `p${name}`;
-}
-
-/** Returns how often a waiter must repeat `lock` to keep its field, in milliseconds. */
-export function waiterRefreshMs(ttlMs: number): number {
-  return Math.min(ttlMs, MAX_REFRESH_MS);
-}
 
 /**
  * Like `acquire`, but grants a permit only if no other process has waited longer; otherwise it registers `process` as waiting. `process`
@@ -35,6 +27,7 @@ const lock = operation({
   op: 'lock',
   number: 116,
   since: 4,
+  touches: needs('lock'),
   step: false,
   fields: {
     name: text,
@@ -46,9 +39,7 @@ const lock = operation({
     since: optional(position),
     next: optional(position),
   },
-  fallback: ({ name, holder, ttl, permits, note }): Sent<typeof acquire> => {
-    return { op: 'acquire', name, holder, ttl, permits, note, when: 'always' };
-  },
+  fallback: FALLBACKS.lock,
   run(database, { name, holder, ttl, permits, note, process, since, next }) {
     const { system, time } = database;
     const holders = contentAt(system, leaseKey(name), 'hash');
@@ -71,10 +62,11 @@ const abandon = operation({
   op: 'abandon',
   number: 117,
   since: 4,
+  touches: needs('lock'),
   priority: () => 'completion',
   step: false,
   fields: { name: text, holder: text, process: text },
-  fallback: ({ name, holder }): Sent<typeof release> => ({ op: 'release', name, holder }),
+  fallback: FALLBACKS.abandon,
   run(database, { name, holder, process }) {
     register(database.system, name, process, null, 0);
     return release.run(database, { name, holder });
@@ -86,6 +78,7 @@ const lockturn = operation({
   op: 'lockturn',
   number: 62,
   since: 4,
+  touches: needs('lock'),
   step: false,
   fields: { name: text, permits: natural, process: optional(text), since: optional(position) },
   run({ system, time }, { name, permits, process, since }) {

@@ -2,6 +2,7 @@ import { list, text } from '../machine/fields.ts';
 import { textOf } from '../machine/item.ts';
 import { operation } from '../machine/operation.ts';
 import type { KvResult } from '../machine/result.ts';
+import { readsKeys } from '../machine/touches.ts';
 import type { KvCondition } from '../machine/types.ts';
 import { tokenIn, tokenText } from '../system/token.ts';
 
@@ -19,6 +20,7 @@ const guard = operation({
   op: 'guard',
   number: 140,
   since: 4,
+  touches: readsKeys,
   grows: true,
   // A token is the index of the entry, so an entry must not guard a key twice.
   step: false,

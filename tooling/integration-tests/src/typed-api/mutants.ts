@@ -16,6 +16,7 @@ const TURN = 'packages/collections/src/transaction/turn.ts';
 const WORKER = 'packages/collections/src/queue/worker.ts';
 const JOB_LEASE = 'packages/collections/src/queue/job-lease.ts';
 const WATCH = 'packages/collections/src/typed/watch.ts';
+const LOCAL_VIEW = 'packages/collections/src/typed/local-view.ts';
 const LEASES = 'packages/keyspace/src/system/leases.ts';
 const WAITERS = 'packages/keyspace/src/system/waiters.ts';
 const JOBS = 'packages/keyspace/src/system/jobs.ts';
@@ -261,9 +262,9 @@ export const MUTANTS: readonly TypedMutant[] = [
     of: 'watch',
     workload: 'watches',
     what: 'Resuming from at skips the rest of a write with several changes',
-    file: WATCH,
-    find: 'client.changes.placeToResume(key, index)',
-    replace: 'client.changes.placeAfter(index)',
+    file: LOCAL_VIEW,
+    find: 'changes.placeToResume(this.#request.key, index)',
+    replace: 'changes.placeAfter(index)',
     symptom: /the next change in the log/,
   },
   {
@@ -291,9 +292,9 @@ export const MUTANTS: readonly TypedMutant[] = [
     of: 'watch',
     workload: 'watches',
     what: 'A watch resumes before its process has applied the position',
-    file: WATCH,
-    find: 'client.reaches(index, { signal })',
-    replace: 'client.reaches(0, { signal })',
+    file: LOCAL_VIEW,
+    find: 'this.#source.applied() >= from.index',
+    replace: 'true',
     symptom: /the next change in the log|older state/,
   },
   {
@@ -302,7 +303,7 @@ export const MUTANTS: readonly TypedMutant[] = [
     workload: 'watches',
     what: 'return() waits for the next change',
     file: WATCH,
-    find: '    left.abort(null);\n    return end.call',
+    find: '    left.abort(null);\n    feed.close();\n    return end.call',
     replace: '    return end.call',
     symptom: /return\(\) of a watch/,
   },

@@ -1,0 +1,21 @@
+/*
+ * The entry point `@smalti/collections/backend`, for `@smalti/client` and the server that it connects to. Unlike the main entry point it does
+ * not load the state machine. Programs should not import it.
+ */
+
+export { cborCodec } from './typed/cbor-codec.ts';
+export { type CloseOptions, Collections } from './typed/collections.ts';
+export {
+  CALL_OPTIONS,
+  type CallOptions,
+  type Placed,
+  READ_OPTIONS,
+  type ReadConsistency,
+  type ReadOptions,
+} from './typed/keyspace-client.ts';
+export { BARRIER, conditionsOn, LocalFeed, observedKeys } from './typed/local-view.ts';
+export { badOption, readOptions } from './typed/options.ts';
+export type * from './typed/state-view.ts';
+export { toText } from './typed/texts.ts';
+export { onAbort } from './waiting/abort.ts';
+export { type Listen, Notifier } from './waiting/deadline.ts';

@@ -1,0 +1,205 @@
+import {
+  type Changes,
+  jobsKey,
+  type KvCondition,
+  type KvQuery,
+  leaseKey,
+  suspectsKey,
+  waitersKey,
+} from '@smalti/keyspace/wire';
+import type { Listen } from '../waiting/deadline.ts';
+import { callOf, type KeyspaceClient, type ReadOptions } from './keyspace-client.ts';
+import type {
+  Backend,
+  Feed,
+  FeedChange,
+  FeedContent,
+  FeedRequest,
+  FeedStart,
+  Looked,
+  Mirror,
+  MirrorOptions,
+  Observation,
+  ObservedQuery,
+  StateView,
+} from './state-view.ts';
+
+/** A query that costs nothing. Its answer brings this process up to date. */
+export const BARRIER: KvQuery = Object.freeze({ op: 'exists', keys: [] });
+
+/** Returns the view of a member or of a client. */
+export function viewOf(backend: Backend): StateView {
+  return 'view' in backend ? backend.view : new LocalView(backend);
+}
+
+/** Returns the conditions that the members which a query names are unchanged, or its whole keys if it names none. */
+export function conditionsOn(query: KvQuery, state: Pick<KeyspaceClient, 'conditionOn'>): KvCondition[] {
+  if ('keys' in query) return query.keys.map((key) => state.conditionOn(key));
+  if (!('key' in query)) return [];
+  const { key } = query;
+  const members = 'fields' in query ? query.fields : 'members' in query ? query.members : null;
+  return members === null
+    ? [state.conditionOn(key)]
+    : members.map((member) => state.conditionOn(key, member));
+}
+
+/** Returns the keys of the system database on which the result of a query depends; none if the query cannot be observed. */
+export function observedKeys(query: KvQuery): readonly string[] {
+  if (query.op === 'lockturn') return [leaseKey(query.name), waitersKey(query.name)];
+  return query.op === 'jobs' ? [jobsKey(query.name), suspectsKey(query.name)] : [];
+}
+
+/** The view of a member, which reads its own copy of the state. */
+class LocalView implements StateView {
+  readonly #client: KeyspaceClient;
+
+  constructor(client: KeyspaceClient) {
+    this.#client = client;
+  }
+
+  async look(query: KvQuery, options?: ReadOptions): Promise<Looked> {
+    const client = this.#client;
+    const barrier =
+      options && (await client.query(BARRIER, options.consistency ?? 'strong', callOf(options)));
+    return {
+      result: client.peek(query),
+      conditions: conditionsOn(query, client),
+      at: barrier?.at.index ?? 0,
+    };
+  }
+
+  async *lookPages(query: KvQuery): AsyncIterable<Omit<Looked, 'at'>> {
+    const client = this.#client;
+    // A write between the conditions and the snapshot makes the conditions fail.
+    let conditions = conditionsOn(query, client);
+    for await (const result of client.pages?.(query, 'weak') ?? [client.peek(query)]) {
+      yield { result, conditions };
+      conditions = [];
+    }
+    if (conditions.length > 0) yield { result: { kind: 'values', values: [] }, conditions };
+  }
+
+  async holds(conditions: readonly KvCondition[]): Promise<readonly boolean[]> {
+    return conditions.map((each) => this.#client.holds(each));
+  }
+
+  observe(query: ObservedQuery): Observation {
+    const client = this.#client;
+    return {
+      current: () => client.peek(query),
+      changed(wake) {
+        const unfollows = observedKeys(query).map((key) => client.systemChanges.follow(key, wake));
+        return () => {
+          for (const unfollow of unfollows) unfollow();
+        };
+      },
+      close() {},
+    };
+  }
+
+  feed(request: FeedRequest): Feed {
+    return new LocalFeed(this.#client, request);
+  }
+
+  /** A member has the data already, so it only catches up. */
+  async mirror(_: unknown, options: MirrorOptions): Promise<Mirror> {
+    await this.#client.query(BARRIER, 'strong', callOf(options));
+    return { ageMs: 0, close() {}, [Symbol.dispose]() {} };
+  }
+}
+
+/** The part of a member that a feed reads. */
+export type FeedSource = Pick<KeyspaceClient, 'changes' | 'applied' | 'reaches' | 'peek' | 'peekPages'>;
+
+/** A cursor in a member's change feed. It holds no changes, however slow its reader is, and no subscription until the first `next`. */
+export class LocalFeed implements Feed {
+  readonly #source: FeedSource;
+  readonly #changes: Changes;
+  readonly #request: FeedRequest;
+  readonly #closed = new AbortController();
+  /** `lost` until the reader has taken the whole content; `waiting` until this process has applied the entry of the start. */
+  #place: number | 'lost' | 'waiting';
+  #unfollow: (() => void) | null = null;
+  #failure: { readonly error: unknown } | null = null;
+  #wake = (): void => {};
+
+  constructor(source: FeedSource, request: FeedRequest) {
+    this.#source = source;
+    this.#changes = source.changes;
+    this.#request = request;
+    const { from } = request;
+    this.#place = from === null ? this.#changes.place : from.index === 0 ? 'lost' : 'waiting';
+  }
+
+  readonly changed: Listen = (wake) => {
+    this.#wake = wake;
+    return () => {};
+  };
+
+  /** True until this process has applied the entry at which the feed starts. */
+  get isWaiting(): boolean {
+    return this.#place === 'waiting';
+  }
+
+  next(): FeedChange | 'content' | null {
+    const { key, type, merges } = this.#request;
+    if (this.#unfollow === null) this.#start();
+    if (this.#failure !== null) throw this.#failure.error;
+    while (typeof this.#place === 'number') {
+      const change = this.#changes.next(key, this.#place, merges);
+      if (change === null) return null;
+      if (change === 'lost' || (change.type !== type && change.member === null)) return 'content';
+      this.#place = change.place;
+      // A change of another type belongs to a collection that has replaced this one.
+      if (change.type === type) return change;
+    }
+    return this.#place === 'lost' ? 'content' : null;
+  }
+
+  content(): FeedContent {
+    const source = this.#source;
+    const { key, content } = this.#request;
+    this.#place = this.#changes.place;
+    return {
+      at: source.applied(),
+      identity: this.#changes.stateOf(key),
+      async *pages() {
+        yield* source.peekPages?.(content) ?? [source.peek(content)];
+      },
+    };
+  }
+
+  close(): void {
+    this.#unfollow?.();
+    this.#closed.abort(null);
+  }
+
+  #start(): void {
+    const { key, from } = this.#request;
+    this.#unfollow = this.#changes.follow(key, () => this.#wake());
+    if (typeof this.#place === 'number' && !this.#changes.keepsAllAfter(this.#place)) this.#place = 'lost';
+    if (this.#place !== 'waiting' || from === null) return;
+    if (this.#source.applied() >= from.index) {
+      this.#resume(from);
+      return;
+    }
+    void this.#source
+      .reaches(from.index, { signal: this.#closed.signal })
+      .then(
+        () => this.#resume(from),
+        (error: unknown) => {
+          this.#failure = { error };
+        },
+      )
+      .then(() => this.#wake());
+  }
+
+  #resume({ index, ordinal }: FeedStart): void {
+    const changes = this.#changes;
+    const place =
+      ordinal === undefined
+        ? changes.placeToResume(this.#request.key, index)
+        : changes.placeAfter(index, ordinal);
+    this.#place = place ?? 'lost';
+  }
+}

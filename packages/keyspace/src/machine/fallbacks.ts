@@ -1,0 +1,36 @@
+import { effectiveTerms, type JobTerms, NO_TERMS } from '../system/kept-job.ts';
+
+interface Holder {
+  readonly name: string;
+  readonly holder: string;
+}
+
+interface Queue {
+  readonly name: string;
+  readonly terms: JobTerms;
+}
+
+/**
+ * The version 3 operation that replaces each newer one. The rows of the operation table refer to these functions. They are in a file of their
+ * own because the typed API needs them too, and must not load the table.
+ */
+export const FALLBACKS = {
+  lock: ({ name, holder, ttl, permits, note }: Holder & { ttl: number; permits: number; note: string }) =>
+    ({ op: 'acquire', name, holder, ttl, permits, note, when: 'always' }) as const,
+  abandon: ({ name, holder }: Holder) => ({ op: 'release', name, holder }) as const,
+  putjobs: ({ name, delay, payloads }: Queue & { delay: number; payloads: readonly string[] }) =>
+    ({ op: 'put', name, delay, payloads }) as const,
+  bury: ({ name, id, token, reason }: { name: string; id: string; token: number; reason: string }) =>
+    ({ op: 'settle', name, id, token, how: 'dead', delay: 0, reason }) as const,
+  takejobs({ name, terms, count }: Queue & { count: number }) {
+    const { leaseMs: lease, attempts } = effectiveTerms(NO_TERMS, terms);
+    return { op: 'take', name, lease, attempts, count } as const;
+  },
+};
+
+/** Replaces each operation of a command by its fallback, if it has one. */
+export function withFallbacks<Command extends { readonly op: string }>(command: Command): Command {
+  if ('steps' in command) return { ...command, steps: (command.steps as Command[]).map(withFallbacks) };
+  const fallback = Reflect.get(FALLBACKS, command.op) as ((command: Command) => Command) | undefined;
+  return fallback?.(command) ?? command;
+}

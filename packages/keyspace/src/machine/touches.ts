@@ -1,0 +1,42 @@
+/**
+ * A right that a ticket can grant on a name. `read` and `write` apply to keys, `lock` to locks, `put` and `work` to job queues, and `inspect` to
+ * the counters of a job queue, which both of its rights include.
+ */
+export type Right = 'read' | 'write' | 'lock' | 'put' | 'work' | 'inspect';
+
+/** The names that an operation uses, each with the right that it needs. `all` stands for an operation that can use any key. */
+export type Touches = readonly (readonly [right: Right, name: string])[] | 'all';
+
+interface Keyed {
+  readonly key: string;
+}
+
+interface ManyKeyed {
+  readonly keys: readonly string[];
+}
+
+/** Returns the same right on each name. */
+export function each(right: Right, names: readonly string[]): Exclude<Touches, 'all'> {
+  return names.map((name) => [right, name]);
+}
+
+/* These functions are the `touches` column of most rows. `write` includes `read`, because writes return data. */
+
+export const readsKey = ({ key }: Keyed): Touches => [['read', key]];
+export const writesKey = ({ key }: Keyed): Touches => [['write', key]];
+export const readsKeys = ({ keys }: ManyKeyed): Touches => each('read', keys);
+export const writesKeys = ({ keys }: ManyKeyed): Touches => each('write', keys);
+export const touchesAll = (): Touches => 'all';
+
+/** The operation moves data from `key` to `to`. */
+export const movesKey = ({ key, to }: Keyed & { readonly to: string }): Touches => each('write', [key, to]);
+
+/** The operation stores at `to` what it reads from `key` or `keys`. */
+export function storesAt(operation: (Keyed | ManyKeyed) & { readonly to: string }): Touches {
+  return [['write', operation.to], ...each('read', 'keys' in operation ? operation.keys : [operation.key])];
+}
+
+/** The operation needs `right` on the lock or queue in its field `name`. */
+export function needs(right: Right): (operation: { readonly name: string }) => Touches {
+  return ({ name }) => [[right, name]];
+}
