@@ -8,10 +8,6 @@ import { Latin1Writer } from '../machine/latin1-bytes.ts';
 import { entryPrefix, headKey } from './collection-key.ts';
 import { bytesOf, textItem } from './value.ts';
 
-/** The first byte of a collection's item keys identifies its database. */
-export const MAIN = '\x02';
-export const SYSTEM = '\x03';
-
 /** The walk's position within the current collection. */
 interface Place {
   readonly head: string;
@@ -22,14 +18,15 @@ interface Place {
   rest: Iterator<Entry> | null;
 }
 
-/** Produces the snapshot items of all collections, in order. */
+/** Produces the snapshot items of a database's collections, in order. */
 export class CollectionWalk {
   readonly #collections: Iterator<readonly [head: string, collection: Collection]>;
   #place: Place | null;
   #at = 0;
 
-  constructor(main: CollectionStore, system: CollectionStore) {
-    this.#collections = collectionsOf(main, system);
+  /** @param section is the first byte of the items' keys. */
+  constructor(section: string, collections: CollectionStore) {
+    this.#collections = collectionsOf(section, collections);
     this.#place = this.#nextPlace();
   }
 
@@ -84,11 +81,10 @@ export class CollectionWalk {
 }
 
 function* collectionsOf(
-  main: CollectionStore,
-  system: CollectionStore,
+  section: string,
+  collections: CollectionStore,
 ): Generator<readonly [string, Collection], undefined> {
-  for (const [key, collection] of main.from()) yield [headKey(MAIN, key), collection];
-  for (const [key, collection] of system.from()) yield [headKey(SYSTEM, key), collection];
+  for (const [key, collection] of collections.from()) yield [headKey(section, key), collection];
 }
 
 /** Encodes the head item: the collection's type, revision and expiry. */

@@ -49,6 +49,7 @@ const persist = operation({
   },
 });
 
+/** Removes all keys of one database. */
 const flushall = operation({
   op: 'flushall',
   number: 8,

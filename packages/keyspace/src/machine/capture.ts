@@ -4,11 +4,12 @@ import { isThere } from '../entries/open-collection.ts';
 import type { Content, Type } from '../entries/types.ts';
 import { computeDigest } from '../inspect/digest.ts';
 import { inSlices } from '../inspect/in-slices.ts';
-import { CollectionWalk } from '../items/collection-walk.ts';
+import { laterSections } from '../items/sections.ts';
 import { isLive, type KvItem, textOf } from './item.ts';
 import type { OrderedMap } from './ordered-map.ts';
+import type { StateContent } from './state.ts';
 
-/** The state of the machine at one moment. */
+/** The state of the machine at one moment. Its keys are those of one database; only the digest covers all databases. */
 export class KvCapture {
   /** The strings, in the unsigned byte order of their keys. This includes expired strings that are not removed yet. */
   readonly items: OrderedMap;
@@ -18,17 +19,21 @@ export class KvCapture {
   readonly collections: CollectionStore;
   /** Locks and job queues. */
   readonly system: CollectionStore;
+  readonly #others: ReadonlyMap<number, StateContent>;
 
   /**
-   * @param items is owned by the capture from now on, as are `collections` and `system`.
+   * @param items is owned by the capture from now on, as are `collections`, `system` and `others`.
    * @param time is the group time.
+   * @param others holds databases 1 to 15.
    */
   constructor(
     items: OrderedMap,
     time: number,
     collections = new CollectionStore(),
     system = new CollectionStore(),
+    others: ReadonlyMap<number, StateContent> = new Map(),
   ) {
+    this.#others = others;
     this.items = items;
     this.time = time;
     this.collections = collections;
@@ -38,6 +43,7 @@ export class KvCapture {
   /** Releases the capture, which may not be used afterwards. Until all are released, the machine copies strings to overwrite them. */
   release(): void {
     this.items.release();
+    for (const { items } of this.#others.values()) items.release();
   }
 
   /** Yields each key that holds a string, with that string, in the unsigned byte order of the keys. */
@@ -71,10 +77,15 @@ export class KvCapture {
     return { type: found.type, content: this.collections.open(found.type, found, this.time) };
   }
 
-  /** Yields all collections as snapshot items, in order. */
+  /** Yields the snapshot items that follow the strings of database 0, in order: the collections, and then the other databases. */
   *collectionItems(): IterableIterator<SnapshotItem> {
-    const walk = new CollectionWalk(this.collections, this.system);
-    for (let item = walk.next(); item !== null; item = walk.next()) yield item;
+    for (const section of laterSections(this.collections, this.system, this.#others)) {
+      for (let at = 0; at < section.length; at++) {
+        const found: SnapshotItem[] = [];
+        section.read(at, at + 1, found);
+        yield* found;
+      }
+    }
   }
 
   /** Calls `visit` with each key in the order of `keys()`, until it returns false. Yields to the event loop every few milliseconds. */
@@ -86,7 +97,7 @@ export class KvCapture {
    * Returns the SHA-256 of all items in order, in hex. Yields to the event loop every few milliseconds. Needs `node:crypto`.
    *
    * A string is hashed as the lengths of its key and value (4 bytes each, little-endian), its expiry in group time (8 bytes, -1 for
-   * none), the key and the value. An expired string counts until it is removed. Collections follow as snapshot items, each preceded
+   * none), the key and the value. An expired string counts until it is removed. Collections and the other databases follow as snapshot items, each preceded
    * by the lengths of its key and value.
    *
    * @throws the signal's reason, if it is aborted.

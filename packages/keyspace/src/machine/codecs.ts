@@ -1,7 +1,7 @@
 import { type Codec, DecodeError } from '@smalti/core';
 import { natural, position, tuple } from './fields.ts';
 import { Latin1Reader, Latin1Writer } from './latin1-bytes.ts';
-import { decodeOperation, encodeOperation, isQueryNumber, operationOf } from './operations.ts';
+import { decodeOperation, encodeOperation, isQueryNumber, opcodeOf, operationOf } from './operations.ts';
 import { decodeTransaction, encodeTransaction } from './transaction-codec.ts';
 import type { KvCommand, KvQuery, KvStep } from './types.ts';
 
@@ -45,7 +45,8 @@ function encodeCommand(command: KvCommand): Uint8Array {
 function decodeCommand(bytes: Uint8Array): KvCommand {
   const reader = new Latin1Reader(bytes);
   const number = bytes[0] ?? 0;
-  if (isQueryNumber(number)) throw new DecodeError(`no command has the number ${number}`, 0);
+  if (isQueryNumber(opcodeOf(bytes)))
+    throw new DecodeError(`no command has the number ${opcodeOf(bytes)}`, 0);
   if (number !== TRANSACTION && number !== WHOLE_TRANSACTION) return decodeOperation(reader) as KvCommand;
   reader.u8();
   const transaction = decodeTransaction(reader, readStep);
@@ -56,7 +57,7 @@ function decodeCommand(bytes: Uint8Array): KvCommand {
 export const kvQueries: Codec<KvQuery> = {
   encode: encodeOperation,
   decode(bytes) {
-    const number = bytes[0] ?? 0;
+    const number = opcodeOf(bytes);
     if (!isQueryNumber(number)) throw new DecodeError(`no query has the number ${number}`, 0);
     return decodeOperation(new Latin1Reader(bytes)) as KvQuery;
   },

@@ -1,4 +1,6 @@
+import type { Collection } from '../entries/collection.ts';
 import { tokenText } from '../system/token.ts';
+import type { Databases } from './databases.ts';
 import { expiryOf, textOf } from './item.ts';
 import type { KvState } from './state.ts';
 import type { KvCondition } from './types.ts';
@@ -7,16 +9,23 @@ import type { KvCondition } from './types.ts';
 const SCORED_BYTES = 9;
 
 /** Returns a condition that the key, or the given member of its collection, still holds its current value. */
-export function conditionOn(key: string, state: KvState, member?: string): KvCondition {
-  if (member !== undefined) return { key, member, held: textAt(key, member, state) };
+export function conditionOn(key: string, databases: Databases, member?: string, db = 0): KvCondition {
+  const state = databases.at(db);
+  const place = db === 0 ? { key } : { key, db };
+  if (member !== undefined) return { ...place, member, held: textAt(key, member, state) };
   const found = state.collection(key);
-  if (found === undefined) return { key, held: state.get(key) ?? null };
-  return { key, revision: found.revision, size: state.open(found.type, found).size };
+  if (found === undefined) return { ...place, held: state.get(key) ?? null };
+  return { ...place, revision: revisionOf(found, databases, db), size: state.open(found.type, found).size };
 }
 
-/** @param system the database that holds leases and jobs. */
-export function holds(condition: KvCondition, state: KvState, system: KvState): boolean {
-  const { key } = condition;
+/** One entry can write the same key in two databases, so swapping them must count as a write. */
+function revisionOf({ revision }: Collection, databases: Databases, db = 0): number {
+  return Math.max(revision, databases.swappedAt(db));
+}
+
+export function holds(condition: KvCondition, databases: Databases): boolean {
+  const { key, db } = condition;
+  const [state, system] = [databases.at(db), databases.system];
   if ('token' in condition) {
     // 0 is the token of a job that no worker has taken.
     if (condition.token === 0) return false;
@@ -27,7 +36,7 @@ export function holds(condition: KvCondition, state: KvState, system: KvState): 
   if ('member' in condition) return textAt(key, condition.member, state) === condition.held;
   if ('revision' in condition) {
     const found = state.collection(key);
-    if (found?.revision !== condition.revision) return false;
+    if (found === undefined || revisionOf(found, databases, db) !== condition.revision) return false;
     return state.open(found.type, found).size === condition.size;
   }
   const { held } = condition;

@@ -7,6 +7,8 @@ import type { KeyPage } from './state.ts';
 
 /** The keys and values as operations see them. Data that has expired by group time does not exist. */
 export interface Database {
+  /** The number of the database, from 0 to 15. It is 0 for the system database too. */
+  readonly number: number;
   /** Group time, in milliseconds. */
   readonly time: number;
   /** The index of the log entry being applied; for a query, that of the last applied entry. */
@@ -42,8 +44,8 @@ export interface Database {
    */
   rename(from: string, to: string): KvResult | null;
 
-  /** Copies a key with its expiry, replacing any value at `to`. Returns null or an error, as `rename` does. */
-  copy(from: string, to: string): KvResult | null;
+  /** Copies a key with its expiry, replacing any value at `to` in the database `target`, by default this one. Returns null or an error, as `rename` does. */
+  copy(from: string, to: string, target?: number): KvResult | null;
 
   /** Returns the string at the key; undefined if the key is absent or holds a collection. */
   item(key: string): KvItem | undefined;
@@ -62,6 +64,15 @@ export interface Database {
 
   /** Removes all keys. */
   clear(): void;
+
+  /** Returns the database with that number. */
+  sibling(db: number): Database;
+
+  /** The numbered databases that may hold keys, including this one. */
+  readonly siblings: readonly Database[];
+
+  /** Exchanges all keys with those of another database, in O(1). */
+  swapWith(db: number): void;
 
   /** Returns the type of the value at the key; null if the key is absent. */
   typeOf(key: string): Type | 'string' | null;

@@ -1,6 +1,6 @@
 import { jobsKey } from '../system/kept-job.ts';
 import { leaseKey } from '../system/lock-keys.ts';
-import { GUARDS_KEY } from '../watch/guards.ts';
+import { guardsKey } from '../watch/guards.ts';
 import type { Priority } from './operation.ts';
 import { operationOf } from './operations.ts';
 import { canGrow } from './requirements.ts';
@@ -72,19 +72,22 @@ export function priorityOf(command: KvCommand): Priority {
 
 /** Returns the names that a command or query uses, including the steps and conditions of a transaction. */
 export function touchesOf(operation: KvCommand | KvQuery): Touches {
-  if (operation.op !== 'transaction') return operationOf(operation.op).touches(operation);
+  // A ticket's patterns name the keys of database 0.
+  if (operation.op !== 'transaction')
+    return operation.db ? 'all' : operationOf(operation.op).touches(operation);
   const parts = [...operation.conditions.map(touchesOfCondition), ...operation.steps.map(touchesOf)];
   return parts.every((part) => part !== 'all') ? parts.flat() : 'all';
 }
 
 /** A condition is a read. One with a token names a raw key of the system database. */
 function touchesOfCondition(condition: KvCondition): Touches {
-  const { key } = condition;
+  const { key, db } = condition;
+  if (db) return 'all';
   if (!('token' in condition)) return [['read', key]];
   const name = key.slice(1);
   if (key === leaseKey(name)) return [['lock', name]];
   if (key === jobsKey(name)) return [['work', name]];
-  return key === GUARDS_KEY ? [['read', condition.member]] : 'all';
+  return key === guardsKey(0) ? [['read', condition.member]] : 'all';
 }
 
 function weigh(value: unknown): number {

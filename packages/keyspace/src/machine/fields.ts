@@ -1,4 +1,5 @@
 import { DecodeError } from '@smalti/core';
+import { DATABASE_COUNT } from '../limits.ts';
 import { compact, type KvInteger } from './integer.ts';
 import { fieldBytes, type Latin1Reader, type Latin1Writer, varintBytes } from './latin1-bytes.ts';
 
@@ -52,6 +53,20 @@ export const natural: Field<number> = {
   },
   write: (writer, value) => writer.varint(value),
   read: (reader) => reader.varint(),
+};
+
+/** The number of a database. */
+export const databaseNumber: Field<number> = {
+  bytes(value) {
+    if (!Number.isInteger(value) || value < 0 || value >= DATABASE_COUNT) throw unwritable(value);
+    return 1;
+  },
+  write: (writer, value) => writer.u8(value),
+  read(reader) {
+    const value = reader.u8();
+    if (value >= DATABASE_COUNT) throw new DecodeError(`database ${value} does not exist`, 0);
+    return value;
+  },
 };
 
 /** A signed 64-bit integer. */

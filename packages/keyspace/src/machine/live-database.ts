@@ -1,29 +1,56 @@
 import type { Content, Draft, Type } from '../entries/types.ts';
 import { MAX_COLLECTION_KEY_BYTES } from '../limits.ts';
-import { GUARDS_KEY } from '../watch/guards.ts';
-import { KeyWatches } from '../watch/key-watch.ts';
+import { guardsKey } from '../watch/guards.ts';
+import type { KeyWatches } from '../watch/key-watch.ts';
 import { KvCapture } from './capture.ts';
 import type { Database } from './database.ts';
+import { type Databases, SWAPS_KEY } from './databases.ts';
 import type { KvInteger } from './integer.ts';
 import { expiryOf, type KvItem, textOf } from './item.ts';
 import { KEY_TOO_LONG, type KvError, type KvResult, OK, WRONG_TYPE } from './result.ts';
 import type { KeyPage, KvState } from './state.ts';
 import type { Turn } from './turn.ts';
 
+/** The views of all databases for one `Turn`. */
+export class LiveDatabases {
+  readonly databases: Databases;
+  readonly turn: Turn;
+  readonly system: LiveDatabase;
+  readonly #numbered: LiveDatabase[] = [];
+
+  constructor(databases: Databases, turn: Turn) {
+    this.databases = databases;
+    this.turn = turn;
+    this.system = new LiveDatabase(this, null);
+  }
+
+  at(db = 0): LiveDatabase {
+    this.#numbered[db] ??= new LiveDatabase(this, db);
+    return this.#numbered[db];
+  }
+}
+
 /** Presents a `KvState` to operations as a `Database`. */
 export class LiveDatabase implements Database {
+  readonly number: number;
+  readonly system: Database;
+  readonly #all: LiveDatabases;
   readonly #state: KvState;
   readonly #turn: Turn;
-  readonly #systemState: KvState | null;
-  readonly system: Database;
-  readonly watches = new KeyWatches();
+  /** Null in the system database, whose keys cannot be watched. */
+  readonly #watches: KeyWatches | null;
+  readonly #guardsKey: string;
 
-  /** @param system the state of the system database; null if this is the system database. */
-  constructor(state: KvState, turn: Turn, system: KvState | null) {
-    this.#state = state;
-    this.#turn = turn;
-    this.#systemState = system;
-    this.system = system === null ? this : new LiveDatabase(system, turn, null);
+  /** @param db is null for the system database. */
+  constructor(all: LiveDatabases, db: number | null) {
+    const { databases } = all;
+    this.number = db ?? 0;
+    this.system = db === null ? this : all.system;
+    this.#all = all;
+    this.#state = db === null ? databases.system : databases.at(db);
+    this.#turn = all.turn;
+    this.#watches = db === null ? null : databases.watchesAt(db);
+    this.#guardsKey = guardsKey(this.number);
   }
 
   get time(): number {
@@ -92,7 +119,33 @@ export class LiveDatabase implements Database {
 
   clear(): void {
     this.#state.clear();
-    this.system.remove(GUARDS_KEY);
+    this.system.remove(this.#guardsKey);
+  }
+
+  sibling(db: number): Database {
+    return this.#all.at(db);
+  }
+
+  get siblings(): readonly Database[] {
+    return this.#all.databases.numbered.map(([db]) => this.#all.at(db));
+  }
+
+  swapWith(db: number): void {
+    const other = this.#all.at(db);
+    const [mine, theirs] = [this.#state.content(), other.#state.content()];
+    // Change feeds, blocked clients and watches stay with the number of their database.
+    this.#state.replace(theirs, this.time);
+    other.#state.replace(mine, this.time);
+    mine.items.release();
+    theirs.items.release();
+    for (const each of [this, other]) {
+      each.#watches?.allWritten((key) => this.#state.has(key) || other.#state.has(key));
+      this.system.remove(each.#guardsKey);
+      this.system.change(SWAPS_KEY, 'hash', (swaps) => {
+        swaps.set(String(each.number), String(this.index));
+        return OK;
+      });
+    }
   }
 
   typeOf(key: string): Type | 'string' | null {
@@ -118,14 +171,18 @@ export class LiveDatabase implements Database {
     return null;
   }
 
-  copy(from: string, to: string): KvResult | null {
+  copy(from: string, to: string, target?: number): KvResult | null {
     const item = this.#state.get(from);
     const found = item === undefined ? this.#state.collection(from) : undefined;
     if (found !== undefined && to.length > MAX_COLLECTION_KEY_BYTES) return KEY_TOO_LONG;
-    this.#state.delete(to);
-    this.#written(to);
-    if (item !== undefined) this.#state.set(to, textOf(item), expiryOf(item));
-    else if (found !== undefined) this.#state.copy(to, { ...found, revision: this.index });
+    const other = target === undefined ? this : this.#all.at(target);
+    other.#state.delete(to);
+    other.#written(to);
+    if (item !== undefined) other.#state.set(to, textOf(item), expiryOf(item));
+    if (found === undefined) return null;
+    // Neither database may write the shared trees in place.
+    this.#state.freezeOpenCollections();
+    other.#state.copy(to, { ...found, revision: this.index });
     return null;
   }
 
@@ -139,9 +196,10 @@ export class LiveDatabase implements Database {
 
   /** Ends the watches and the guard of a key that a command writes. */
   #written(key: string): void {
-    this.watches.written(key);
-    if (this.#systemState?.collection(GUARDS_KEY) === undefined) return;
-    this.system.change(GUARDS_KEY, 'hash', (guards) => {
+    if (this.#watches === null) return;
+    this.#watches.written(key);
+    if (this.#all.databases.system.collection(this.#guardsKey) === undefined) return;
+    this.system.change(this.#guardsKey, 'hash', (guards) => {
       guards.delete(key);
       return OK;
     });

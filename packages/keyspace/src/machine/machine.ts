@@ -15,22 +15,22 @@ import { KvCapture } from './capture.ts';
 import { kvCommands, kvQueries } from './codecs.ts';
 import { conditionOn, holds } from './condition.ts';
 import type { Cost } from './cost.ts';
+import { Databases } from './databases.ts';
 import { spend, spentBytes } from './ledger.ts';
-import { LiveDatabase } from './live-database.ts';
+import { LiveDatabases } from './live-database.ts';
 import { isQueryNumber, operationOf } from './operations.ts';
 import { needsVersion } from './requirements.ts';
 import { type KvError, type KvResult, NONE } from './result.ts';
 import { kvResults } from './result-codec.ts';
 import type { ScanPage } from './scan-order.ts';
-import { type KvContent, KvSnapshot } from './snapshot.ts';
-import { KvState } from './state.ts';
+import { KvSnapshot } from './snapshot.ts';
 import { carryOut } from './transaction.ts';
 import { Turn } from './turn.ts';
 import type { KvCommand, KvCondition, KvQuery, KvStep } from './types.ts';
 
 /**
  * The newest machine version. Each row of the operation table names the version that introduced it. Version 2 added transactions, and
- * version 3 collections, locks and job queues, whose checkpoint items follow those of strings. Version 4 adds operations, and no new kind of item.
+ * version 3 collections, locks and job queues, whose checkpoint items follow those of strings. Version 4 adds databases 1 to 15, and streams.
  */
 const KV_VERSION = 4;
 
@@ -67,27 +67,28 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   readonly results = kvResults;
   readonly freshResults = true;
   readonly #turn = new Turn();
-  readonly #state = new KvState();
-  /** Holds locks and job queues. Client commands cannot name it. */
-  readonly #system = new KvState();
-  readonly #database = new LiveDatabase(this.#state, this.#turn, this.#system);
+  readonly #databases = new Databases();
+  readonly #state = this.#databases.main;
+  readonly #system = this.#databases.system;
+  readonly #live = new LiveDatabases(this.#databases, this.#turn);
+  readonly #database = this.#live.at(0);
   /** Costs are computed on the same state with a turn of their own, so that they use up none of the entry's answer. */
   readonly #costTurn = new Turn();
-  readonly #costDatabase = new LiveDatabase(this.#state, this.#costTurn, this.#system);
+  readonly #costDatabases = new LiveDatabases(this.#databases, this.#costTurn);
 
   /** Group time of the last entry that was applied here, in milliseconds. */
   get time(): number {
     return this.#state.time;
   }
 
-  /** The number of keys. */
+  /** The number of keys in all databases. */
   get size(): number {
-    return this.#state.size;
+    return this.#databases.total('size');
   }
 
   /** The estimated memory of the state, in bytes. It is the same on all replicas. */
   get memory(): number {
-    return this.#state.memory + this.#system.memory;
+    return this.#databases.total('memory') + this.#system.memory;
   }
 
   /** The bytes that commands have drawn from their allowances so far: see {@link KvLimits}. */
@@ -97,12 +98,23 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** The number of keys that have an expiry. */
   get expiring(): number {
-    return this.#state.expiring;
+    return this.#databases.total('expiring');
   }
 
-  /** The change feed, which starts on first access. It is local to this node and not part of the replicated state. */
+  /** The databases that hold keys, in ascending order, each with its number of keys and of keys that have an expiry. */
+  get keyCounts(): readonly { readonly db: number; readonly size: number; readonly expiring: number }[] {
+    const all = this.#databases.numbered.map(([db, { size, expiring }]) => ({ db, size, expiring }));
+    return all.filter(({ size }) => size > 0);
+  }
+
+  /** The change feed of database 0, which starts on first access. It is local to this node and not part of the replicated state. */
   get changes(): Changes {
-    return this.#state.follow(() => this.#turn.index, CHANGE_LIMITS);
+    return this.changesAt(0);
+  }
+
+  /** Returns the change feed of a database. */
+  changesAt(db: number): Changes {
+    return this.#databases.at(db).follow(() => this.#turn.index, CHANGE_LIMITS);
   }
 
   /** Starts a short change feed before any watcher exists, so that the first watcher can resume from a position of another process. */
@@ -134,9 +146,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     if (!conditions.every((each) => this.holds(each))) return NONE;
     const run = (step: KvStep): KvResult => this.#run(step, time, budget);
     // A single step needs no rollback, because a step that fails changes nothing.
-    const undoable = whole && steps.length > 1 ? [this.#state, this.#system] : [];
+    const undoable = whole && steps.length > 1 ? [this.#databases] : [];
     for (const each of undoable) each.begin();
-    const answer = carryOut(steps, this.#state, this.#turn, run, whole);
+    const answer = carryOut(steps, this.#databases, this.#turn, run, whole);
     for (const each of undoable) each.end(answer.results.at(-1)?.kind !== 'error');
     return answer;
   }
@@ -144,18 +156,19 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   #run(step: KvStep, time: number, budget: Budget | null): KvResult {
     const operation = operationOf(step.op);
     if (!isQueryNumber(operation.number)) this.#moveTo(time, REMOVED_BY_COMMAND);
-    if (budget === null) return operation.run(this.#database, step);
+    const database = this.#live.at(step.db);
+    if (budget === null) return operation.run(database, step);
     const cost = this.#charge(budget, step);
     if ('kind' in cost) return cost;
     if (operation.shortens) this.#turn.shortenAnswer(budget.maxAnswerBytes);
-    const result = operation.run(this.#database, step);
+    const result = operation.run(database, step);
     if (result.kind !== 'error') spend(this.#database, cost);
     return result;
   }
 
   #charge(budget: Budget, step: KvStep): Cost | KvError {
     this.#costTurn.begin(this.#turn.index);
-    return budget.charge(this.#costDatabase, operationOf(step.op), step);
+    return budget.charge(this.#costDatabases.at(step.db), operationOf(step.op), step);
   }
 
   /**
@@ -173,10 +186,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return bytes;
   }
 
-  /** Advances group time, and removes up to `most` expired keys and fields from each database. */
+  /** Advances group time, and removes up to `most` expired keys and fields. */
   #moveTo(time: number, most: number): void {
-    this.#state.moveTo(time, most);
-    this.#system.moveTo(time, most);
+    this.#databases.moveTo(time, most);
   }
 
   /** Extends all locks by a jump of group time. Keys and jobs follow the wall clock. */
@@ -192,13 +204,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   nextDeadline(): number | null {
-    const [first, second] = [this.#state.deadline, this.#system.deadline];
-    return first === null || second === null ? (first ?? second) : Math.min(first, second);
+    return this.#databases.deadline;
   }
 
   query(query: KvQuery): KvResult {
     this.#turn.begin(this.#turn.index);
-    return operationOf(query.op).run(this.#database, query);
+    return operationOf(query.op).run(this.#live.at(query.db), query);
   }
 
   /**
@@ -210,43 +221,44 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   read(query: KvQuery, defer = false): KvResult | KvStream {
     const operation = operationOf(query.op);
     this.#turn.begin(this.#turn.index);
-    if (operation.list === undefined) return operation.run(this.#database, query);
-    const listing = operation.list(this.#database, query);
+    const database = this.#live.at(query.db);
+    if (operation.list === undefined) return operation.run(database, query);
+    const listing = operation.list(database, query);
     if (listing.kind === 'error') return listing;
     const result = defer ? null : smallResult(listing);
     if (result !== null) {
       listing.release?.();
       return result;
     }
-    this.#state.freezeOpenCollections();
+    this.#databases.at(query.db).freezeOpenCollections();
     return new KvStream(listing);
   }
 
   /** Streams the keys that exist now and that `matches` accepts: of all keys, or of those in `among`. The caller must release the stream. */
-  keys(matches: KeyFilter, among?: readonly string[]): KvStream {
-    return new KvStream(listKeys(this.#database.capture(), matches, among));
+  keys(matches: KeyFilter, among?: readonly string[], db = 0): KvStream {
+    return new KvStream(listKeys(this.#live.at(db).capture(), matches, among));
   }
 
   /** Returns a transaction condition that the key, or the given member, still holds its current value. */
-  conditionOn(key: string, member?: string): KvCondition {
-    return conditionOn(key, this.#state, member);
+  conditionOn(key: string, member?: string, db = 0): KvCondition {
+    return conditionOn(key, this.#databases, member, db);
   }
 
   /** Returns a watch without keys. The caller must release it. */
   watch(): KeyWatch {
-    return new KeyWatch(this.#database.watches, this);
+    return new KeyWatch((db) => this.#databases.watchesAt(db), this);
   }
 
   /** Returns true if the transaction condition holds now. */
   holds(condition: KvCondition): boolean {
-    return holds(condition, this.#state, this.#system);
+    return holds(condition, this.#databases);
   }
 
   /**
    * Adds up to `most` keys to the index that {@link scan} uses. Returns true once the index is complete; until then, scans return no keys.
    */
-  prepareScan(most: number): boolean {
-    return this.#state.prepareScan(most);
+  prepareScan(most: number, db = 0): boolean {
+    return this.#databases.at(db).prepareScan(most);
   }
 
   /**
@@ -254,8 +266,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * node and unaffected by other keys, so a key that exists throughout a scan, from `from` 0 until `next` is null, is returned exactly
    * once.
    */
-  scan(from: number, count: number): ScanPage {
-    return this.#state.scan(from, count);
+  scan(from: number, count: number, db = 0): ScanPage {
+    return this.#databases.at(db).scan(from, count);
   }
 
   /**
@@ -268,17 +280,13 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** Captures the current state in O(1). Later commands do not change the capture. */
   capture(): KvCapture {
-    const { main, system, time } = this.#content();
+    const { main, system, others, time } = this.#databases.content();
     system.items.release();
-    return new KvCapture(main.items, time, main.collections, system.collections);
+    return new KvCapture(main.items, time, main.collections, system.collections, others);
   }
 
   createSnapshot(): Snapshot {
-    return new KvSnapshot(this.#content());
-  }
-
-  #content(): KvContent {
-    return { main: this.#state.content(), system: this.#system.content(), time: this.#state.time };
+    return new KvSnapshot(this.#databases.content());
   }
 
   /** @throws RangeError if the version is unknown. */
@@ -291,10 +299,6 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   installSnapshot(snapshot: Snapshot): void {
     invariant(snapshot instanceof KvSnapshot, 'a snapshot is installed where it comes from');
-    const { main, system, time } = snapshot.content;
-    this.#state.replace(main, time);
-    this.#system.replace(system, time);
-    // The entries that the snapshot replaces may have written any key.
-    this.#database.watches.allWritten();
+    this.#databases.replace(snapshot.content);
   }
 }

@@ -21,7 +21,7 @@ export type Priority = 'renewal' | 'completion' | 'normal';
 /** An operation is one row of the machine's table: a command or a query. A released row keeps its bytes and its behaviour. */
 export interface Operation<Op extends string, F extends Fields> {
   readonly op: Op;
-  /** The opcode, which is the first byte of the encoding: 16 to 63 for queries; 11 and 12 are transactions; 150 precedes limits; all others are commands. */
+  /** The opcode, which is the first byte of the encoding. Commands and queries share one range: 11 and 12 are transactions, 150 precedes limits, and 160 a database. */
   readonly number: number;
   /** The machine version that introduced the operation. */
   readonly since: 1 | 2 | 3 | 4;

@@ -1,5 +1,6 @@
 import { DecodeError } from '@smalti/core';
 import { hashCommands, hashQueries } from '../hashes/operations.ts';
+import { databaseCommands } from '../keys/databases.ts';
 import { keyCommands, keyQueries } from '../keys/operations.ts';
 import { listCommands, listQueries } from '../lists/operations.ts';
 import { setCommands, setQueries } from '../sets/operations.ts';
@@ -10,12 +11,13 @@ import { leaseCommands, leaseQueries } from '../system/leases.ts';
 import { takejobs } from '../system/take-jobs.ts';
 import { waiterCommands, waiterQueries } from '../system/waiters.ts';
 import { guardCommands } from '../watch/guards.ts';
-import type { Field } from './fields.ts';
+import { atLeast, databaseNumber, type Field } from './fields.ts';
 import { type Latin1Reader, Latin1Writer } from './latin1-bytes.ts';
 import type { AnyOperation, Sent } from './operation.ts';
 
 const commands = [
   ...keyCommands,
+  ...databaseCommands,
   ...stringCommands,
   ...hashCommands,
   ...listCommands,
@@ -40,17 +42,26 @@ const queries = [
   ...jobQueries,
 ] as const;
 
+/** Names the database of an operation or a condition. */
+export type InDatabase = {
+  /** From 0, the default, to 15. Any other than 0 requires version 4. */
+  readonly db?: number;
+};
+
 /** Any command but a transaction. Each is described at its row: in `hashes/operations.ts`, for example. */
-export type KvPlainCommand = Sent<(typeof commands)[number]>;
+export type KvPlainCommand = Sent<(typeof commands)[number]> & InDatabase;
 
 /** A read of the state. A key that has expired by group time does not exist. */
-export type KvQuery = Sent<(typeof queries)[number]>;
+export type KvQuery = Sent<(typeof queries)[number]> & InDatabase;
 
 /** The operation table. The codecs, the version check and the memory check are derived from it. */
 export const operations = [...commands, ...queries] as unknown as readonly AnyOperation[];
 
-const MIN_QUERY_NUMBER = 16;
-const MAX_QUERY_NUMBER = 63;
+const queryNumbers: ReadonlySet<number> = new Set(queries.map(({ number }) => number));
+
+/** This opcode is followed by the number of a database other than 0, and then by an operation. */
+const IN_DATABASE = 160;
+const otherDatabase = atLeast(1, databaseNumber);
 
 interface Row {
   readonly operation: AnyOperation;
@@ -68,11 +79,25 @@ export function operationOf(op: string): AnyOperation {
 
 /** Returns true for the opcode of a query. */
 export function isQueryNumber(number: number): boolean {
-  return number >= MIN_QUERY_NUMBER && number <= MAX_QUERY_NUMBER;
+  return queryNumbers.has(number);
+}
+
+/** Returns the opcode of an encoded operation. */
+export function opcodeOf(bytes: Uint8Array): number {
+  return bytes[bytes[0] === IN_DATABASE ? 2 : 0] ?? 0;
 }
 
 /** Encodes the opcode, and then the fields in order. @throws RangeError if a value cannot be encoded. */
-export function encodeOperation(sent: { readonly op: string }): Uint8Array {
+export function encodeOperation(sent: { readonly op: string } & InDatabase): Uint8Array {
+  const bytes = encodeFields(sent);
+  if (sent.db === undefined || sent.db === 0) return bytes;
+  const whole = new Uint8Array(1 + otherDatabase.bytes(sent.db) + bytes.length);
+  whole.set([IN_DATABASE, sent.db]);
+  whole.set(bytes, 2);
+  return whole;
+}
+
+function encodeFields(sent: { readonly op: string }): Uint8Array {
   const { operation, fields } = rowOf(sent.op);
   const values = sent as Readonly<Record<string, unknown>>;
   if (operation.codec !== undefined) return operation.codec.encode(operation.number, values);
@@ -86,6 +111,12 @@ export function encodeOperation(sent: { readonly op: string }): Uint8Array {
 /** Decodes an operation that fills the rest of the reader. Each operation has exactly one encoding. @throws DecodeError */
 export function decodeOperation(reader: Latin1Reader): KvPlainCommand | KvQuery {
   const number = reader.u8();
+  if (number !== IN_DATABASE) return decodeRow(reader, number);
+  const db = otherDatabase.read(reader);
+  return { ...decodeRow(reader, reader.u8()), db };
+}
+
+function decodeRow(reader: Latin1Reader, number: number): KvPlainCommand | KvQuery {
   const row = byNumber.get(number);
   if (row === undefined) throw new DecodeError(`no operation has the number ${number}`, 0);
   const sent = row.operation.codec?.decode(reader) ?? decodeFields(row, reader);

@@ -19,10 +19,10 @@ export function canGrow({ grows }: AnyOperation, step: KvStep): boolean {
  */
 export function needsVersion(command: KvCommand): number {
   let version = command.limits === undefined ? 1 : 4;
-  if (command.op !== 'transaction') return Math.max(version, operationOf(command.op).since);
+  if (command.op !== 'transaction') return Math.max(version, sinceOf(command));
   version = Math.max(version, command.whole ? 3 : 2);
   for (const condition of command.conditions) version = Math.max(version, versionOf(condition));
-  for (const { op } of command.steps) version = Math.max(version, operationOf(op).since);
+  for (const step of command.steps) version = Math.max(version, sinceOf(step));
   return version;
 }
 
@@ -38,6 +38,11 @@ function fallbackOf<Step extends KvStep>(step: Step, version: number): Step {
   return since <= version || fallback === undefined ? step : (fallback(step) as Step);
 }
 
+function sinceOf({ op, db }: KvStep): number {
+  return Math.max(operationOf(op).since, db ? 4 : 1);
+}
+
 function versionOf(condition: KvCondition): number {
+  if (condition.db) return 4;
   return 'member' in condition || 'revision' in condition ? 3 : 2;
 }

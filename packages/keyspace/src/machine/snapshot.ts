@@ -1,27 +1,24 @@
 import { DecodeError, type Snapshot, type SnapshotItem } from '@smalti/core';
-import { CollectionStore } from '../entries/collection-store.ts';
 import { CollectionLoader } from '../items/collection-loader.ts';
-import { CollectionWalk, MAIN, SYSTEM } from '../items/collection-walk.ts';
+import {
+  databaseOf,
+  holdsStrings,
+  laterSections,
+  MAIN,
+  MAIN_STRINGS,
+  type Section,
+  SYSTEM,
+  stringSection,
+  TIME,
+} from '../items/sections.ts';
 import { LASTS } from '../items/value.ts';
-import { type ItemReader, PackedMap } from '../packed/index.ts';
+import { isDatabase, type KvContent } from './databases.ts';
 import { Latin1Reader, Latin1Writer, latin1Of } from './latin1-bytes.ts';
-import { deadlineSet } from './ordered-map.ts';
-import type { StateContent } from './state.ts';
+import { emptyState, type StateContent } from './state.ts';
 
-/** The first byte of an item's key. Group time comes first, then the strings in key order, then the collections. */
-const TIME = 0;
-const KEY = 1;
-
-/** The machine version that introduced collections. */
+/** The machine versions that introduced collections, and databases other than 0. */
 const WITH_COLLECTIONS = 3;
-
-/** The state in a snapshot. The snapshot takes ownership of it. */
-export interface KvContent {
-  readonly main: StateContent;
-  readonly system: StateContent;
-  /** Group time of the last entry that was applied. */
-  readonly time: number;
-}
+const WITH_DATABASES = 4;
 
 /**
  * The state as snapshot items: the group time unless it is 0, one item per string, and for each collection a head item and one item per
@@ -30,16 +27,17 @@ export interface KvContent {
 export class KvSnapshot implements Snapshot {
   readonly #version: number;
   #content: KvContent;
-  /** These iterators resume where the last range ended, because ranges are usually read in sequence. */
-  #strings: ItemReader | null = null;
-  #collections: CollectionWalk | null = null;
-  #last: string | null = null;
+  /** Null until items are read, and again after items were appended. */
+  #sections: readonly Section[] | null = null;
+  /** The section of the last item that was appended, and its key if that section holds collections. */
+  #section = TIME;
+  #last = '';
   /** The loader for the database whose collections are being appended. */
   #collectionLoader: CollectionLoader | null = null;
 
   /** @param content the state to expose, or, for an empty snapshot, the version of the items that will be appended. */
   constructor(content: KvContent | number) {
-    this.#version = typeof content === 'number' ? content : WITH_COLLECTIONS;
+    this.#version = typeof content === 'number' ? content : WITH_DATABASES;
     this.#content = typeof content === 'number' ? emptyContent() : content;
   }
 
@@ -51,52 +49,54 @@ export class KvSnapshot implements Snapshot {
   }
 
   get length(): number {
-    const { main, system } = this.#settled();
-    const begun = this.#collectionLoader?.lacksEntries ? 1 : 0;
-    return this.#before + main.items.size + main.collections.length + system.collections.length + begun;
+    const { main, system, others, time } = this.#settled();
+    let length = (time === 0 ? 0 : 1) + (this.#collectionLoader?.lacksEntries ? 1 : 0);
+    for (const { items, collections } of [main, system, ...others.values()])
+      length += items.size + collections.length;
+    return length;
   }
 
   items(from: number, to: number): readonly SnapshotItem[] {
     const found: SnapshotItem[] = [];
-    const { time, main } = this.#settled();
-    if (from === 0 && to > 0 && this.#before === 1) found.push(timeItem(time));
-    const firstCollection = this.#before + main.items.size;
-    this.#addStrings(found, Math.max(0, from - this.#before), Math.min(to, firstCollection) - this.#before);
-    this.#addCollections(found, Math.max(0, from - firstCollection), to - firstCollection);
+    const { time, main, system, others } = this.#settled();
+    this.#sections ??= [
+      stringSection(MAIN_STRINGS, main.items),
+      ...laterSections(main.collections, system.collections, others),
+    ];
+    let start = time === 0 ? 0 : 1;
+    if (from === 0 && to > 0 && start === 1) found.push(timeItem(time));
+    for (const section of this.#sections) {
+      const [first, end] = [Math.max(0, from - start), Math.min(to - start, section.length)];
+      if (first < end) section.read(first, end, found);
+      start += section.length;
+    }
     return found;
   }
 
   /** @throws DecodeError if the items are invalid for this machine, or out of order. */
   append(items: readonly SnapshotItem[]): void {
-    this.#strings = null;
-    this.#collections = null;
+    this.#sections = null;
     for (const item of items) {
       const { key, value } = item;
-      const kind = key[0] ?? -1;
-      if (kind === KEY) {
-        this.#appendString(item);
-      } else if (kind > KEY && this.#version >= WITH_COLLECTIONS) {
-        this.#appendCollection(key, value);
-      } else {
+      const section = key[0] ?? TIME;
+      if (section === TIME || (section > MAIN_STRINGS && this.#version < WITH_COLLECTIONS)) {
         // Group time appears once, before all keys.
-        if (this.#last !== null || this.#content.time !== 0) throw disorder();
+        if (this.#section !== TIME || this.#content.time !== 0) throw disorder();
         this.#content = { ...this.#content, time: decodeTime(key, value) };
+        continue;
       }
+      if (section !== this.#section) this.#enter(section);
+      if (this.#collectionLoader === null) this.#appendString(item);
+      else this.#appendCollection(key, value);
     }
   }
 
   release(): void {
-    this.#strings = null;
-    this.#collections = null;
+    const { main, system, others } = this.#content;
+    for (const { items } of [main, system, ...others.values()]) items.release();
+    this.#sections = null;
     this.#collectionLoader = null;
-    this.#content.main.items.release();
-    this.#content.system.items.release();
     this.#content = emptyContent();
-  }
-
-  /** The number of items that precede those of the keys. */
-  get #before(): number {
-    return this.#content.time === 0 ? 0 : 1;
   }
 
   /** Returns the content, including everything appended so far. */
@@ -105,10 +105,26 @@ export class KvSnapshot implements Snapshot {
     return this.#content;
   }
 
+  /** Ends the current section, and begins a later one. */
+  #enter(section: number): void {
+    if (section > SYSTEM && (this.#version < WITH_DATABASES || !isDatabase(databaseOf(section))))
+      throw new DecodeError('an item of no database', 0);
+    if (section < this.#section) throw disorder();
+    const { others } = this.content;
+    if (section > SYSTEM && !others.has(databaseOf(section))) others.set(databaseOf(section), emptyState());
+    this.#section = section;
+    this.#collectionLoader = holdsStrings(section) ? null : new CollectionLoader(this.#database);
+  }
+
+  /** The database that the current section belongs to. */
+  get #database(): StateContent {
+    const { main, system, others } = this.#content;
+    return this.#section <= MAIN ? main : (others.get(databaseOf(this.#section)) ?? system);
+  }
+
   #appendString(item: SnapshotItem): void {
-    const { items, deadlines } = this.#content.main;
-    if (this.#collectionLoader !== null || !items.append(item)) throw disorder();
-    this.#last = '';
+    const { items, deadlines } = this.#database;
+    if (!items.append(this.#section === MAIN_STRINGS ? item : asOfDatabase0(item))) throw disorder();
     if (item.value[0] === LASTS) return;
     const key = latin1Of(item.key, 1);
     const at = items.expiry(key) ?? null;
@@ -117,49 +133,21 @@ export class KvSnapshot implements Snapshot {
 
   #appendCollection(key: Uint8Array, value: Uint8Array): void {
     const text = latin1Of(key, 0);
-    const database = text.slice(0, 1);
-    if (database !== MAIN && database !== SYSTEM) throw new DecodeError('an item of no database', 0);
-    const before = this.#collectionLoader === null ? '' : (this.#last ?? '');
-    if (text <= before) throw disorder();
-    if (before.slice(0, 1) !== database) {
-      const { main, system } = this.#settled();
-      if (this.#collectionLoader?.lacksEntries) throw new DecodeError('a collection without entries', 0);
-      this.#collectionLoader = new CollectionLoader(database === MAIN ? main : system);
-    }
+    if (text <= this.#last) throw disorder();
     this.#last = text;
     this.#collectionLoader?.add(text, key, value);
-  }
-
-  #addStrings(found: SnapshotItem[], from: number, to: number): void {
-    if (from >= to) return;
-    if (this.#strings?.at !== from) this.#strings = this.#content.main.items.reader(from);
-    this.#strings.read(to - from, found);
-  }
-
-  #addCollections(found: SnapshotItem[], from: number, to: number): void {
-    if (from >= to) return;
-    if (this.#collections === null || this.#collections.at > from) {
-      this.#collections = new CollectionWalk(
-        this.#content.main.collections,
-        this.#content.system.collections,
-      );
-    }
-    const walk = this.#collections;
-    walk.skip(from - walk.at);
-    while (walk.at < to) {
-      const item = walk.next();
-      if (item === null) break;
-      found.push(item);
-    }
   }
 }
 
 function emptyContent(): KvContent {
-  return { main: emptyState(), system: emptyState(), time: 0 };
+  return { main: emptyState(), system: emptyState(), others: new Map(), time: 0 };
 }
 
-function emptyState(): StateContent {
-  return { items: new PackedMap(), deadlines: deadlineSet(), collections: new CollectionStore() };
+/** All databases store their strings with the first byte of database 0. */
+function asOfDatabase0({ key, value }: SnapshotItem): SnapshotItem {
+  const copy = new Uint8Array(key);
+  copy[0] = MAIN_STRINGS;
+  return { key: copy, value };
 }
 
 function disorder(): DecodeError {

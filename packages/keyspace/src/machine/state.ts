@@ -23,6 +23,10 @@ export interface StateContent {
   readonly collections: CollectionStore;
 }
 
+export function emptyState(): StateContent {
+  return { items: new PackedMap(), deadlines: deadlineSet(), collections: new CollectionStore() };
+}
+
 /** The approximate limit on the bytes of keys in one page, because keys can be long. */
 const PAGE_BYTES = 1024 * 1024;
 /** How long the scan index is kept after the last scan, in milliseconds of group time. */
@@ -106,8 +110,8 @@ export class KvState {
     );
   }
 
-  /** Advances group time, and removes up to `most` expired keys and fields, keys first. */
-  moveTo(time: number, most: number): void {
+  /** Advances group time, and removes up to `most` expired keys and fields, keys first. Returns what is left of `most`. */
+  moveTo(time: number, most: number): number {
     if (time > this.#time) this.#time = time;
     if (this.#scans !== null && this.#time > this.#scannedAt + SCANS_KEPT_MS) this.#scans = null;
     let left = most;
@@ -117,7 +121,7 @@ export class KvState {
       this.#remove(first.key);
       this.#changes?.add(first.key, null, null);
     }
-    if (this.#collections.size > 0) this.#removeFields(left);
+    return this.#collections.size > 0 ? this.#removeFields(left) : left;
   }
 
   get(key: string): KvItem | undefined {
@@ -313,15 +317,17 @@ export class KvState {
     this.#scans = null;
   }
 
-  #removeFields(most: number): void {
-    for (let left = most; left > 0; ) {
+  #removeFields(most: number): number {
+    let left = most;
+    while (left > 0) {
       const first = this.#collections.firstExpiring;
       const found = first === undefined ? undefined : this.#collections.get(first.key);
-      if (first === undefined || found === undefined || first.at > this.#time) return;
+      if (first === undefined || found === undefined || first.at > this.#time) break;
       const open = this.open('hash', found);
       left -= open.removeDue(left);
       this.close(first.key, open, found.revision, found.at);
     }
+    return left;
   }
 
   /** Iterates over the keys in order, starting at `from`, including expired ones. */

@@ -1,5 +1,5 @@
 import { DecodeError } from '@smalti/core';
-import { natural, optional, position, text, tuple } from './fields.ts';
+import { atLeast, databaseNumber, natural, optional, position, text, tuple } from './fields.ts';
 import { compact } from './integer.ts';
 import { expiryOf, type KvItem, textOf } from './item.ts';
 import { fieldBytes, type Latin1Reader, Latin1Writer, varintBytes } from './latin1-bytes.ts';
@@ -10,8 +10,16 @@ import type { KvCondition, KvStep, KvTransaction } from './types.ts';
  * has the same encoding as a standalone command or query, so any future command can be a step.
  */
 
-/** The kinds of condition. New kinds may be appended. */
-const Form = Object.freeze({ absent: 0, lasting: 1, expiring: 2, revision: 3, entry: 4, token: 5 });
+/** The kinds of condition. New kinds may be appended. `database` and a number from 1 to 15 precede a condition on another database than 0. */
+const Form = Object.freeze({
+  absent: 0,
+  lasting: 1,
+  expiring: 2,
+  revision: 3,
+  entry: 4,
+  token: 5,
+  database: 6,
+});
 
 export function encodeTransaction(
   op: number,
@@ -43,7 +51,7 @@ export function decodeTransaction(
 
 /** Returns the encoded size of a condition. */
 export function conditionBytes(condition: KvCondition): number {
-  const key = 1 + fieldBytes(condition.key);
+  const key = 1 + fieldBytes(condition.key) + (condition.db ? 1 + databaseNumber.bytes(condition.db) : 0);
   if ('revision' in condition) return key + revision.bytes([condition.revision, condition.size]);
   if ('token' in condition) return key + token.bytes([condition.member, condition.token]);
   if ('member' in condition) return key + entry.bytes([condition.member, condition.held]);
@@ -57,7 +65,8 @@ const entry = tuple(text, optional(text));
 const token = tuple(text, position);
 
 function writeCondition(writer: Latin1Writer, condition: KvCondition): void {
-  const { key } = condition;
+  const { key, db } = condition;
+  if (db) writer.u8(Form.database).u8(db);
   if ('revision' in condition) {
     revision.write(writer.u8(Form.revision).field(key), [condition.revision, condition.size]);
   } else if ('token' in condition) {
@@ -76,6 +85,12 @@ function writeCondition(writer: Latin1Writer, condition: KvCondition): void {
 
 function readCondition(reader: Latin1Reader): KvCondition {
   const form = reader.u8();
+  if (form !== Form.database) return readKeyCondition(reader, form);
+  const db = atLeast(1, databaseNumber).read(reader);
+  return { ...readKeyCondition(reader, reader.u8()), db };
+}
+
+function readKeyCondition(reader: Latin1Reader, form: number): KvCondition {
   const key = reader.field();
   switch (form) {
     case Form.absent:

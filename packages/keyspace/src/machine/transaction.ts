@@ -1,3 +1,4 @@
+import type { Databases } from './databases.ts';
 import { textOf } from './item.ts';
 import { error, type KvResult } from './result.ts';
 import type { KvState } from './state.ts';
@@ -11,7 +12,7 @@ const TOO_LONG = error(
 /** Runs the steps in order. A step that fails has changed nothing, and the remaining steps still run, unless `whole` is set. */
 export function carryOut(
   steps: readonly KvStep[],
-  state: KvState,
+  databases: Databases,
   turn: Turn,
   run: (step: KvStep) => KvResult,
   whole = false,
@@ -19,7 +20,7 @@ export function carryOut(
   const results: KvResult[] = [];
   for (const step of steps) {
     // Check before running the step, because its answer is the only record of a value that it removes.
-    const result = turn.mayAnswer(answerBytes(step, state)) ? run(step) : TOO_LONG;
+    const result = turn.mayAnswer(answerBytes(step, databases.at(step.db))) ? run(step) : TOO_LONG;
     results.push(result);
     if (whole && result.kind === 'error') break;
   }

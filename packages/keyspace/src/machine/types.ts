@@ -1,6 +1,6 @@
 import type { KvLimits } from './budget.ts';
 import type { KvItem } from './item.ts';
-import type { KvPlainCommand, KvQuery } from './operations.ts';
+import type { InDatabase, KvPlainCommand, KvQuery } from './operations.ts';
 
 export type { KvPlainCommand, KvQuery };
 
@@ -29,7 +29,9 @@ export interface KvTransaction {
 export type KvStep = KvPlainCommand | Exclude<KvQuery, { readonly op: 'scan' }>;
 
 /** A condition that a key has not changed since it was read. */
-export type KvCondition =
+export type KvCondition = InDatabase & KeyCondition;
+
+type KeyCondition =
   | StringCondition
   /** The collection has the same revision and size. Without a write, only expiry can change the size. Requires version 3. */
   | { readonly key: string; readonly revision: number; readonly size: number }

@@ -13,6 +13,7 @@ const KEPT_MS = 600_000;
  */
 export class MemberScan {
   readonly #machine: KvMachine;
+  readonly #db: number;
   readonly #key: string;
   readonly #type: Type;
   readonly #order = new ScanOrder();
@@ -20,7 +21,8 @@ export class MemberScan {
   readonly revision: number;
   usedAt = 0;
 
-  constructor(machine: KvMachine, key: string, type: Type, revision: number) {
+  constructor(machine: KvMachine, key: string, type: Type, revision: number, db = 0) {
+    this.#db = db;
     this.#machine = machine;
     this.#key = key;
     this.#type = type;
@@ -43,7 +45,14 @@ export class MemberScan {
 
   /** Returns `count` members, or fewer if they are long or the collection ends. */
   #membersAfter(after: string | null, count: number): { members: readonly string[]; more: boolean } {
-    const found = this.#machine.read({ op: 'members', key: this.#key, type: this.#type, after, count });
+    const found = this.#machine.read({
+      op: 'members',
+      key: this.#key,
+      type: this.#type,
+      after,
+      count,
+      db: this.#db,
+    });
     const members: string[] = [];
     let more = false;
     for (const page of found.kind === 'stream' ? found.pages() : [found]) {
@@ -56,23 +65,25 @@ export class MemberScan {
   }
 }
 
-/** The scan indexes of a machine's collections. They are not part of its state, and a scan can continue on any other node. */
+/** The scan indexes of a database's collections. They are not part of its state, and a scan can continue on any other node. */
 export class MemberScans {
   readonly #machine: KvMachine;
+  readonly #db: number;
   /** The indexes by key, least recently used first. */
   readonly #scans = new Map<string, MemberScan>();
 
-  constructor(machine: KvMachine) {
+  constructor(machine: KvMachine, db = 0) {
+    this.#db = db;
     this.#machine = machine;
   }
 
   /** @param begins true for a new scan, which needs all current members. */
   open(key: string, type: Type, begins: boolean): MemberScan {
-    const condition = this.#machine.conditionOn(key);
+    const condition = this.#machine.conditionOn(key, undefined, this.#db);
     const revision = 'revision' in condition ? condition.revision : 0;
     const known = this.#scans.get(key);
     const good = known !== undefined && (!begins || known.revision === revision);
-    const scan = good ? known : new MemberScan(this.#machine, key, type, revision);
+    const scan = good ? known : new MemberScan(this.#machine, key, type, revision, this.#db);
     scan.usedAt = this.#machine.time;
     this.#scans.delete(key);
     this.#scans.set(key, scan);

@@ -6,8 +6,10 @@ import { readsKeys } from '../machine/touches.ts';
 import type { KvCondition } from '../machine/types.ts';
 import { tokenIn, tokenText } from '../system/token.ts';
 
-/** The hash in the system database that holds the guards: a token for each guarded key. Writing a key deletes its guard. */
-export const GUARDS_KEY = 'w';
+/** Returns the hash in the system database that holds a database's guards: a token for each guarded key. Writing a key deletes its guard. */
+export function guardsKey(db: number): string {
+  return db === 0 ? 'w' : `w${db}`;
+}
 
 /** A guard only has to last until the transaction that follows it is applied. */
 export const GUARD_TTL_MS = 10_000;
@@ -26,7 +28,7 @@ const guard = operation({
   step: false,
   fields: { keys: list(text) },
   run(database, { keys }) {
-    return database.system.change(GUARDS_KEY, 'hash', (guards) => {
+    return database.system.change(guardsKey(database.number), 'hash', (guards) => {
       const tokens = keys.map((key) => {
         const before = guards.get(key);
         const value = before === undefined ? tokenText(database.index) : textOf(before);
@@ -44,10 +46,10 @@ const guard = operation({
 });
 
 /** Returns the conditions that the guards still exist. @param result is that of a `guard` command for these keys. */
-export function guardConditions(keys: readonly string[], result: KvResult): KvCondition[] {
+export function guardConditions(keys: readonly string[], result: KvResult, db = 0): KvCondition[] {
   const tokens = result.kind === 'values' ? result.values : [];
   // The token 0 never holds.
-  return keys.map((member, at) => ({ key: GUARDS_KEY, member, token: Number(tokens[at] ?? 0) }));
+  return keys.map((member, at) => ({ key: guardsKey(db), member, token: Number(tokens[at] ?? 0) }));
 }
 
 export const guardCommands = [guard] as const;

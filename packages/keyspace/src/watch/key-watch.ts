@@ -1,8 +1,8 @@
-import type { KvResult } from '../machine/result.ts';
+import { type KvResult, NONE } from '../machine/result.ts';
 import type { KvCondition } from '../machine/types.ts';
 import { guardConditions } from './guards.ts';
 
-/** The watches of one node, by key. They are not part of the replicated state. */
+/** The watches of one node in one database, by key. They are not part of the replicated state. */
 export class KeyWatches {
   readonly #listeners = new Map<string, Set<() => void>>();
 
@@ -21,14 +21,14 @@ export class KeyWatches {
     for (const onWrite of this.#listeners.get(key) ?? []) onWrite();
   }
 
-  /** Reports a write to all watches. */
-  allWritten(): void {
-    for (const key of this.#listeners.keys()) this.written(key);
+  /** Reports a write to the watches of all keys, or of those that `matches` accepts. */
+  allWritten(matches?: (key: string) => boolean): void {
+    for (const key of this.#listeners.keys()) if (matches?.(key) ?? true) this.written(key);
   }
 }
 
 interface WatchedState {
-  conditionOn(key: string): KvCondition;
+  conditionOn(key: string, member: undefined, db: number): KvCondition;
   holds(condition: KvCondition): boolean;
 }
 
@@ -36,11 +36,11 @@ interface WatchedState {
  * The keys that one client watches, as with Redis's `WATCH`: any write counts as a change, even if it is undone.
  *
  * A collection has a revision, which a transaction can have as its condition. Strings and absent keys have none, so two mechanisms cover the
- * time between them. This node tracks their writes until it has applied a `guard` command for {@link unversionedKeys}, and the replicated
+ * time between them. This node tracks their writes until it has applied the {@link guards} commands, and the replicated
  * guards cover the entries from there to the transaction.
  */
 export class KeyWatch {
-  readonly #watches: KeyWatches;
+  readonly #watchesAt: (db?: number) => KeyWatches;
   readonly #state: WatchedState;
   readonly #conditions = new Map<string, KvCondition>();
   #written = false;
@@ -48,8 +48,8 @@ export class KeyWatch {
     this.#written = true;
   };
 
-  constructor(watches: KeyWatches, state: WatchedState) {
-    this.#watches = watches;
+  constructor(watchesAt: (db?: number) => KeyWatches, state: WatchedState) {
+    this.#watchesAt = watchesAt;
     this.#state = state;
   }
 
@@ -63,28 +63,36 @@ export class KeyWatch {
     return [...this.#conditions.values()];
   }
 
-  /** The watched keys that held a string or nothing. */
-  get unversionedKeys(): readonly string[] {
-    return this.conditions.filter((each) => !hasRevision(each)).map(({ key }) => key);
+  /** The commands that guard the watched keys that held a string or nothing: one for each database that has such keys. */
+  get guards(): readonly { readonly op: 'guard'; readonly keys: readonly string[]; readonly db: number }[] {
+    const keysByDatabase = new Map<number, string[]>();
+    for (const { key, db = 0 } of this.conditions.filter((each) => !hasRevision(each))) {
+      const keys = keysByDatabase.get(db) ?? [];
+      keys.push(key);
+      keysByDatabase.set(db, keys);
+    }
+    return [...keysByDatabase].map(([db, keys]) => ({ op: 'guard', keys, db }));
   }
 
   /** Starts to watch the key, and returns its condition; null if the key is watched already. */
-  add(key: string): KvCondition | null {
-    if (this.#conditions.has(key)) return null;
-    const condition = this.#state.conditionOn(key);
-    this.#conditions.set(key, condition);
-    if (!hasRevision(condition)) this.#watches.add(key, this.#onWrite);
+  add(key: string, db = 0): KvCondition | null {
+    const name = `${db} ${key}`;
+    if (this.#conditions.has(name)) return null;
+    const condition = this.#state.conditionOn(key, undefined, db);
+    this.#conditions.set(name, condition);
+    if (!hasRevision(condition)) this.#watchesAt(db).add(key, this.#onWrite);
     return condition;
   }
 
-  /** Returns conditions that detect every later write. @param guarded is the result of a `guard` command for {@link unversionedKeys}. */
-  guardedConditions(guarded: KvResult): readonly KvCondition[] {
-    return [...this.conditions.filter(hasRevision), ...guardConditions(this.unversionedKeys, guarded)];
+  /** Returns conditions that detect every later write. @param results are those of the {@link guards} commands. */
+  guardedConditions(results: readonly KvResult[]): readonly KvCondition[] {
+    const guarded = this.guards.flatMap(({ keys, db }, at) => guardConditions(keys, results[at] ?? NONE, db));
+    return [...this.conditions.filter(hasRevision), ...guarded];
   }
 
   /** Stops tracking writes. */
   release(): void {
-    for (const key of this.#conditions.keys()) this.#watches.delete(key, this.#onWrite);
+    for (const { key, db } of this.#conditions.values()) this.#watchesAt(db).delete(key, this.#onWrite);
   }
 }
 

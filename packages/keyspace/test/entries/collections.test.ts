@@ -2,39 +2,33 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { scoreOrder, scoreText } from '../../src/entries/number-text.ts';
 import { type Content, TYPES, type Type } from '../../src/entries/types.ts';
+import { Databases } from '../../src/machine/databases.ts';
 import { type KvItem, textOf } from '../../src/machine/item.ts';
-import { LiveDatabase } from '../../src/machine/live-database.ts';
+import { LiveDatabases } from '../../src/machine/live-database.ts';
 import { OK } from '../../src/machine/result.ts';
 import { KvSnapshot } from '../../src/machine/snapshot.ts';
-import { KvState } from '../../src/machine/state.ts';
 import { Turn } from '../../src/machine/turn.ts';
 
 /** Two databases, as a machine has them, without its commands. */
 class Ground {
-  readonly state = new KvState();
-  readonly system = new KvState();
+  readonly databases = new Databases();
+  readonly state = this.databases.main;
+  readonly system = this.databases.system;
   readonly turn = new Turn();
-  readonly database = new LiveDatabase(this.state, this.turn, this.system);
+  readonly database = new LiveDatabases(this.databases, this.turn).at(0);
   index = 0;
 
   begin(time: number): void {
     this.turn.begin(++this.index);
-    this.state.moveTo(time, 3);
-    this.system.moveTo(time, 3);
+    this.databases.moveTo(time, 3);
   }
 
   snapshot(): KvSnapshot {
-    return new KvSnapshot({
-      main: this.state.content(),
-      system: this.system.content(),
-      time: this.state.time,
-    });
+    return new KvSnapshot(this.databases.content());
   }
 
   install(snapshot: KvSnapshot): void {
-    const { main, system, time } = snapshot.content;
-    this.state.replace(main, time);
-    this.system.replace(system, time);
+    this.databases.replace(snapshot.content);
   }
 }
 

@@ -203,7 +203,7 @@ describe('a transaction', () => {
     expect(() => kvCommands.decode(Uint8Array.of(11, 0, 3, 22, 0, 1))).toThrow(/a scan is no step/);
     expect(() => kvCommands.decode(Uint8Array.of(11, 0, 2, 12, 0))).toThrow(/no operation has the number 12/);
     expect(() => kvCommands.decode(Uint8Array.of(11, 0, 0))).toThrow(DecodeError);
-    expect(() => kvCommands.decode(Uint8Array.of(11, 1, 6, 0))).toThrow(/no condition has the form 6/);
+    expect(() => kvCommands.decode(Uint8Array.of(11, 1, 99, 0))).toThrow(/no condition has the form 99/);
     expect(() => kvResults.decode(Uint8Array.of(9, 1, 9))).toThrow(/within another/);
   });
 });

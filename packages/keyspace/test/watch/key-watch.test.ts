@@ -22,7 +22,7 @@ function watching() {
   const watch = machine.watch();
   for (const key of ['text', 'list', 'none']) watch.add(key);
   const guard = (time = 0): readonly KvCondition[] =>
-    watch.guardedConditions(machine.apply({ op: 'guard', keys: watch.unversionedKeys }, { time }));
+    watch.guardedConditions(watch.guards.map((guard) => machine.apply(guard, { time })));
   return { machine, watch, guard };
 }
 
@@ -100,7 +100,7 @@ describe('a watch', () => {
     run(machine, [set('text', '1', 50)]);
     const watch = machine.watch();
     watch.add('text');
-    const conditions = watch.guardedConditions(machine.apply({ op: 'guard', keys: ['text'] }, { time: 0 }));
+    const conditions = watch.guardedConditions([machine.apply({ op: 'guard', keys: ['text'] }, { time: 0 })]);
     expect([commits(machine, conditions, 49), watch.changed]).toEqual([true, false]);
     expect([commits(machine, conditions, 50), watch.changed]).toEqual([false, true]);
   });

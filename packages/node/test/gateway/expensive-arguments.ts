@@ -63,6 +63,13 @@ export function expensiveArguments(
     ],
     persist: () => [{ key }],
     flushall: () => [{}],
+    flushdbs: () => [{}],
+    swapdb: () => times(2, () => ({ first: 0, second: 1 })),
+    move: () => [
+      { key, target: 1 },
+      { key, target: 0, db: 1 },
+    ],
+    copyto: () => times(8, (index) => ({ key, to, target: index + 1, when: 'always' })),
     expireat: () => [{ key, when: 'always', at: 1 }],
     exists: () => [{ keys: existing() }],
     dbsize: () => [{}],

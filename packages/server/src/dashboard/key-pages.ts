@@ -31,7 +31,11 @@ export function keyPage(machine: KvMachine, now: number, { prefix, after, type }
   let last = after;
   let looked = 0;
   let bytes = 0;
-  const page = (next: string | null): KeyPage => ({ keys, next, total: machine.size });
+  const page = (next: string | null): KeyPage => ({
+    keys,
+    next,
+    total: machine.keyCounts.find(({ db }) => db === 0)?.size ?? 0,
+  });
   const look = (key: string): void => {
     const found = summaryOf(machine, now, key);
     if (found !== null && (type === null || found.type === type)) keys.push(found);

@@ -18,6 +18,8 @@ export class ConnectionState {
   readonly service: KvService;
   readonly server: ServerFacts;
   protocol: Protocol = 2;
+  /** The database that `SELECT` chose. A command must read it before the connection's next request starts. */
+  db = 0;
   /** The name from `CLIENT SETNAME`, or empty. */
   name = '';
   /** True between `READONLY` and `READWRITE`, when reads use only the local state. */
@@ -78,6 +80,7 @@ export class ConnectionState {
   reset(): void {
     this.endTransaction();
     this.protocol = 2;
+    this.db = 0;
     this.name = '';
     this.readonly = false;
     this.authenticated = !this.server.access.needsPassword;

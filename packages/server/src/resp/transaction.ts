@@ -65,12 +65,12 @@ export class Transaction {
    *
    * @param guarded is true if the conditions will name guards, instead of containing the values of strings.
    */
-  watch(machine: KvMachine, keys: readonly string[], guarded: boolean): boolean {
+  watch(machine: KvMachine, keys: readonly string[], guarded: boolean, db = 0): boolean {
     // The connection has closed while the WATCH waited.
     if (this.#released) return true;
     this.#watch ??= machine.watch();
     for (const key of keys) {
-      const condition = this.#watch.add(key);
+      const condition = this.#watch.add(key, db);
       if (condition === null) continue;
       this.#bytes += guarded ? GUARD_BYTES + key.length : conditionBytes(condition);
       this.#words += WATCHED_KEY_WORDS;

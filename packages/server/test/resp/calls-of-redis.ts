@@ -877,6 +877,6 @@ export const largeCalls = lines(`
   ZRANDMEMBER member -5000 WITHSCORES
 `);
 
-function lines(text: string): readonly string[] {
+export function lines(text: string): readonly string[] {
   return text.trim().split(/\n\s*/);
 }

@@ -1,4 +1,4 @@
-import { type KvCommand, type KvStep, needsMemory, operations } from '@smalti/keyspace';
+import { isQueryNumber, type KvCommand, type KvStep, needsMemory, operations } from '@smalti/keyspace';
 import { expect, it } from 'vitest';
 import type { Call, RespCommand } from '../../src/resp/commands/command.ts';
 import { TABLE } from '../../src/resp/commands/table.ts';
@@ -28,7 +28,7 @@ function stepOf(command: RespCommand): KvStep | undefined {
   const given =
     ARGUMENTS[command.name]?.split(' ') ?? Array.from({ length: Math.abs(command.arity) - 1 }, () => '1');
   const steps: KvStep[] = [];
-  const connection = { protocol: 2, server: { machineVersion: 4 } };
+  const connection = { protocol: 2, db: 0, server: { machineVersion: 4 } };
   const call = {
     words: [command.name, ...given],
     connection,
@@ -53,7 +53,7 @@ it('the flags write and denyoom of each command follow from the row of its opera
     const step = stepOf(command);
     if (step === undefined) return `${command.name} sent nothing: add it to ARGUMENTS`;
     const number = operations.find(({ op }) => op === step.op)?.number ?? 0;
-    return [command.name, number < 16 || number > 63, needsMemory(step as KvCommand)].join();
+    return [command.name, !isQueryNumber(number), needsMemory(step as KvCommand)].join();
   });
   expect(commands.length).toBeGreaterThan(100);
   expect(declared).toEqual(derived);

@@ -145,7 +145,7 @@ describe('RespServer', () => {
   });
 
   it.each([
-    ['SELECT 1', '-ERR DB index is out of range\r\n'],
+    ['SELECT 16', '-ERR DB index is out of range\r\n'],
     ['select x', '-ERR value is not an integer or out of range\r\n'],
     ['Select', "-ERR wrong number of arguments for 'select' command\r\n"],
     ['MULTI now', "-ERR wrong number of arguments for 'multi' command\r\n"],

@@ -17,12 +17,14 @@ import {
   sortedSetCalls,
   stringCalls,
 } from './calls-of-redis.ts';
+import { databaseCalls } from './calls-of-version-4.ts';
 import { drawnCalls } from './drawn-calls.ts';
 
 let redis: RedisServer | null;
 let server: RespServer;
 let port: number;
 const group = new FakeGroup();
+group.machineVersion = { inForce: 4, newest: 4 };
 
 beforeAll(async () => {
   redis = await startRedis();
@@ -77,6 +79,7 @@ describe('the same is answered as by Redis', () => {
   it('about lists', (context) => compare(context, listCalls));
   it('about sets', (context) => compare(context, setCalls));
   it('about sorted sets', (context) => compare(context, sortedSetCalls));
+  it('about databases', (context) => compare(context, databaseCalls));
   it('to what waits', (context) => compare(context, blockingCalls));
   it('to what applications ask most', (context) => compare(context, commonCalls));
   it('about keys of all types', (context) => compare(context, generalCalls));
@@ -108,6 +111,20 @@ const WATCHED: readonly (readonly [before: string, between: string])[] = [
   ['ZADD k 1 a', 'ZADD k 1 a'],
 ];
 
+/** The same with other databases, which need machine version 4. */
+const WATCHED_ACROSS_DATABASES: typeof WATCHED = [
+  ['PING', 'SELECT 1;SET k 1;FLUSHDB'],
+  ['PING', 'SELECT 1;SET k 1;MOVE k 0'],
+  ['PING', 'SELECT 1;SET k 1;COPY k k DB 0'],
+  ['PING', 'SELECT 1;SET k 1;SWAPDB 0 1'],
+  ['PING', 'SET other 1;SWAPDB 0 1'],
+  ['SET k 1', 'COPY k k DB 1;SWAPDB 0 1'],
+  ['SET k 1', 'SWAPDB 0 1;SWAPDB 0 1'],
+  ['SET k 1', 'SWAPDB 1 2'],
+  ['RPUSH k a', 'SWAPDB 0 1;SWAPDB 0 1'],
+  ['RPUSH k a', 'MOVE k 1;SELECT 1;MOVE k 0'],
+];
+
 async function watchedExec(at: number, before: string, between: string): Promise<string> {
   const client = new RawClient(at);
   await answers(at, 2, [before]);
@@ -122,8 +139,12 @@ async function watchedExec(at: number, before: string, between: string): Promise
 describe('EXEC aborts after WATCH when it does in Redis', () => {
   it.for([3, 4])('at machine version %i', async (version, context) => {
     if (redis === null) return context.skip('no redis-server is installed here');
-    group.machineVersion = { inForce: version, newest: 4 };
-    for (const [before, between] of WATCHED) {
+    const older = new FakeGroup();
+    older.machineVersion = { inForce: version, newest: 4 };
+    const own = new RespServer(fakeService(older), silentLogger);
+    const port = await own.listen('127.0.0.1:0');
+    context.onTestFinished(() => own.close(10));
+    for (const [before, between] of [...WATCHED, ...(version < 4 ? [] : WATCHED_ACROSS_DATABASES)]) {
       expect(await watchedExec(port, before, between)).toBe(await watchedExec(redis.port, before, between));
     }
   });

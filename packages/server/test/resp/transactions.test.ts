@@ -272,8 +272,8 @@ describe('a transaction over the Redis protocol', () => {
     );
   });
 
-  it('ends the connection at a SELECT of another database, and nothing of it is carried out', async () => {
-    expect(await answers('MULTI', 'SET a 1', 'SELECT 1', 'SET a 2', 'EXEC')).toBe(
+  it('ends the connection at a SELECT of a database that does not exist, and nothing of it is carried out', async () => {
+    expect(await answers('MULTI', 'SET a 1', 'SELECT 16', 'SET a 2', 'EXEC')).toBe(
       '+OK\r\n+QUEUED\r\n-ERR DB index is out of range\r\n',
     );
     expect(group.applied).toBe(0);

@@ -1,4 +1,4 @@
-import { type KvCommand, type KvResult, OUT_OF_MEMORY, TOO_MUCH_WORK } from '@smalti/keyspace';
+import { type KvCommand, type KvQuery, type KvResult, OUT_OF_MEMORY, TOO_MUCH_WORK } from '@smalti/keyspace';
 import type { Gateway, Refusal } from '@smalti/node/internal';
 import { errorReply } from '../error-reply.ts';
 import { bulk, double, failure, integer, nil, OK, type Protocol } from '../reply.ts';
@@ -8,8 +8,17 @@ import { ARRAY, encodeList, type Item, itemsOf, type Shape } from './shapes.ts';
 
 export const LOADING = failure('LOADING this node is opening its log; try again in a moment');
 
+/** Returns the operation in the connection's database, unless it names one. */
+export function inSelected<Operation extends KvCommand | KvQuery>(
+  { connection: { db } }: Pick<Call, 'connection'>,
+  operation: Operation,
+): Operation {
+  return db && operation.op !== 'transaction' ? { db, ...operation } : operation;
+}
+
 /** Sends a command to the group. */
-export function submit(call: Call, command: KvCommand, render: Render = asItIs): null | string {
+export function submit(call: Call, given: KvCommand, render: Render = asItIs): null | string {
+  const command = inSelected(call, given);
   if (call.collect !== undefined && command.op !== 'transaction') {
     call.collect(command, render);
     return null;

@@ -6,6 +6,9 @@ import type { Reply } from '../reply.ts';
 /** Converts a result to its reply, or returns null if the reply is given later. `plain` is the default renderer. */
 export type Render = (result: KvResult, plain: (result: KvResult) => string) => string | null;
 
+/** A weight above any connection's limit, so that later requests wait until this one is answered. */
+export const ALL_BYTES = 2 ** 40;
+
 /** One request, and the slot for its reply. */
 export interface Call {
   /** The command's name as it was sent, and its arguments. */

@@ -65,22 +65,6 @@ export const connectionCommands: readonly RespCommand[] = [
   },
   {
     ...plain,
-    name: 'select',
-    arity: 2,
-    flags: ['loading', 'stale', 'fast'],
-    summary: 'Chooses the database; there is one, 0.',
-    differs:
-      'There is one database, 0. If another is refused, the connection ends: what follows was meant for that one.',
-    run(call) {
-      const text = word(call, 1);
-      if (!/^-?\d{1,10}$/.test(text)) {
-        return failure('ERR value is not an integer or out of range');
-      }
-      return Number(text) === 0 ? OK : failure('ERR DB index is out of range');
-    },
-  },
-  {
-    ...plain,
     name: 'readonly',
     arity: 1,
     flags: ['loading', 'stale', 'fast'],

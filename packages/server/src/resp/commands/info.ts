@@ -51,10 +51,13 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     };
   },
   Cluster: () => ({ cluster_enabled: 0 }),
-  Keyspace: ({ service }): Record<string, string> => {
-    const { size, expiring } = service.machine;
-    return size === 0 ? {} : { db0: `keys=${size},expires=${expiring},avg_ttl=0` };
-  },
+  Keyspace: ({ service }) =>
+    Object.fromEntries(
+      service.machine.keyCounts.map(({ db, size, expiring }) => [
+        `db${db}`,
+        `keys=${size},expires=${expiring},avg_ttl=0`,
+      ]),
+    ),
 };
 
 /** Returns the text of `INFO`, with all sections if `names` is empty. */

@@ -1,11 +1,12 @@
-import { type KvMachine, MAX_DIRECT_STEPS, parseInteger } from '@smalti/keyspace';
+import { type KvMachine, MAX_DIRECT_STEPS } from '@smalti/keyspace';
 import { array, bulk, failure, type Reply, simple } from '../reply.ts';
 import { inSlices } from '../time-slices.ts';
 import { submit } from './calls.ts';
 import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from './command.ts';
+import { parseDatabase, SAME_KEY } from './databases.ts';
 import { isEveryKey, matchesKey } from './glob.ts';
-import { NOT_AN_INTEGER } from './integers.ts';
 import { ask, readMachine, streamedList } from './reads.ts';
+import { refuseVersion } from './refuse-command.ts';
 import { cursorOf, pageHead, parseScanOptions, type ScanOptions } from './scan-options.ts';
 import { SYNTAX } from './set-options.ts';
 import { ARRAY, COUNT } from './shapes.ts';
@@ -108,7 +109,6 @@ export const keyspaceCommands: readonly RespCommand[] = [
     keys: [1, 2, 1],
     group: 'generic',
     summary: 'Puts what a key holds at another one, too.',
-    differs: 'There is one database, 0.',
     since: 3,
     run: copy,
   },
@@ -143,27 +143,8 @@ export const keyspaceCommands: readonly RespCommand[] = [
     flags: ['readonly', 'fast'],
     keys: none,
     group: 'server',
-    summary: 'Counts all keys.',
+    summary: 'Counts the keys of the selected database.',
     run: (call) => ask(call, { op: 'dbsize' }),
-  },
-  {
-    name: 'flushall',
-    arity: -1,
-    flags: ['write'],
-    keys: none,
-    group: 'server',
-    summary: 'Deletes all keys.',
-    run: flush,
-  },
-  {
-    name: 'flushdb',
-    arity: -1,
-    flags: ['write'],
-    keys: none,
-    group: 'server',
-    summary: 'Deletes all keys of the database; there is one.',
-    differs: 'Does the same as `FLUSHALL`.',
-    run: flush,
   },
 ];
 
@@ -175,9 +156,9 @@ function exists(call: Call): string | null {
   const keys = call.words.slice(1);
   if (keys.length <= MAX_DIRECT_STEPS || call.collect !== undefined) return ask(call, { op: 'exists', keys });
   const { protocol } = call.connection;
-  return readMachine(call, (machine) =>
+  return readMachine(call, (machine, db) =>
     streamedList(
-      machine.keys(() => true, keys),
+      machine.keys(() => true, keys, db),
       COUNT,
       protocol,
     ),
@@ -219,29 +200,21 @@ function rename(call: Call, when: 'always' | 'nx'): string | null {
   return submit(call, { op: 'rename', key: word(call, 1), to: word(call, 2), when });
 }
 
-/** `COPY source destination [DB 0] [REPLACE]` */
+/** `COPY source destination [DB number] [REPLACE]` */
 function copy(call: Call): string | null {
   const [, key = '', to = '', ...options] = call.words;
+  const { db } = call.connection;
   let when: 'nx' | 'always' = 'nx';
+  let target: number | string = db;
   for (let at = 0; at < options.length; at++) {
     const option = options[at]?.toLowerCase();
-    const next = options[at + 1];
     if (option === 'replace') when = 'always';
-    else if (option === 'db' && next !== undefined) {
-      if (parseInteger(next) !== 0) return parseInteger(next) === null ? NOT_AN_INTEGER : NO_SUCH_DATABASE;
-      at++;
-    } else return SYNTAX;
+    else if (option === 'db' && at + 1 < options.length) target = parseDatabase(options[++at] ?? '');
+    else return SYNTAX;
+    if (typeof target === 'string') return target;
   }
-  return key === to ? SAME_KEY : submit(call, { op: 'copy', key, to, when });
-}
-
-const NO_SUCH_DATABASE = failure('ERR DB index is out of range');
-const SAME_KEY = failure('ERR source and destination objects are the same');
-
-function flush(call: Call): string | null {
-  const [, how = 'sync', ...more] = call.words;
-  if (more.length > 0 || !/^a?sync$/i.test(how)) return SYNTAX;
-  return submit(call, { op: 'flushall' });
+  if (target === db) return key === to ? SAME_KEY : submit(call, { op: 'copy', key, to, when });
+  return refuseVersion(call, 'COPY with DB', 4) ?? submit(call, { op: 'copyto', key, to, target, when });
 }
 
 function keys(call: Call): string | null {
@@ -249,9 +222,9 @@ function keys(call: Call): string | null {
   const { protocol, server } = call.connection;
   // A snapshot of all keys makes writes copy what they change, so a pipeline takes one at a time.
   call.weigh(server.maxReplyBytes);
-  return readMachine(call, (machine) =>
+  return readMachine(call, (machine, db) =>
     streamedList(
-      machine.keys((key) => matchesKey(pattern, key)),
+      machine.keys((key) => matchesKey(pattern, key), undefined, db),
       ARRAY,
       protocol,
     ),
@@ -262,41 +235,42 @@ function scan(call: Call): string | null {
   const options = parseScanOptions(call.words);
   if (typeof options === 'string') return options;
   call.weigh(Math.min(options.count * KEY_BYTES, PAGE_BYTES));
-  return readMachine(call, (machine) => {
-    if (machine.prepareScan(KEYS_A_LOOK)) return page(call, options);
-    void prepared(machine).then(() => call.reply(page(call, options)));
+  return readMachine(call, (machine, db) => {
+    if (machine.prepareScan(KEYS_A_LOOK, db)) return page(call, options, db);
+    void prepared(machine, db).then(() => call.reply(page(call, options, db)));
     return null;
   });
 }
 
 /**
- * The machines whose scan order is being built, shared by all waiting clients. With many keys, the first `SCAN` may return an
+ * The scan orders that are being built, by machine and database. They are shared by all waiting clients. With many keys, the first `SCAN` may return an
  * empty page and a cursor, which Redis allows: only cursor 0 ends an iteration.
  */
-const preparing = new WeakMap<KvMachine, Promise<void>>();
+const preparing = new WeakMap<KvMachine, Map<number, Promise<void>>>();
 
-function prepared(machine: KvMachine): Promise<void> {
-  const known = preparing.get(machine);
-  if (known !== undefined) return known;
-  const begun = inSlices(() => machine.prepareScan(KEYS_A_LOOK)).finally(() => preparing.delete(machine));
-  preparing.set(machine, begun);
+function prepared(machine: KvMachine, db: number): Promise<void> {
+  const all = preparing.get(machine) ?? new Map<number, Promise<void>>();
+  preparing.set(machine, all);
+  const begun =
+    all.get(db) ?? inSlices(() => machine.prepareScan(KEYS_A_LOOK, db)).finally(() => all.delete(db));
+  all.set(db, begun);
   return begun;
 }
 
-function page({ connection }: Call, { from, count, pattern, type }: ScanOptions): Reply {
+function page({ connection }: Call, { from, count, pattern, type }: ScanOptions, db: number): Reply {
   const { machine } = connection.service;
-  const { keys: all, next } = machine.scan(from, count);
+  const { keys: all, next } = machine.scan(from, count, db);
   if (all.length > MAX_DIRECT_PAGE_KEYS) {
-    const stream = machine.keys((key, its) => (type ?? its) === its && matchesKey(pattern, key), all);
+    const stream = machine.keys((key, its) => (type ?? its) === its && matchesKey(pattern, key), all, db);
     const shape = { ...ARRAY, head: (length: number) => pageHead(next, length) };
     return streamedList(stream, shape, connection.protocol);
   }
   const every = isEveryKey(pattern);
-  const found = all.filter((key) => (every || matchesKey(pattern, key)) && isOf(machine, key, type));
+  const found = all.filter((key) => (every || matchesKey(pattern, key)) && isOf(machine, key, type, db));
   return array([bulk(cursorOf(next)), array(found.map(bulk))]);
 }
 
-function isOf(machine: KvMachine, key: string, type: string | null): boolean {
-  const found = type === null ? null : machine.query({ op: 'type', key });
+function isOf(machine: KvMachine, key: string, type: string | null, db: number): boolean {
+  const found = type === null ? null : machine.query({ op: 'type', key, db });
   return found === null || (found.kind === 'value' && found.value === type);
 }

@@ -9,7 +9,7 @@ import {
 import { errorReply } from '../error-reply.ts';
 import type { Protocol, Reply, StreamedReply } from '../reply.ts';
 import { withinTurn } from '../time-slices.ts';
-import { inShape, LOADING, rendererOf } from './calls.ts';
+import { inSelected, inShape, LOADING, rendererOf } from './calls.ts';
 import type { Call, Render } from './command.ts';
 import { ARRAY, itemsOf, nameOrNil, type Shape } from './shapes.ts';
 
@@ -17,7 +17,8 @@ import { ARRAY, itemsOf, nameOrNil, type Shape } from './shapes.ts';
 const PIECE_BYTES = 256 * 1024;
 
 /** Answers a query whose cost is bounded. `render` is called while the machine is at the position of the result. */
-export function ask(call: Call, query: KvQuery, render?: Render): null | string {
+export function ask(call: Call, given: KvQuery, render?: Render): null | string {
+  const query = inSelected(call, given);
   if (call.collect !== undefined && query.op !== 'scan') {
     call.collect(query, render ?? ((result, plain) => plain(result)));
     return null;
@@ -33,9 +34,10 @@ export function ask(call: Call, query: KvQuery, render?: Render): null | string 
 /** Answers a query whose result is a list of any length. A long reply is streamed, except in a transaction. */
 export function askList(
   call: Call,
-  query: Exclude<KvQuery, { op: 'scan' }>,
+  given: Exclude<KvQuery, { op: 'scan' }>,
   shape: Shape = ARRAY,
 ): null | string {
+  const query = inSelected(call, given);
   if (call.collect !== undefined) {
     call.collect(query, inShape(call, shape));
     return null;
@@ -50,9 +52,13 @@ export function askList(
   );
 }
 
-/** Calls `look` while the machine is at the position of the read. It returns the reply, or null if it gives the reply later. */
-export function readMachine(call: Call, look: (machine: KvMachine) => Reply | null): null | string {
-  return runQuery(call, READ_BARRIER, () => look(call.connection.service.machine));
+/** Calls `look` while the machine is at the position of the read, with the database that was selected when the request started. It returns the reply, or null if it gives the reply later. */
+export function readMachine(
+  call: Call,
+  look: (machine: KvMachine, db: number) => Reply | null,
+): null | string {
+  const { db } = call.connection;
+  return runQuery(call, READ_BARRIER, () => look(call.connection.service.machine, db));
 }
 
 /** Runs the query after all writes that were acknowledged anywhere; after `READONLY`, only after those of the connection. */

@@ -49,8 +49,8 @@ export const scanCommands: readonly RespCommand[] = [
   },
 ];
 
-/** The scans in progress, for each machine. */
-const scansOf = new WeakMap<KvMachine, MemberScans>();
+/** The scans in progress, for each machine and database. */
+const scansOf = new WeakMap<KvMachine, MemberScans[]>();
 
 function scan(call: Call, type: Type): string | null {
   const [, key = '', cursor = ''] = call.words;
@@ -58,8 +58,8 @@ function scan(call: Call, type: Type): string | null {
   if (options === INVALID_CURSOR) return options;
   const { count } = typeof options === 'string' ? { count: 1 } : options;
   call.weigh(Math.min(count * MEMBER_BYTES, PAGE_BYTES));
-  return readMachine(call, (machine) => {
-    const size = machine.query({ op: 'size', key, type });
+  return readMachine(call, (machine, db) => {
+    const size = machine.query({ op: 'size', key, type, db });
     if (size.kind !== 'integer') return rendererOf(call)(size);
     // Redis looks at the options only if the key exists.
     if (size.value === 0) return page(null, []);
@@ -67,12 +67,14 @@ function scan(call: Call, type: Type): string | null {
     if (options.type !== null) return SYNTAX;
     const pageOf = (next: number | null, members: readonly string[]): Reply => {
       const asked = members.filter((member) => matchesKey(options.pattern, member));
-      return pageReply(machine.read(lookAt(key, type, asked)), type, asked, next);
+      return pageReply(machine.read({ ...lookAt(key, type, asked), db }), type, asked, next);
     };
-    const all = size.value <= SMALL ? allMembers(machine, key, type) : null;
+    const all = size.value <= SMALL ? allMembers(machine, key, type, db) : null;
     if (all !== null) return pageOf(null, all);
-    const scans = scansOf.get(machine) ?? new MemberScans(machine);
-    scansOf.set(machine, scans);
+    const byDatabase = scansOf.get(machine) ?? [];
+    scansOf.set(machine, byDatabase);
+    const scans = byDatabase[db] ?? new MemberScans(machine, db);
+    byDatabase[db] = scans;
     const order = scans.open(key, type, cursor === '0');
     const answer = (): Reply => {
       const { keys, next } = order.page(options.from, count, PAGE_BYTES);
@@ -86,11 +88,19 @@ function scan(call: Call, type: Type): string | null {
 }
 
 /** Returns the members of a small collection, those of a sorted set by score as Redis does; null if they are too long for one result. */
-function allMembers(machine: KvMachine, key: string, type: Type): readonly string[] | null {
+function allMembers(machine: KvMachine, key: string, type: Type, db: number): readonly string[] | null {
   const found = machine.query(
     type === 'zset'
-      ? { op: 'zrange', key, range: { by: 'rank', from: 0, to: -1 }, direction: 'up', offset: 0, count: null }
-      : { op: 'members', key, type, after: null, count: SMALL },
+      ? {
+          op: 'zrange',
+          key,
+          range: { by: 'rank', from: 0, to: -1 },
+          direction: 'up',
+          offset: 0,
+          count: null,
+          db,
+        }
+      : { op: 'members', key, type, after: null, count: SMALL, db },
   );
   if (found.kind === 'scored') return found.members.map((each) => each?.member ?? '');
   return found.kind === 'values' ? found.values.map((each) => each ?? '') : null;

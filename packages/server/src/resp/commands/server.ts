@@ -129,7 +129,7 @@ function settings({ service, server }: ConnectionState): Record<string, string> 
     appendfsync: 'always',
     appendonly: 'yes',
     bind: service.node.resp.slice(0, service.node.resp.lastIndexOf(':')),
-    databases: '1',
+    databases: '16',
     maxclients: String(server.maxConnections),
     maxmemory: String(service.memory?.use.limit ?? 0),
     'maxmemory-policy': 'noeviction',

@@ -4,6 +4,7 @@ import { chanceCommands } from './by-chance.ts';
 import { combinedScoreCommands } from './combined-scores.ts';
 import { type Call, type RespCommand, word } from './command.ts';
 import { connectionCommands } from './connection.ts';
+import { databaseCommands } from './databases.ts';
 import { expiryCommands } from './expiry.ts';
 import { hashCommands } from './hashes.ts';
 import { refuseHttp } from './http-lines.ts';
@@ -24,6 +25,7 @@ export const TABLE: ReadonlyMap<string, RespCommand> = new Map(
     ...stringCommands,
     ...expiryCommands,
     ...keyspaceCommands,
+    ...databaseCommands,
     ...hashCommands,
     ...listCommands,
     ...setCommands,

@@ -4,14 +4,12 @@ import { errorReply } from '../error-reply.ts';
 import { array, failure, isFailure, nullArray, OK, sharingArray, simple } from '../reply.ts';
 import type { QueuedCommand } from '../transaction.ts';
 import { rendererOf, submit } from './calls.ts';
-import type { Call, RespCommand } from './command.ts';
+import { ALL_BYTES, type Call, type RespCommand } from './command.ts';
 import { endsWhenRefused } from './ends-when-refused.ts';
 import { readMachine } from './reads.ts';
 
 const QUEUED = simple('QUEUED');
 const ABORTED = failure('EXECABORT Transaction discarded because of previous errors.');
-/** A weight above any connection's limit, so that later requests wait until this one is answered. */
-const ALL_BYTES = 2 ** 40;
 
 /** The machine version that has the `guard` command. */
 const GUARDS_SINCE = 4;
@@ -112,8 +110,8 @@ function watch(call: Call): string | null {
   if (transaction.open) return failure('ERR WATCH inside MULTI is not allowed');
   call.weigh(ALL_BYTES);
   const keys = call.words.slice(1);
-  return readMachine(call, (machine) => {
-    if (transaction.watch(machine, keys, server.machineVersion >= GUARDS_SINCE)) return OK;
+  return readMachine(call, (machine, db) => {
+    if (transaction.watch(machine, keys, server.machineVersion >= GUARDS_SINCE, db)) return OK;
     return failure(
       `ERR the watched keys hold more than maxCommandBytes, ${server.maxCommandBytes}: watch fewer, or a key that changes with them`,
     );
@@ -129,18 +127,23 @@ function execute(call: Call): string | null {
   connection.endTransaction();
   if (spoiled) return ABORTED;
   const steps: KvStep[] = [];
+  const { db } = connection;
   const answers = commands.map((each) => prepare(call, each, steps));
   if (steps.length === 0 && watched === null) return array(answers.map((answer) => answer([])));
+  // A queued SELECT takes effect only if the transaction runs, so later requests must wait for its outcome.
+  const selected = connection.db;
+  connection.db = db;
   const send = (conditions: readonly KvCondition[]): string | null => {
-    call.weigh(bytes);
+    call.weigh(selected === db ? bytes : ALL_BYTES);
     return submit(call, { op: 'transaction', conditions, steps }, (result, plain) => {
+      if (result.kind === 'results' && selected !== db) connection.db = selected;
       if (result.kind === 'results') return sharingArray(answers.map((answer) => answer(result.results)));
       return result.kind === 'value' ? nullArray(connection.protocol) : plain(result);
     });
   };
   if (watched === null) return send([]);
-  const { changed, unversionedKeys } = watched;
-  if (!changed && unversionedKeys.length > 0 && connection.isServed) {
+  const { changed, guards } = watched;
+  if (!changed && guards.length > 0 && connection.isServed) {
     sendUnlessChanged(call, watched, send);
     return null;
   }
@@ -183,11 +186,15 @@ function sendUnlessChanged(
     hangUp() {},
     reply: withoutGuards,
   };
-  const guard = { op: 'guard', keys: watched.unversionedKeys } as const;
-  const sent =
-    connection.server.machineVersion >= GUARDS_SINCE &&
-    submit(guarding, guard, (result) => decide(watched.guardedConditions(result))) === null;
-  if (!sent) withoutGuards();
+  const { guards } = watched;
+  const sendGuard = (results: readonly KvResult[]): null => {
+    const guard = guards[results.length];
+    if (guard === undefined) return decide(watched.guardedConditions(results));
+    if (submit(guarding, guard, (result) => sendGuard([...results, result])) !== null) withoutGuards();
+    return null;
+  };
+  if (connection.server.machineVersion >= GUARDS_SINCE) sendGuard([]);
+  else withoutGuards();
 }
 
 /** Adds a queued command to `steps` if it needs the machine. Returns a function that renders its reply from all results. */

@@ -1,6 +1,6 @@
 import type { KvCommand, KvResult } from '@smalti/keyspace';
 import { nullArray, type Protocol, type Reply } from '../reply.ts';
-import { submit } from './calls.ts';
+import { inSelected, submit } from './calls.ts';
 import type { Call, Render } from './command.ts';
 
 /** A blocking command that pops from one of several keys. */
@@ -42,6 +42,7 @@ class Waiter {
   readonly #timeoutMs: number;
   /** The call that submits the pops. An error reply to it ends the wait. */
   readonly #asked: Call;
+  readonly #db: number;
   #timer: NodeJS.Timeout | undefined;
   /** Leaves the wait queue. Null until the waiter has joined it. */
   #leave: (() => void) | null = null;
@@ -55,6 +56,7 @@ class Waiter {
 
   constructor(call: Call, taking: Taking, timeoutMs: number) {
     this.#call = call;
+    this.#db = call.connection.db;
     this.#taking = taking;
     this.#timeoutMs = timeoutMs;
     this.#asked = {
@@ -95,7 +97,7 @@ class Waiter {
       this.#finish(this.#nothing);
     } else if (this.#leave === null) {
       const { keys, type } = this.#taking;
-      this.#leave = this.#machine.changes.wait(keys, type, () => this.#look());
+      this.#leave = this.#machine.changesAt(this.#db).wait(keys, type, () => this.#look());
       // Data may have arrived before the waiter joined the queue.
       this.#look();
     } else if (this.#again) {
@@ -134,7 +136,8 @@ class Waiter {
   #putBack(taken: KvResult): void {
     const command = this.#taking.putBack(taken);
     const handle = command === null ? undefined : this.#call.connection.service.group?.handle();
-    if (command !== null) handle?.submit(command, () => void handle.close().catch(() => {}));
+    if (command !== null)
+      handle?.submit(inSelected(this.#call, command), () => void handle.close().catch(() => {}));
     this.#finish(this.#nothing);
   }
 
@@ -150,7 +153,7 @@ class Waiter {
   get #filled(): readonly string[] {
     const { keys, type } = this.#taking;
     return keys.filter((key) => {
-      const found = this.#machine.query({ op: 'type', key });
+      const found = this.#machine.query({ op: 'type', key, db: this.#db });
       return found.kind === 'value' && found.value === type;
     });
   }

@@ -1,0 +1,127 @@
+import { DATABASE_COUNT } from '../limits.ts';
+import { KeyWatches } from '../watch/key-watch.ts';
+import { textOf } from './item.ts';
+import { emptyState, KvState, type StateContent } from './state.ts';
+
+/** The hash in the system database that has, for each database, the index of the last entry that swapped it. */
+export const SWAPS_KEY = '#swaps';
+
+/** The data of all databases at one moment. The receiver takes ownership of it. */
+export interface KvContent {
+  /** Database 0. */
+  readonly main: StateContent;
+  readonly system: StateContent;
+  /** Databases 1 to 15, in ascending order. An empty one may be absent. */
+  readonly others: Map<number, StateContent>;
+  /** Group time of the last entry that was applied. */
+  readonly time: number;
+}
+
+/**
+ * The numbered databases and the system database, which share one group time. Databases 1 to 15 are created on first use, even by a local read,
+ * so nothing that is replicated may depend on which of them exist.
+ */
+export class Databases {
+  /** Database 0, which the typed API and HTTP use. */
+  readonly main = new KvState();
+  /** Holds locks and job queues. Client commands cannot name it. */
+  readonly system = new KvState();
+  /** In ascending order. */
+  #others = new Map<number, KvState>();
+  readonly #watches: KeyWatches[] = [];
+  #inTransaction = false;
+
+  /** @throws RangeError if there is no such database. */
+  at(db = 0): KvState {
+    return db === 0 ? this.main : (this.#others.get(db) ?? this.#create(db));
+  }
+
+  /** The numbered databases that exist, in ascending order. */
+  get numbered(): readonly (readonly [db: number, state: KvState])[] {
+    return [[0, this.main], ...this.#others];
+  }
+
+  /** Returns this node's watches of a database. They stay with the number when databases are swapped. */
+  watchesAt(db = 0): KeyWatches {
+    this.#watches[db] ??= new KeyWatches();
+    return this.#watches[db];
+  }
+
+  /** Returns the index of the last entry that swapped the database, or 0. */
+  swappedAt(db = 0): number {
+    const swaps = this.system.collection(SWAPS_KEY);
+    return swaps === undefined ? 0 : Number(textOf(this.system.open('hash', swaps).get(String(db)) ?? ''));
+  }
+
+  /** Returns the sum of a count over the numbered databases. */
+  total(count: 'size' | 'expiring' | 'memory'): number {
+    let sum = this.main[count];
+    for (const state of this.#others.values()) sum += state[count];
+    return sum;
+  }
+
+  /** The group time at which the first key or field expires, or null. */
+  get deadline(): number | null {
+    let first = earlier(this.main.deadline, this.system.deadline);
+    for (const state of this.#others.values()) first = earlier(first, state.deadline);
+    return first;
+  }
+
+  /** Advances group time. The numbered databases together remove up to `most` expired keys and fields, and so does the system database. */
+  moveTo(time: number, most: number): void {
+    let left = this.main.moveTo(time, most);
+    this.system.moveTo(time, most);
+    if (this.#others.size > 0) for (const state of this.#others.values()) left = state.moveTo(time, left);
+  }
+
+  /** Begins a transaction in all databases. */
+  begin(): void {
+    this.#inTransaction = true;
+    for (const state of this.#all) state.begin();
+  }
+
+  /** @param counts true to commit, false to roll back to the state at `begin`. */
+  end(counts: boolean): void {
+    this.#inTransaction = false;
+    for (const state of this.#all) state.end(counts);
+  }
+
+  /** Returns a copy of all data in O(1). */
+  content(): KvContent {
+    const others = new Map([...this.#others].map(([db, state]) => [db, state.content()]));
+    return { main: this.main.content(), system: this.system.content(), others, time: this.main.time };
+  }
+
+  /** Replaces all data in O(1). Later changes do not affect `content`. */
+  replace({ main, system, others, time }: KvContent): void {
+    this.main.replace(main, time);
+    this.system.replace(system, time);
+    for (const db of others.keys()) this.at(db);
+    for (const [db, state] of this.#others) state.replace(others.get(db) ?? emptyState(), time);
+    // The entries that the content replaces may have written any key.
+    for (const watches of this.#watches) watches?.allWritten();
+  }
+
+  get #all(): readonly KvState[] {
+    return [this.main, this.system, ...this.#others.values()];
+  }
+
+  #create(db: number): KvState {
+    if (!isDatabase(db))
+      throw new RangeError(`database ${db} does not exist: use 0 to ${DATABASE_COUNT - 1}`);
+    const state = new KvState();
+    state.moveTo(this.main.time, 0);
+    if (this.#inTransaction) state.begin();
+    this.#others = new Map([...this.#others, [db, state] as const].sort(([a], [b]) => a - b));
+    return state;
+  }
+}
+
+/** Returns true for the number of a database. */
+export function isDatabase(db: number): boolean {
+  return Number.isInteger(db) && db >= 0 && db < DATABASE_COUNT;
+}
+
+function earlier(a: number | null, b: number | null): number | null {
+  return a === null || b === null ? (a ?? b) : Math.min(a, b);
+}

@@ -1,0 +1,121 @@
+import { isDatabase, parseInteger } from '@smalti/keyspace';
+import { failure, OK } from '../reply.ts';
+import { submit } from './calls.ts';
+import { ALL_BYTES, type Call, type RespCommand, word } from './command.ts';
+import { NOT_AN_INTEGER } from './integers.ts';
+import { readMachine } from './reads.ts';
+import { refuseVersion } from './refuse-command.ts';
+import { SYNTAX } from './set-options.ts';
+
+/** The machine version that added databases 1 to 15. */
+const SINCE = 4;
+
+export const SAME_KEY = failure('ERR source and destination objects are the same');
+const NO_SUCH_DATABASE = failure('ERR DB index is out of range');
+const NOT_AN_INT32 = failure('ERR value is out of range, value must between -2147483648 and 2147483647');
+
+const flushing = { arity: -1, flags: ['write'], keys: [0, 0, 0], group: 'server' } as const;
+
+/** The commands that select, empty and exchange databases. */
+export const databaseCommands: readonly RespCommand[] = [
+  {
+    name: 'select',
+    arity: 2,
+    flags: ['loading', 'stale', 'fast'],
+    keys: [0, 0, 0],
+    group: 'connection',
+    summary: 'Selects a database, from 0 to 15.',
+    differs:
+      'Databases other than 0 need machine version 4. If it is refused, the connection ends, so that later commands do not reach the wrong database.',
+    run: select,
+  },
+  {
+    name: 'move',
+    arity: 3,
+    flags: ['write', 'fast'],
+    keys: [1, 1, 1],
+    group: 'generic',
+    summary: 'Moves a key to another database.',
+    since: SINCE,
+    run(call) {
+      const target = parseDatabase(word(call, 2));
+      if (typeof target === 'string') return target;
+      return target === call.connection.db
+        ? SAME_KEY
+        : submit(call, { op: 'move', key: word(call, 1), target });
+    },
+  },
+  {
+    name: 'swapdb',
+    arity: 3,
+    flags: ['write', 'fast'],
+    keys: [0, 0, 0],
+    group: 'server',
+    summary: 'Exchanges the keys of two databases.',
+    since: SINCE,
+    run(call) {
+      const [first, second] = [parseDatabase(word(call, 1)), parseDatabase(word(call, 2))];
+      if (typeof first === 'string' && first !== NO_SUCH_DATABASE)
+        return failure('ERR invalid first DB index');
+      if (typeof second === 'string' && second !== NO_SUCH_DATABASE)
+        return failure('ERR invalid second DB index');
+      if (typeof first === 'string' || typeof second === 'string') return NO_SUCH_DATABASE;
+      return submit(call, { op: 'swapdb', first, second });
+    },
+  },
+  {
+    ...flushing,
+    name: 'flushall',
+    summary: 'Deletes all keys of all databases.',
+    run: flushAll,
+  },
+  {
+    ...flushing,
+    name: 'flushdb',
+    summary: 'Deletes all keys of the selected database.',
+    run: (call) => (isFlushMode(call) ? submit(call, { op: 'flushall' }) : SYNTAX),
+  },
+];
+
+/** Parses the number of a database, or returns an error reply. */
+export function parseDatabase(text: string): number | string {
+  const number = parseInteger(text);
+  if (number === null) return NOT_AN_INTEGER;
+  if (number < -(2 ** 31) || number >= 2 ** 31) return NOT_AN_INT32;
+  return isDatabase(Number(number)) ? Number(number) : NO_SUCH_DATABASE;
+}
+
+function select(call: Call): string | null {
+  const { connection } = call;
+  const db = parseDatabase(word(call, 1));
+  if (typeof db === 'string') return db;
+  const choose = (): string => {
+    const refusal = db === 0 ? null : refuseVersion(call, `SELECT ${db}`, SINCE);
+    // Between MULTI and EXEC, the command is only checked.
+    if (refusal === null && !connection.transaction.open) connection.db = db;
+    return refusal ?? OK;
+  };
+  return db === 0 || connection.transaction.open ? choose() : withCurrentVersion(call, choose);
+}
+
+function flushAll(call: Call): string | null {
+  if (!isFlushMode(call)) return SYNTAX;
+  const { server } = call.connection;
+  return withCurrentVersion(call, () =>
+    submit(call, { op: server.machineVersion >= SINCE ? 'flushdbs' : 'flushall' }),
+  );
+}
+
+/**
+ * Calls `run` once this node knows whether the group has several databases. A node that is still replaying its log reports an old version, so
+ * that takes a read barrier.
+ */
+function withCurrentVersion(call: Call, run: () => string | null): string | null {
+  if (call.connection.server.machineVersion >= SINCE || call.collect !== undefined) return run();
+  call.weigh(ALL_BYTES);
+  return readMachine(call, run);
+}
+
+function isFlushMode({ words: [, mode = 'sync', ...more] }: Call): boolean {
+  return more.length === 0 && /^a?sync$/i.test(mode);
+}
