@@ -28,7 +28,16 @@ export type {
   TransportContext,
   TransportHub,
 } from './plugins/index.ts';
-export type { KvGroup, KvHandle, KvService, KvTracer } from './service/index.ts';
+export type {
+  GroupOf,
+  KvGroup,
+  KvHandle,
+  KvService,
+  KvTracer,
+  MachineFactory,
+  NodeMachine,
+  NodeService,
+} from './service/index.ts';
 export type { MemberSettings, NodeSettings, ServerLimits } from './settings/index.ts';
 export { type SettingNames, settingNames } from './settings/schema.ts';
 export type {

@@ -1,8 +1,9 @@
 /** The entry points of `@smalti/node`, with this package's protocol servers supplied. */
-import type { Logger } from '@smalti/core';
+import type { AnyStateMachine, Logger } from '@smalti/core';
 import {
   KvNode as BaseNode,
   type HeldGroup,
+  type KvMachine,
   type LoggedServers,
   type Member,
   type MemberOptions,
@@ -19,14 +20,14 @@ export const SERVED: NodeParts = { loadProtocols: async () => protocols };
 
 /** A node that opens the Redis and HTTP ports named in its settings. */
 export class KvNode extends BaseNode {
-  static override start(
+  static override start<Machine extends AnyStateMachine = KvMachine>(
     settings: MemberSettings,
     keys: readonly Uint8Array[],
     logger: Logger,
-    events: NodeEvents,
+    events: NodeEvents<Machine>,
     signal?: AbortSignal,
     parts: NodeParts = {},
-  ): Promise<KvNode> {
+  ): Promise<BaseNode<Machine>> {
     return BaseNode.start(settings, keys, logger, events, signal, { ...SERVED, ...parts });
   }
 

@@ -60,7 +60,19 @@ export type {
   WorkQueueOptions,
 } from '@smalti/collections';
 export { cborCodec } from '@smalti/collections';
-export { bytesCodec, type Codec, SmaltiError, textCodec } from '@smalti/core';
+export {
+  type ApplyContext,
+  bytesCodec,
+  type Codec,
+  jsonCodec,
+  RejectCommand,
+  SmaltiError,
+  type Snapshot,
+  type SnapshotItem,
+  type SnapshotStateMachine,
+  type StateMachine,
+  textCodec,
+} from '@smalti/core';
 export {
   type CommandContext,
   defineMachine,
@@ -69,7 +81,8 @@ export {
   mapOf,
   type ReadonlyMachineMap,
 } from '@smalti/machine';
-export type { MemberOptions as SmaltiOptions, Plugins } from '@smalti/node';
+export type { MemberOptions as SmaltiOptions, NodeMachine, Plugins } from '@smalti/node';
+export type { DefinedMember, MachineMember } from './machine-member.ts';
 export { type CollectionsPlatform, openCollections } from './open-collections.ts';
 export { openSmalti } from './open-smalti.ts';
 export type { Smalti, SmaltiServers } from './smalti.ts';

@@ -11,7 +11,7 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
-import { DirectoryStores, groupsOf, NodePlugins } from '@smalti/node/internal';
+import { createMachine, DirectoryStores, groupsOf, NodePlugins, recordMachine } from '@smalti/node/internal';
 import { nodePlatform } from '@smalti/platform-node';
 import type { Founder } from '@smalti/raft';
 import type { OfflineSettings } from '../settings/index.ts';
@@ -45,11 +45,13 @@ export class NewNode {
    */
   static async make(
     folder: string,
-    { data, id, address, network, plugins }: NewNodeSettings,
+    { data, id, address, network, plugins, machine }: NewNodeSettings,
     keys: readonly Uint8Array[],
   ): Promise<NewNode> {
     const platform = nodePlatform({ logger: silentLogger });
-    const [group] = groupsOf(toNetworkId(network), keys, platform.hasher);
+    const { signature } = createMachine({ machine });
+    await recordMachine(data, signature);
+    const [group] = groupsOf(toNetworkId(network), keys, platform.hasher, signature);
     invariant(group !== undefined, 'a group has a key');
     const node = toPeerId(id);
     const stores = new DirectoryStores(data, new NodePlugins(plugins));

@@ -1,11 +1,12 @@
 import { restoreArchive, type Target } from '@smalti/backup';
-import { type CheckpointRoot, SmaltiError } from '@smalti/core';
-import { KvMachine } from '@smalti/keyspace';
+import { type CheckpointRoot, SmaltiError, versionsOf } from '@smalti/core';
 import {
   auditMade,
   beginRestore,
+  createMachine,
   finishRestore,
   type GroupKeys,
+  otherMachine,
   type Release,
   refuseUsed,
 } from '@smalti/node/internal';
@@ -43,7 +44,7 @@ export async function runRestore(
   const begun: NewNode[] = [];
   const held: Release[] = [];
   const begin = async (old: CheckpointRoot): Promise<Restored> => {
-    checkMachine(file, old);
+    checkMachine(settings, old);
     const { log, release } = await beginRestore(data);
     held.push(release);
     const node = await NewNode.make(log, settings, keys);
@@ -76,12 +77,14 @@ export async function runRestore(
 }
 
 /** Rejects a backup that this state machine cannot read. Otherwise the problem would surface only when the node starts. */
-function checkMachine(file: string, { machine }: CheckpointRoot): void {
-  const { signature, version: newest } = new KvMachine();
-  const { signature: other, version } = machine;
-  if (other === signature && version <= newest) return;
+function checkMachine(settings: RestoreSettings, { machine: { signature, version } }: CheckpointRoot): void {
+  const { file } = settings;
+  const machine = createMachine(settings);
+  if (signature !== machine.signature) throw otherMachine(file, signature, machine.signature);
+  const { oldest, newest } = versionsOf(machine);
+  if (oldest <= version && version <= newest) return;
   const message =
-    `${file} is of a machine ${other}, version ${version}; this program has ${signature}, up to version ` +
+    `${file} has version ${version} of the state machine ${signature}, but this program supports versions ${oldest} to ` +
     `${newest}: use the program that made it`;
   throw new SmaltiError('STORAGE_FOREIGN', message, { details: { file } });
 }

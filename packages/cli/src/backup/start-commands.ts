@@ -12,6 +12,10 @@ export interface MadeNode {
   readonly listen: string;
   /** The address at which peers will reach it; empty if the node determines that at run time. */
   readonly address: string;
+  /** The config module, which the node needs for its plugins and its machine. */
+  readonly config?: string | undefined;
+  /** Set for a custom machine, whose node has no Redis port. */
+  readonly machine?: unknown;
 }
 
 /** The client ports are this far below the peer port, as with `smalti start`. */
@@ -28,12 +32,19 @@ export function startCommands(node: MadeNode): string {
   const advertised = address !== '' && address !== listen ? ['--advertise', address] : [];
   const common = ['--cluster', cluster, '--key-file', keyFile];
   if (network !== 'smalti') common.push('--network', network);
+  if (node.config !== undefined) common.push('--config', node.config);
+  const resp = (address: string) => (node.machine === undefined ? ['--resp', address] : []);
   const own = ['--id', id, '--listen', listen, ...advertised, '--data', data, ...common];
-  const clients = ['--resp', `127.0.0.1:${base - RESP}`, '--http', `127.0.0.1:${base - HTTP}`];
+  const clients = [...resp(`127.0.0.1:${base - RESP}`), '--http', `127.0.0.1:${base - HTTP}`];
   const join = address === '' ? `HOST:${port}` : address;
-  const others = '--id ID --data DIR --listen HOST:PORT --resp HOST:PORT --http HOST:PORT'.split(' ');
+  const others = [
+    ...'--id ID --data DIR --listen HOST:PORT'.split(' '),
+    ...resp('HOST:PORT'),
+    '--http',
+    'HOST:PORT',
+  ];
   return (
-    `start it with (--resp and --http say where clients reach it):\n` +
+    `start it with (${node.machine === undefined ? '--resp and --http say' : '--http says'} where clients reach it):\n` +
     `  ${showCommand(['smalti', 'node', '--bootstrap', ...own, ...clients])}\n` +
     `others join it with empty directories, and with what they have for the words in capitals:\n` +
     `  ${showCommand(['smalti', 'node', '--join', join, ...common, ...others])}\n`

@@ -1,4 +1,4 @@
-import { isWildcard, splitAddress } from '@smalti/node/internal';
+import { isWildcard, KEYSPACE_SIGNATURE, splitAddress } from '@smalti/node/internal';
 import { askNode } from '../client/ask-node.ts';
 import type { Failure } from '../client/index.ts';
 import type { BenchSettings } from '../settings/index.ts';
@@ -22,6 +22,9 @@ export async function findNodes(settings: BenchSettings): Promise<FoundNodes> {
     http.map(async (address, i) => {
       const answer = await askNode(address, STATUS, credentials, timeoutMs);
       if (!answer.ok) return answer.failure;
+      const machine = answer.body.machine as { readonly signature?: unknown } | undefined;
+      if (machine !== undefined && machine.signature !== KEYSPACE_SIGNATURE)
+        return noKeyspace(address, machine.signature);
       const place = resp?.[i] ?? placeOf(address, answer.body.resp);
       return place === null ? unknownPlace(address) : { id: String(answer.body.id), place };
     }),
@@ -38,6 +41,11 @@ export async function findNodes(settings: BenchSettings): Promise<FoundNodes> {
 function placeOf(http: string, resp: unknown): string | null {
   if (typeof resp !== 'string' || resp === '') return null;
   return isWildcard(resp) ? `${http.slice(0, http.lastIndexOf(':'))}:${splitAddress(resp).port}` : resp;
+}
+
+function noKeyspace(address: string, signature: unknown): Failure {
+  const message = `${address}: runs the state machine ${String(signature)}, and smalti bench needs the built-in keyspace`;
+  return { code: 'BAD_OPTION', message, outcome: null, reason: null };
 }
 
 function unknownPlace(address: string): Failure {

@@ -3,9 +3,11 @@ import { join, resolve } from 'node:path';
 import type { LogStore } from '@smalti/core';
 import {
   DirectoryStores,
+  KEYSPACE_SIGNATURE,
   NODE_LOCK,
   NodePlugins,
   type Plugins,
+  recordedMachine,
   refuseUnfinished,
   STORE_RECORD,
   type Successor,
@@ -93,7 +95,7 @@ async function look(directory: string, onProgress: ProgressCallback, plugins?: P
     if (space.checkpoints > 0) checkpoints = await readCheckpoints(directory, owner, stores, findings);
     for (const group of log?.groups ?? []) {
       const report = await readGroup(log as LogStore, group, checkpoints, findings);
-      if (report !== null) groups.push(report);
+      if (report !== null) groups.push(withRecordedMachine(report, directory));
     }
   } finally {
     for (const store of [checkpoints?.store, log])
@@ -118,4 +120,10 @@ function givenUp(directory: string, { cluster, data }: Successor): Finding {
     `${resolve(directory)}: its cluster was given up: smalti recover has made cluster ${cluster} of it, in ${data}. No node starts ` +
     'here any more';
   return note('STORAGE_FOREIGN', text);
+}
+
+/** Without a checkpoint, only the directory's record names a custom machine. */
+function withRecordedMachine(report: GroupReport, directory: string): GroupReport {
+  const signature = report.machine.signature ?? recordedMachine(directory);
+  return signature === KEYSPACE_SIGNATURE ? report : { ...report, machine: { ...report.machine, signature } };
 }

@@ -42,7 +42,7 @@ export interface GroupReport {
   readonly committed: number;
   /** The highest term that the node has seen. */
   readonly term: number;
-  /** `signature` is null if there is no checkpoint, because only checkpoints record it. */
+  /** `signature` is null for the keyspace while there is no checkpoint. */
   readonly machine: { readonly signature: string | null; readonly version: number };
 }
 

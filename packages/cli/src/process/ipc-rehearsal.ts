@@ -1,17 +1,24 @@
 import { readSync } from 'node:fs';
-import type { KvNode, KvRehearsal, Misfortune, RehearsalView } from '@smalti/node/internal';
+import type { AnyStateMachine } from '@smalti/core';
+import {
+  type KvNode,
+  type KvRehearsal,
+  type Misfortune,
+  type RehearsalView,
+  usesKeyspace,
+} from '@smalti/node/internal';
 import { type ParentMessage, sendToParent } from './node-messages.ts';
 import { SteadyWrites } from './steady-writes.ts';
 
 /** Forwards the requests from this node's dashboard to `smalti start`, and carries out that process's instructions on this node. */
 export class IpcRehearsal implements KvRehearsal {
   view: RehearsalView | null = null;
-  readonly #node: KvNode;
-  readonly #writes: SteadyWrites;
+  readonly #node: KvNode<AnyStateMachine>;
+  readonly #writes: SteadyWrites | null;
 
-  constructor(node: KvNode) {
+  constructor(node: KvNode<AnyStateMachine>) {
     this.#node = node;
-    this.#writes = new SteadyWrites(node);
+    this.#writes = usesKeyspace(node) ? new SteadyWrites(node) : null;
   }
 
   /** Listens to the parent process, if there is an IPC channel. */
@@ -23,7 +30,7 @@ export class IpcRehearsal implements KvRehearsal {
     if (message.type === 'rehearsal') this.view = message.view;
     else if (message.type === 'pause') blockUntilInput();
     else if (message.type === 'cut-off') this.#node.cutOff(message.isCutOff);
-    else if (message.type === 'write') this.#writes.write(message.isWanted);
+    else if (message.type === 'write') this.#writes?.write(message.isWanted);
   }
 
   strike(node: string, misfortune: Misfortune): void {

@@ -1,4 +1,4 @@
-import { type LogFields, type Logger, SmaltiError } from '@smalti/core';
+import { type AnyStateMachine, type LogFields, type Logger, SmaltiError } from '@smalti/core';
 import {
   checkEnvironment,
   type GroupKeys,
@@ -6,8 +6,8 @@ import {
   type LogLevel,
   type NodeEvents,
   type NodeParts,
-  type NodeSettings,
   openTelemetryOfProcess,
+  type ProcessSettings,
   paceCollector,
   processHeap,
 } from '@smalti/node/internal';
@@ -30,7 +30,7 @@ type LineWriter = Pick<LogOutput, 'write'>;
 
 /** Runs a node until it is asked to stop, or fails. Returns the exit code. */
 export async function runNodeProcess(
-  settings: NodeSettings,
+  settings: ProcessSettings,
   keys: GroupKeys,
   parts: NodeParts,
 ): Promise<number> {
@@ -52,9 +52,9 @@ export async function runNodeProcess(
   for (const warning of warnings) logger.warn(warning);
   if (keys.doubt !== null) logger.warn(keys.doubt, { file: settings.keyFile });
   if (keys.exposed) logger.warn('others on this machine can read the key file', { file: settings.keyFile });
-  let node: KvNode | null;
+  let node: KvNode<AnyStateMachine> | null;
   try {
-    const events: NodeEvents = {
+    const events: NodeEvents<AnyStateMachine> = {
       online: (each, online) => reportOnline(each, logger, online),
       reading: (done, all) => reporter.report({ what: 'reading the log', unit: 'bytes', done, all }),
     };
@@ -88,8 +88,8 @@ export async function runNodeProcess(
 
 /** Runs a node that has started. */
 async function runNode(
-  node: KvNode,
-  settings: NodeSettings,
+  node: KvNode<AnyStateMachine>,
+  settings: ProcessSettings,
   signals: NodeSignals,
   logger: Logger,
   output: LineWriter,
@@ -129,7 +129,7 @@ function tooLate(): Promise<null> {
   return new Promise((resolve) => setTimeout(resolve, STOP_MS, null).unref());
 }
 
-async function closeInTime(node: KvNode, logger: Logger): Promise<boolean> {
+async function closeInTime(node: KvNode<AnyStateMachine>, logger: Logger): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<'late'>((resolve) => {
     timer = setTimeout(() => resolve('late'), STOP_MS);
@@ -145,14 +145,14 @@ async function closeInTime(node: KvNode, logger: Logger): Promise<boolean> {
   return false;
 }
 
-function reportOnline(node: KvNode, logger: Logger, online: boolean): void {
+function reportOnline(node: KvNode<AnyStateMachine>, logger: Logger, online: boolean): void {
   const status = node.group?.status();
   const leader = status?.leader ?? null;
   logger.info(online ? 'online' : 'offline', { leader, role: status?.role, term: status?.term });
   sendToParent({ type: 'online', online, leader, cluster: status?.cluster ?? null });
 }
 
-function reportWaitReason(node: KvNode): void {
+function reportWaitReason(node: KvNode<AnyStateMachine>): void {
   if (node.online) return;
   sendToParent({ type: 'waiting', why: node.waitsFor });
 }

@@ -3,9 +3,9 @@ import {
   defaultTextOf,
   type Flags,
   type GroupKeys,
-  type NodeSettings,
   nodeSettings,
   oddWordIn,
+  type ProcessSettings,
   readKeyFile,
   SETTING_ROWS,
   SETTINGS,
@@ -45,7 +45,7 @@ import { ExitCode } from './exit-codes.ts';
 
 /** The implementations of the commands, called with validated settings. Each returns the exit code. */
 export interface Actions {
-  node(settings: NodeSettings, keys: GroupKeys): Promise<number>;
+  node(settings: ProcessSettings, keys: GroupKeys): Promise<number>;
   start(settings: StartSettings): Promise<number>;
   /** Runs an operator's command against a running group. */
   client(settings: ClientSettings): Promise<number>;

@@ -133,7 +133,7 @@ async function makeNode(
 }
 
 function nextSteps(
-  { network, keyFile }: RecoverSettings,
+  { network, keyFile, config, machine }: RecoverSettings,
   { directory, id, last, members }: Findings,
   made: NewPlace & { readonly cluster: string },
 ): string {
@@ -145,7 +145,7 @@ function nextSteps(
         'cluster, beside the new one\n';
   return (
     `${made.data}: ${id} of the new cluster ${made.cluster}, with all up to entry ${last.index}\n` +
-    startCommands({ ...made, id, network, keyFile }) +
+    startCommands({ ...made, id, network, keyFile, config, machine }) +
     `${directory}: is kept as it was, and no node starts there any more\n${warning}`
   );
 }

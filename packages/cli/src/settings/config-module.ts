@@ -5,6 +5,7 @@ import {
   CONFIG_MODULE,
   type Environment,
   type Flags,
+  type MachineFactory,
   type Plugins,
   SettingsSource,
   UsageError,
@@ -39,7 +40,7 @@ export async function withConfigModule(flags: Flags, environment: Environment = 
 }
 
 /**
- * Returns the flags of an offline command, completed from a node's configuration: its plugins, and the settings in `keys`.
+ * Returns the flags of an offline command, completed from a node's configuration: its plugins and machine, and the settings in `keys`.
  * @throws UsageError.
  */
 export async function withNodeConfig(
@@ -50,17 +51,29 @@ export async function withNodeConfig(
   if (flags.config === undefined) return flags;
   const source = SettingsSource.ofCommand(flags, {});
   const settings = keys.map((key) => [dashed(key), source.raw(key)]);
-  return { ...Object.fromEntries(settings), ...flags, plugins: source.get('plugins') };
+  return {
+    ...Object.fromEntries(settings),
+    ...flags,
+    plugins: source.get('plugins'),
+    machine: source.get('machine'),
+  };
 }
 
 /** What a command that opens a data directory takes from the node's configuration. */
 export interface OfflineSettings {
   readonly plugins?: Plugins;
+  readonly machine?: MachineFactory;
+  /** The file that these settings come from. */
+  readonly config?: string;
 }
 
 /** @param flags the result of {@link withNodeConfig}, which has checked these values. */
-export function offlineSettings({ plugins }: Flags): OfflineSettings {
-  return plugins === undefined ? {} : { plugins: plugins as Plugins };
+export function offlineSettings({ plugins, machine, config }: Flags): OfflineSettings {
+  return {
+    ...(plugins === undefined ? {} : { plugins: plugins as Plugins }),
+    ...(machine === undefined ? {} : { machine: machine as MachineFactory }),
+    ...(typeof config === 'string' ? { config } : {}),
+  };
 }
 
 /** Converts `keyFile` to `key-file`. */

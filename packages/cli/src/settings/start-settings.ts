@@ -35,6 +35,7 @@ export function startSettings(flags: Flags): StartSettings {
   const config = source.get('config');
   // Report invalid plugins once here, instead of once for each node.
   source.get('plugins');
+  const machine = source.get('machine');
   // Each node logs the warnings itself.
   checkEnvironment(process.env, passwordFile !== null || source.get('password') !== undefined);
   return {
@@ -44,6 +45,7 @@ export function startSettings(flags: Flags): StartSettings {
     fresh: take(flags, 'fresh', checks.flag, false),
     logLevel: source.get('logLevel'),
     ...(config === undefined ? {} : { config: resolve(config) }),
+    ...(machine === undefined ? {} : { machineName: machine().descriptor.name }),
     passwordFile,
     tls: tlsFiles(source),
   };

@@ -140,7 +140,8 @@ export class Cluster {
       if (!node.online || this.#announced.has(node)) continue;
       this.#announced.add(node);
       const { id, resp, http } = node.place;
-      this.#say(`${id}  online  redis ${resp}  http ${http}  pid ${node.pid}`);
+      const redis = this.#settings.machineName === undefined ? `  redis ${resp}` : '';
+      this.#say(`${id}  online${redis}  http ${http}  pid ${node.pid}`);
     }
     const living = this.#living;
     if (this.#ready || living.length === 0 || living.some((node) => !node.online)) return;
@@ -161,6 +162,8 @@ export class Cluster {
   #readyLine(): string {
     const places = this.#living.map(({ place }) => place);
     const list = (which: 'resp' | 'http'): string => places.map((place) => place[which]).join(' ');
+    const { machineName } = this.#settings;
+    if (machineName !== undefined) return `ready  machine ${machineName}  http ${list('http')}`;
     const first = places[0]?.resp ?? '';
     const port = first.slice(first.lastIndexOf(':') + 1);
     const { passwordFile, tls } = this.#settings;

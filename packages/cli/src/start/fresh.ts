@@ -7,7 +7,7 @@ import type { Marker } from './marker.ts';
 
 /** The names of the log store's files. */
 export const LOG_FILES =
-  /^(?:wal-\d{10}\.log|identity|identity\.new|hard-state|node-record|node-record\.new|store\.json(?:\.new)?|log\.db.*|lock|\.smalti-lock.*)$/;
+  /^(?:wal-\d{10}\.log|identity|identity\.new|hard-state|node-record|node-record\.new|machine(?:\.new)?|store\.json(?:\.new)?|log\.db.*|lock|\.smalti-lock.*)$/;
 /** The log store's files, and the audit log beside them. */
 const NODE_FILES = new RegExp(`${LOG_FILES.source}|^audit\\.jsonl(?:\\.new)?$`);
 /** The names of the checkpoint store's files. */

@@ -14,7 +14,8 @@ export function nodeCommand(
     passwordFile,
     tls,
     config,
-  }: Pick<StartSettings, 'logLevel' | 'passwordFile' | 'tls' | 'config'>,
+    machineName,
+  }: Pick<StartSettings, 'logLevel' | 'passwordFile' | 'tls' | 'config' | 'machineName'>,
   cluster: string | null,
 ): string[] {
   const peers = layout.nodes.map(({ id, listen }) => `${id}=${listen}`).join(',');
@@ -22,7 +23,7 @@ export function nodeCommand(
     id: place.id,
     listen: place.listen,
     peers,
-    resp: place.resp,
+    ...(machineName === undefined ? { resp: place.resp } : {}),
     http: place.http,
     data: place.data,
     'key-file': layout.keyFile,

@@ -13,9 +13,10 @@ const USES = [
  * Checks that all ports are free.
  * @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, naming the port and the flag.
  */
-export async function checkPorts(layout: Layout, basePort: number): Promise<void> {
+export async function checkPorts(layout: Layout, basePort: number, servesRedis = true): Promise<void> {
+  const uses = USES.filter(([use]) => servesRedis || use !== 'resp');
   for (const node of layout.nodes) {
-    for (const [use, name] of USES) await checkPort(node[use], `${name} of ${node.id}`, basePort);
+    for (const [use, name] of uses) await checkPort(node[use], `${name} of ${node.id}`, basePort);
   }
 }
 

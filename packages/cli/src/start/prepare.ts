@@ -41,7 +41,7 @@ export async function prepare(settings: StartSettings): Promise<Prepared> {
   const nodes = settings.nodes ?? (fresh ? null : marker?.nodes) ?? DEFAULT_NODES;
   const layout = layoutOf(data, nodes, basePort);
   if (!fresh) await checkMarker(marker, layout, nodes);
-  await checkPorts(layout, basePort);
+  await checkPorts(layout, basePort, settings.machineName === undefined);
 
   await makeDirectory(data);
   // The lock keeps two starts from sharing a directory, and from wiping it under running nodes.

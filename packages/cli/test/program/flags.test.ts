@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { NodeSettings, StartSettings } from '@smalti/node/internal';
+import type { ProcessSettings, StartSettings } from '@smalti/node/internal';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { runProgram } from '../../src/program/index.ts';
 import type { ClientSettings } from '../../src/settings/index.ts';
@@ -50,7 +50,7 @@ afterEach(() => vi.unstubAllEnvs());
 interface Ran {
   readonly code: number;
   readonly error: string;
-  readonly node: NodeSettings | null;
+  readonly node: ProcessSettings | null;
   readonly start: StartSettings | null;
   readonly client: ClientSettings | null;
   readonly keys: number;
@@ -58,7 +58,7 @@ interface Ran {
 
 async function run(...args: string[]): Promise<Ran> {
   let error = '';
-  let node: NodeSettings | null = null;
+  let node: ProcessSettings | null = null;
   let start: StartSettings | null = null;
   let client: ClientSettings | null = null;
   let keys = 0;

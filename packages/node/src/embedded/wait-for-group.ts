@@ -1,9 +1,11 @@
-import type { LogFields, Logger } from '@smalti/core';
+import { type LogFields, type Logger, SmaltiError } from '@smalti/core';
 import { stderrLogger } from '@smalti/platform-node';
-import type { KvGroup } from '../service/index.ts';
+import type { AnyGroup } from '../service/index.ts';
 
 /** How often a process that waits for its group logs the reason. */
 const LOG_INTERVAL_MS = 5_000;
+/** How long a sole member waits for the entry that activates its machine's newest version. */
+const VERSION_WAIT_MS = 5_000;
 /** Warning codes that are expected while processes start one after another. */
 const USUAL: ReadonlySet<unknown> = new Set(['LINK_LOST', 'UNKNOWN_GROUP']);
 
@@ -34,7 +36,7 @@ export class StartLogger implements Logger {
 
 /** The group to wait for, and the known reason why it is not online. */
 interface Awaited {
-  readonly group: Pick<KvGroup, 'when'>;
+  readonly group: Pick<AnyGroup, 'when'>;
   readonly waitsFor: string;
 }
 
@@ -49,5 +51,26 @@ export async function waitForGroup(
     await member.group.when.online(signal === undefined ? {} : { signal });
   } finally {
     clearInterval(logTimer);
+  }
+}
+
+/**
+ * A group starts at its machine's oldest version. A sole member activates the newest one by itself, and waits for that here, so that a
+ * program's first commands do not run its oldest handlers. With more members, the others may still run older code.
+ */
+export async function waitForVersion(
+  group: Pick<AnyGroup, 'when' | 'status'>,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  for (;;) {
+    const { members, machineVersion, applied } = group.status();
+    if (members.length > 1 || machineVersion.inForce >= machineVersion.newest) return;
+    const options = { timeoutMs: VERSION_WAIT_MS, ...(signal === undefined ? {} : { signal }) };
+    try {
+      await group.when.reaches('applied', applied.index + 1, options);
+    } catch (error) {
+      if (error instanceof SmaltiError && error.code === 'TIMEOUT') return;
+      throw error;
+    }
   }
 }

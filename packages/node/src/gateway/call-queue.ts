@@ -1,23 +1,14 @@
 import type { Clock, Outcome, SmaltiError, Timer } from '@smalti/core';
 import {
-  downgrade,
-  type KvCommand,
-  type KvQuery,
-  type KvResult,
-  needsMemory,
-  needsVersion,
-  sizeOf,
-} from '@smalti/keyspace';
-import {
   type Answer,
   type CallOptions,
   type Consistency,
   type Executed,
   GroupError,
+  type GroupHandle,
   Overloaded,
 } from '@smalti/raft';
-import type { KvHandle } from '../service/index.ts';
-import type { Admitted, Gateway, Refusal } from './gateway.ts';
+import type { Gateway, Refusal } from './gateway.ts';
 
 /** A call without `timeoutMs` fails when no call of its queue has succeeded for this long. It waits for a machine version no longer. */
 const DEFAULT_TIMEOUT_MS = 10_000;
@@ -35,19 +26,17 @@ const MIN_WINDOW = 128;
 const CALL_BYTES = 512;
 /** Completions may exceed the queue's bound by this share of it. */
 const RESERVED_SHARE = 1 / 8;
-/** The last machine version whose operations have no fallbacks. */
-const FALLBACK_VERSION = 3;
 
 /** Called while the machine is at the position of the answer. */
-type OnAnswer = (answer: Answer<KvResult>) => void;
+type OnAnswer<Result> = (answer: Answer<Result>) => void;
 
 type Request =
-  | { readonly command: KvCommand; readonly query?: undefined }
+  | { readonly kind: 'command'; readonly command: unknown }
   | {
-      readonly command?: undefined;
-      readonly query: KvQuery;
+      readonly kind: 'query';
+      readonly query: unknown;
       readonly consistency: Consistency;
-      readonly onAnswer: OnAnswer | undefined;
+      readonly onAnswer: OnAnswer<never> | undefined;
     };
 
 /** A call from when it is made until it has settled. Waiting calls form a doubly linked list, so that any of them can leave at once. */
@@ -68,17 +57,17 @@ interface Listening {
   readonly onAbort: () => void;
 }
 
-export interface CallQueueDeps {
-  readonly gateway: Gateway;
-  readonly handle: KvHandle;
+export interface CallQueueDeps<Command, Query, Result> {
+  readonly gateway: Gateway<Command>;
+  readonly handle: GroupHandle<Command, Query, Result>;
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
   /** Bounds the memory of the waiting calls. A call beyond it fails with `OVERLOADED`. */
   readonly maxWaitingBytes: number;
 }
 
 /** Sends commands and strong reads through one handle in call order. A call waits here until the group has capacity for it. */
-export class CallQueue {
-  readonly #deps: CallQueueDeps;
+export class CallQueue<Command, Query, Result> {
+  readonly #deps: CallQueueDeps<Command, Query, Result>;
   #first: Call | null = null;
   #last: Call | null = null;
   #waitingBytes = 0;
@@ -94,7 +83,7 @@ export class CallQueue {
   #progressAt = Number.NEGATIVE_INFINITY;
   #ended: SmaltiError | null = null;
 
-  constructor(deps: CallQueueDeps) {
+  constructor(deps: CallQueueDeps<Command, Query, Result>) {
     this.#deps = deps;
   }
 
@@ -104,17 +93,17 @@ export class CallQueue {
   }
 
   /** @param isReserved lets the command use the reserved capacity. */
-  execute(command: KvCommand, options: CallOptions, isReserved: boolean): Promise<Executed<KvResult>> {
-    return this.#call({ command }, options, isReserved);
+  execute(command: Command, options: CallOptions, isReserved: boolean): Promise<Executed<Result>> {
+    return this.#call({ kind: 'command', command }, options, isReserved);
   }
 
   query(
-    query: KvQuery,
+    query: Query,
     consistency: Consistency,
     options: CallOptions,
-    onAnswer?: OnAnswer,
-  ): Promise<Answer<KvResult>> {
-    return this.#call({ query, consistency, onAnswer }, options, false);
+    onAnswer?: OnAnswer<Result>,
+  ): Promise<Answer<Result>> {
+    return this.#call({ kind: 'query', query, consistency, onAnswer }, options, false);
   }
 
   /** Fails all waiting and later calls, because the group has ended on this node. */
@@ -125,7 +114,11 @@ export class CallQueue {
 
   #call<T>(request: Request, options: CallOptions, isReserved: boolean): Promise<T> {
     return new Promise<T>((resolve, reject) => {
-      const bytes = sizeOf(request.command ?? request.query);
+      const { rules } = this.#deps.gateway;
+      const bytes =
+        request.kind === 'command'
+          ? rules.commandBytes(request.command as Command)
+          : rules.queryBytes(request.query);
       const calledAt = this.#deps.clock.now();
       const call: Call = { request, options, bytes, calledAt, resolve, reject, previous: null, next: null };
       if (this.#ended !== null) throw endError(this.#ended, call);
@@ -152,20 +145,20 @@ export class CallQueue {
     const timeoutMs = Math.max(0, this.#deadlineOf(call) - now);
     // The group shares one deadline among the calls of a turn that name none.
     const options = now === call.calledAt ? call.options : { ...call.options, timeoutMs };
-    if (request.command === undefined) {
+    if (request.kind === 'query') {
       if (handle.hasRoom?.(null) === false) return false;
       const { query, consistency, onAnswer } = request;
-      const answered = (error: SmaltiError | null, answer: Answer<KvResult> | null): void => {
-        if (answer !== null) onAnswer?.(answer);
+      const answered = (error: SmaltiError | null, answer: Answer<Result> | null): void => {
+        if (answer !== null) onAnswer?.(answer as Answer<never>);
         this.#settle(call, error, answer);
       };
-      handle.ask(query, answered, { ...options, consistency });
+      handle.ask(query as Query, answered, { ...options, consistency });
       return true;
     }
     if (this.#inFlight >= this.#window) return false;
     if (this.#inFlightBytes > 0 && this.#inFlightBytes + bytes > MAX_IN_FLIGHT_BYTES) return false;
     if (handle.hasRoom?.(bytes, timeoutMs) === false) return false;
-    const verdict = this.#admit(request.command);
+    const verdict = gateway.admitOrDowngrade(request.command as Command);
     if (verdict.refused !== null) {
       if (this.#mayPassLater(call, verdict, now)) return false;
       this.#progressAt = now;
@@ -174,7 +167,7 @@ export class CallQueue {
     }
     this.#inFlightBytes += bytes;
     this.#inFlight++;
-    const done = (error: SmaltiError | null, executed: Executed<KvResult> | null): void => {
+    const done = (error: SmaltiError | null, executed: Executed<Result> | null): void => {
       this.#inFlightBytes -= bytes;
       this.#inFlight--;
       this.#adjustWindow(now);
@@ -194,16 +187,6 @@ export class CallQueue {
       // If another bound keeps the window from being used, it must not grow without limit.
       this.#window = Math.min(this.#window + 1, Math.max(this.#window, 2 * this.#inFlight + 2));
     }
-  }
-
-  /** Falls back to older operations while the group lacks the version, or if they need no memory and the group has none. */
-  #admit(command: KvCommand): Admitted | Refusal {
-    const { gateway } = this.#deps;
-    const verdict = gateway.admit(command);
-    if (verdict.refused === null || needsVersion(command) <= FALLBACK_VERSION) return verdict;
-    if (verdict.refused === 'version') return gateway.admit(downgrade(command, gateway.version));
-    const older = downgrade(command, FALLBACK_VERSION);
-    return needsMemory(older) ? verdict : gateway.admit(older);
   }
 
   /** A new group reaches the newest version within moments. Writes in flight may need less memory than is reserved for them. */
@@ -255,8 +238,8 @@ export class CallQueue {
 
   #expire(call: Call, now: number): void {
     const { gateway } = this.#deps;
-    const { command } = call.request;
-    const verdict = command === undefined ? null : this.#admit(command);
+    const { request } = call;
+    const verdict = request.kind === 'query' ? null : gateway.admitOrDowngrade(request.command as Command);
     if (verdict?.refused === null) gateway.release(verdict);
     if (verdict?.refused === 'version') {
       // The calls behind this one were held up by it, not by the group.
@@ -331,7 +314,7 @@ export class CallQueue {
 }
 
 function outcomeOf({ request }: Call): Outcome {
-  return request.command === undefined ? 'none' : 'not-applied';
+  return request.kind === 'query' ? 'none' : 'not-applied';
 }
 
 function abortError(call: Call): SmaltiError {

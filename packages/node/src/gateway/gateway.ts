@@ -1,14 +1,17 @@
 import { RejectCommand, type SmaltiError } from '@smalti/core';
 import {
   type Demands,
-  demandsOf,
+  downgrade,
   type KvCommand,
   type KvLimits,
+  type KvMachine,
+  needsMemory,
   needsVersion,
   TOO_MUCH_WORK,
 } from '@smalti/keyspace';
 import { GroupError } from '@smalti/raft';
-import { type KvService, MEMORY_ADVICE, memoryTrouble } from '../service/index.ts';
+import { isKeyspace, MEMORY_ADVICE, memoryTrouble, type NodeService } from '../service/index.ts';
+import { type CommandRules, rulesOf } from './command-rules.ts';
 
 /** A write may exceed the free memory by this much. Small writes then fill a voter completely, so its status reports that it is full. */
 const MAX_OVERSHOOT_BYTES = 1024 * 1024;
@@ -27,18 +30,20 @@ const ALLOWANCE_SHARE = 3 / 4;
 const UNLIMITED_BYTES = 2 ** 48;
 /** The machine version that introduced limits in log entries. */
 const LIMITS_SINCE = 4;
+/** The last machine version whose operations have no fallbacks. */
+const FALLBACK_VERSION = 3;
 
 /** The parts of a node that the gateway reads. */
-export type GatewayDeps = Pick<KvService, 'group' | 'machine' | 'memory' | 'metrics' | 'electionMinMs'>;
+export type GatewayDeps = Pick<NodeService, 'group' | 'machine' | 'memory' | 'metrics' | 'electionMinMs'>;
 
 /** Whether the memory of a command is known in advance, is drawn from an allowance, or is an answer that is shortened to fit. */
 type Kind = 'fixed' | 'allowance' | 'answer';
 
 /** A command that may be sent. Its sender must pass this to {@link Gateway.release} when the command has settled. */
-export interface Admitted {
+export interface Admitted<Command = KvCommand> {
   readonly refused: null;
   /** The command to send. */
-  readonly command: KvCommand;
+  readonly command: Command;
   /** The memory that is reserved for the command. */
   readonly bytes: number;
   readonly kind: Kind;
@@ -52,7 +57,8 @@ export type Refusal =
 const CODES = { version: 'REJECTED', memory: 'OUT_OF_MEMORY', work: 'COMMAND_TOO_LARGE' } as const;
 
 /** Checks the machine version, the memory budget and the work limit for every command, whether it comes from the typed API, RESP or HTTP. */
-export class Gateway {
+export class Gateway<Command = KvCommand> {
+  readonly rules: CommandRules<Command>;
   readonly #deps: GatewayDeps;
   #version = 1;
   #reservedBytes = 0;
@@ -60,28 +66,29 @@ export class Gateway {
 
   constructor(deps: GatewayDeps) {
     this.#deps = deps;
+    this.rules = rulesOf(deps.machine);
   }
 
   /** The machine version in force on this node. It never falls, so the group is not asked again once it is the newest. */
   get version(): number {
     const { group, machine } = this.#deps;
-    if (this.#version < machine.version) this.#version = group?.status().machineVersion.inForce ?? 1;
+    if (this.#version < (machine.version ?? 1)) this.#version = group?.status().machineVersion.inForce ?? 1;
     return this.#version;
   }
 
   /** Decides whether a command may be sent now, and reserves the memory that it may need. */
-  admit(command: KvCommand): Admitted | Refusal {
+  admit(command: Command): Admitted<Command> | Refusal {
     let version: number;
     let demands: Demands;
     try {
-      version = needsVersion(command);
-      demands = demandsOf(command);
+      version = this.rules.versionOf(command);
+      demands = this.rules.demandsOf(command);
     } catch {
       // The codec cannot encode this command either, so the group rejects it with `ENCODING`.
       return { refused: null, command, bytes: 0, kind: 'fixed' };
     }
     if (version > this.#version && version > this.version)
-      return { refused: 'version', op: command.op, version };
+      return { refused: 'version', op: this.rules.nameOf(command), version };
     const { bytes, elements, dependsOnState, shortens } = demands;
     const work = this.#maxWork - elements * ELEMENT_WORK;
     if (work < 0) return { refused: 'work' };
@@ -93,36 +100,48 @@ export class Gateway {
     } else if (elements > 0 && elements * DECODED_ELEMENT_BYTES > free + this.#spareBytes) {
       return { refused: 'memory' };
     }
-    if (!dependsOnState) return this.#reserve(command, bytes, 'fixed');
+    const { machine } = this.#deps;
+    if (!dependsOnState || !isKeyspace(machine)) return this.#reserve(command, bytes, 'fixed');
     // Answers in flight all wait in this node's memory. With these shares, their sum stays below twice the first.
     const share = shortens ? 1 / (1 + this.#inFlight.answer) ** 2 : 1;
-    const limits = this.#limits(work, free - this.#reservedBytes - bytes, share);
+    const limits = this.#limits(machine, work, free - this.#reservedBytes - bytes, share);
     const kind = shortens ? 'answer' : bytes > 0 ? 'allowance' : 'fixed';
     if (this.version >= LIMITS_SINCE) return this.#reserve({ ...command, limits }, bytes, kind);
     // Older members cannot enforce limits, so the best that can be done is to check them on this node's state.
-    const growth = this.#deps.machine.estimate(command, limits);
+    const growth = machine.estimate(command as KvCommand, limits);
     if (typeof growth === 'number') return this.#reserve(command, bytes + growth, 'fixed');
     return { refused: growth === TOO_MUCH_WORK ? 'work' : 'memory' };
   }
 
+  /** Like {@link admit}, but falls back to older operations while the group lacks the version, or if they need no memory and it has none. */
+  admitOrDowngrade(command: Command): Admitted<Command> | Refusal {
+    const verdict = this.admit(command);
+    if (verdict.refused === null || !isKeyspace(this.#deps.machine)) return verdict;
+    const refused = command as KvCommand;
+    if (needsVersion(refused) <= FALLBACK_VERSION) return verdict;
+    if (verdict.refused === 'version') return this.admit(downgrade(refused, this.version) as Command);
+    const older = downgrade(refused, FALLBACK_VERSION);
+    return needsMemory(older) ? verdict : this.admit(older as Command);
+  }
+
   /** Ends the reservation of a command that has settled, or that was not sent after all. */
-  release({ bytes, kind }: Admitted): void {
+  release({ bytes, kind }: Admitted<Command>): void {
     this.#reservedBytes -= bytes;
     this.#inFlight[kind] -= 1;
   }
 
-  #reserve(command: KvCommand, bytes: number, kind: Kind): Admitted {
+  #reserve(command: Command, bytes: number, kind: Kind): Admitted<Command> {
     this.#reservedBytes += bytes;
     this.#inFlight[kind] += 1;
     return { refused: null, command, bytes, kind };
   }
 
-  #limits(work: number, freeBytes: number, share: number): KvLimits {
+  #limits(machine: KvMachine, work: number, freeBytes: number, share: number): KvLimits {
     const allowance = Math.floor(Math.min(Math.max(0, freeBytes) * ALLOWANCE_SHARE, UNLIMITED_BYTES) * share);
     return {
       work,
       allowance,
-      spent: this.#deps.machine.spentBytes,
+      spent: machine.spentBytes,
       spare: Math.floor(this.#spareBytes * share),
     };
   }
@@ -162,7 +181,7 @@ export class Gateway {
   }
 
   /** A program that joined a group by itself has no `memory`, but its group still receives the reports of other voters. */
-  get #memory(): Pick<NonNullable<KvService['memory']>, 'full' | 'tightest'> | undefined {
+  get #memory(): Pick<NonNullable<NodeService['memory']>, 'full' | 'tightest'> | undefined {
     return this.#deps.memory ?? this.#deps.group?.memory;
   }
 
@@ -181,11 +200,11 @@ export class Gateway {
   }
 }
 
-const gateways = new WeakMap<GatewayDeps, Gateway>();
+const gateways = new WeakMap<GatewayDeps, Gateway<unknown>>();
 
 /** Returns the one gateway of a node, which all its entry points share. */
-export function gatewayOf(service: GatewayDeps): Gateway {
-  const gateway = gateways.get(service) ?? new Gateway(service);
+export function gatewayOf<Command = KvCommand>(service: GatewayDeps): Gateway<Command> {
+  const gateway = gateways.get(service) ?? new Gateway<unknown>(service);
   gateways.set(service, gateway);
-  return gateway;
+  return gateway as Gateway<Command>;
 }

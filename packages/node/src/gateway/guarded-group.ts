@@ -1,28 +1,27 @@
 import type { SmaltiError } from '@smalti/core';
-import type { KvCommand } from '@smalti/keyspace';
-import type { KvGroup, KvHandle } from '../service/index.ts';
+import type { Group, GroupHandle } from '@smalti/raft';
 import type { Admitted, Gateway } from './gateway.ts';
 
-type Writes = Pick<KvHandle, 'execute' | 'executeMany' | 'feed' | 'feedMany' | 'submit'>;
+type Writes<C, Q, R> = Pick<GroupHandle<C, Q, R>, 'execute' | 'executeMany' | 'feed' | 'feedMany' | 'submit'>;
 
 /** Returns a view of a group whose commands, and those of its handles, pass the gateway. They are not queued: `OVERLOADED` still applies. */
-export function guardedGroup(group: KvGroup, gateway: Gateway): KvGroup {
-  const handle = (): KvHandle => guardedHandle(group.handle(), gateway);
+export function guardedGroup<C, Q, R>(group: Group<C, Q, R>, gateway: Gateway<C>): Group<C, Q, R> {
+  const handle = (): GroupHandle<C, Q, R> => guardedHandle(group.handle(), gateway);
   return overlay(group, { ...guardedWrites(group, gateway), handle });
 }
 
 /** Returns a view of a handle whose commands pass the gateway. */
-export function guardedHandle(handle: KvHandle, gateway: Gateway): KvHandle {
+export function guardedHandle<C, Q, R>(
+  handle: GroupHandle<C, Q, R>,
+  gateway: Gateway<C>,
+): GroupHandle<C, Q, R> {
   return overlay(handle, guardedWrites(handle, gateway));
 }
 
-function guardedWrites(handle: KvHandle, gateway: Gateway): Writes {
+function guardedWrites<C, Q, R>(handle: GroupHandle<C, Q, R>, gateway: Gateway<C>): Writes<C, Q, R> {
   /** Admits all commands or none. `send` is called synchronously, which keeps the order of calls. */
-  const guard = async <T>(
-    commands: readonly KvCommand[],
-    send: (commands: KvCommand[]) => Promise<T>,
-  ): Promise<T> => {
-    const admitted: Admitted[] = [];
+  const guard = async <T>(commands: readonly C[], send: (commands: C[]) => Promise<T>): Promise<T> => {
+    const admitted: Admitted<C>[] = [];
     try {
       for (const command of commands) {
         const verdict = gateway.admit(command);
@@ -35,9 +34,9 @@ function guardedWrites(handle: KvHandle, gateway: Gateway): Writes {
     }
   };
   return {
-    execute: (command, options) => guard([command], ([sent]) => handle.execute(sent as KvCommand, options)),
+    execute: (command, options) => guard([command], ([sent]) => handle.execute(sent as C, options)),
     executeMany: (commands, options) => guard(commands, (sent) => handle.executeMany(sent, options)),
-    feed: (command, options) => guard([command], ([sent]) => handle.feed(sent as KvCommand, options)),
+    feed: (command, options) => guard([command], ([sent]) => handle.feed(sent as C, options)),
     feedMany: (commands, options) => guard(commands, (sent) => handle.feedMany(sent, options)),
     submit(command, done, options) {
       const verdict = gateway.admit(command);

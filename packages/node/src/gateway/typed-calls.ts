@@ -1,8 +1,7 @@
-import type { Clock, SmaltiError } from '@smalti/core';
-import { type KvCommand, type KvQuery, type KvResult, priorityOf, READ_BARRIER } from '@smalti/keyspace';
-import type { Answer, CallOptions, Consistency, Executed } from '@smalti/raft';
+import type { Clock, SmaltiError, StateMachine } from '@smalti/core';
+import { type KvCommand, type KvQuery, type KvResult, READ_BARRIER } from '@smalti/keyspace';
+import type { Answer, CallOptions, Consistency, Executed, Group, GroupHandle } from '@smalti/raft';
 import { processHeap } from '../memory/index.ts';
-import type { KvGroup, KvHandle } from '../service/index.ts';
 import { CallQueue } from './call-queue.ts';
 import type { Gateway } from './gateway.ts';
 
@@ -17,24 +16,33 @@ const MAX_FLUSH_MS = 10_000;
 const MAX_IDLE_CHECKS = 25;
 const FLUSH_CHECK_MS = 100;
 
+/** The calls to a group that runs the given machine. */
+export type CallsTo<Machine> =
+  Machine extends StateMachine<infer Command, infer Query, infer Result>
+    ? TypedCalls<Command, Query, Result>
+    : never;
+
 /** Routes the typed API's calls to a group: through one queue in call order, and a second one in which lease renewals overtake it. */
-export class TypedCalls {
-  readonly #group: KvGroup;
+export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult> {
+  readonly #gateway: Gateway<Command>;
+  readonly #group: Group<Command, Query, Result>;
   readonly #clock: Pick<Clock, 'now' | 'setTimer'>;
-  readonly #ordered: CallQueue;
+  readonly #ordered: CallQueue<Command, Query, Result>;
   /** Renewals have their own handle, and so their own client session and credit. */
-  readonly #renewals: CallQueue;
+  readonly #renewals: CallQueue<Command, Query, Result>;
   readonly #end = new AbortController();
   /** The writes of the ordered queue that have not settled. */
   readonly #writes = new Set<Promise<unknown>>();
 
   constructor(
-    group: KvGroup,
-    gateway: Gateway,
+    group: Group<Command, Query, Result>,
+    gateway: Gateway<Command>,
     clock: Pick<Clock, 'now' | 'setTimer'>,
     maxWaitingBytes = processHeap.limit * WAITING_SHARE,
   ) {
-    const queueOn = (handle: KvHandle) => new CallQueue({ gateway, handle, clock, maxWaitingBytes });
+    const queueOn = (handle: GroupHandle<Command, Query, Result>) =>
+      new CallQueue({ gateway, handle, clock, maxWaitingBytes });
+    this.#gateway = gateway;
     this.#group = group;
     this.#clock = clock;
     this.#ordered = queueOn(group);
@@ -52,8 +60,8 @@ export class TypedCalls {
     return this.#end.signal;
   }
 
-  execute(command: KvCommand, options: CallOptions = {}): Promise<Executed<KvResult>> {
-    const priority = priorityOf(command);
+  execute(command: Command, options: CallOptions = {}): Promise<Executed<Result>> {
+    const priority = this.#gateway.rules.priorityOf(command);
     if (priority === 'renewal') return this.#renewals.execute(command, options, true);
     const write = this.#ordered.execute(command, options, priority === 'completion');
     const forget = (): void => void this.#writes.delete(write);
@@ -63,18 +71,19 @@ export class TypedCalls {
   }
 
   /** A read that may be answered from local state does not wait. A strong read sees the earlier writes of this process. */
-  query(query: KvQuery, consistency: Consistency, options: CallOptions = {}): Promise<Answer<KvResult>> {
+  query(query: Query, consistency: Consistency, options: CallOptions = {}): Promise<Answer<Result>> {
     if (this.#ordered.takesRead || this.#isLocal(consistency))
       return this.#group.query(query, consistency, options);
     return this.#ordered.query(query, consistency, options);
   }
 
   /** Calls `look` at the position at which {@link query} would answer, before later writes of this process are applied. */
-  read<Result>(
-    look: () => Result,
+  read<Value>(
+    this: TypedCalls,
+    look: () => Value,
     consistency: Consistency,
     options: CallOptions = {},
-  ): Promise<Answer<Result>> {
+  ): Promise<Answer<Value>> {
     return new Promise((resolve, reject) => {
       const onAnswer = (answer: Answer<KvResult>): void => resolve({ ...answer, result: look() });
       if (this.#ordered.takesRead || this.#isLocal(consistency)) {

@@ -1,3 +1,4 @@
+import { isKeyspace } from '../service/index.ts';
 import type { ServerCounts } from '../service/kv-traffic.ts';
 import { eventLoopDelaySeconds } from './event-loop-delay.ts';
 import type { HistogramMetric, Metric, NumberMetric, Reading, Unit } from './metric.ts';
@@ -239,7 +240,9 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     ),
   ],
   'The state and its checkpoints': [
-    gauge('keys', '{key}', 'Keys in the state of this node.', ({ service }) => service.machine?.size ?? null),
+    gauge('keys', '{key}', 'Keys in the state of this node.', ({ service }) =>
+      service.machine !== undefined && isKeyspace(service.machine) ? service.machine.size : null,
+    ),
     gauge(
       'memory.used',
       'By',

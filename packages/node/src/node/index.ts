@@ -4,6 +4,7 @@ export { DirectoryStores, OtherStore } from './directory-stores.ts';
 export { GIVEN_UP, giveUp, type Successor, successorOf } from './given-up-directory.ts';
 export { KvNode, type NodeEvents } from './kv-node.ts';
 export { contentOf, lockDirectory, NODE_LOCK, type Release } from './locked-directory.ts';
+export { otherMachine, recordedMachine, recordMachine } from './machine-record.ts';
 export { NodeServers } from './node-servers.ts';
 export { OnlineTracker } from './online-tracker.ts';
 export { type GroupNaming, type GroupsNamed, groupsNamed, groupsOf } from './open-node.ts';

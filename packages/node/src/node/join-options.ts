@@ -1,5 +1,9 @@
-import { CHECKPOINT_VERSION, type CheckpointFormat, type SnapshotStore } from '@smalti/core';
-import type { KvCommand, KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
+import {
+  type AnyStateMachine,
+  CHECKPOINT_VERSION,
+  type CheckpointFormat,
+  type SnapshotStore,
+} from '@smalti/core';
 import { autopilot, type JoinOptions, type Order } from '@smalti/raft';
 import type { NodePlugins } from '../plugins/index.ts';
 import type { AllSettings } from '../settings/index.ts';
@@ -21,11 +25,11 @@ const FORMAT: CheckpointFormat = {
 export function joinOptions(
   settings: AllSettings,
   keys: readonly Uint8Array[],
-  machine: KvMachine,
-  store: SnapshotStore,
+  machine: AnyStateMachine,
+  store: SnapshotStore | null,
   ordered: (order: Order) => void,
   plugins: NodePlugins,
-): JoinOptions<KvCommand, KvQuery, KvResult> {
+): JoinOptions<unknown, unknown, unknown> {
   const { id: self, bootstrap, join, preference, cluster, group, timing, limits } = settings;
   // A node that bootstraps without peers is the group's only member.
   const alone = bootstrap && Object.keys(settings.peers).length === 0;
@@ -42,7 +46,7 @@ export function joinOptions(
     ...(group === null ? {} : { group }),
     timing,
     limits,
-    checkpoints: { ...settings.checkpoints, store, format: FORMAT },
+    ...(store === null ? {} : { checkpoints: { ...settings.checkpoints, store, format: FORMAT } }),
     ordered,
   };
 }

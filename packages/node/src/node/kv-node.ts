@@ -1,15 +1,24 @@
-import type { Logger, SmaltiError } from '@smalti/core';
-import { KvMachine } from '@smalti/keyspace';
+import type { AnyStateMachine, Logger, SmaltiError } from '@smalti/core';
+import type { KvMachine } from '@smalti/keyspace';
 import { NodeScheduler, nodePlatform } from '@smalti/platform-node';
 import type { Order, Platform } from '@smalti/raft';
 import { AuditLog } from '../audit/index.ts';
-import { gatewayOf, TypedCalls } from '../gateway/index.ts';
+import { type CallsTo, gatewayOf, TypedCalls } from '../gateway/index.ts';
 import { NodeMemory, processHeap } from '../memory/index.ts';
 import { NodeMetrics } from '../metrics/index.ts';
 import { ClusterOverview } from '../overview/cluster-overview.ts';
 import { CommandTimes } from '../overview/command-times.ts';
 import { NodePlugins } from '../plugins/index.ts';
-import type { KvGroup, KvRehearsal, KvService, KvTracer, KvTraffic } from '../service/index.ts';
+import {
+  type AnyGroup,
+  createMachine,
+  type GroupOf,
+  isKeyspace,
+  type KvRehearsal,
+  type KvTracer,
+  type KvTraffic,
+  type NodeService,
+} from '../service/index.ts';
 import { type MemberSettings, settingName } from '../settings/index.ts';
 import {
   CommandTracer,
@@ -47,11 +56,11 @@ const ITSELF = 'the node itself, which stops';
 const OPENING_MS = 10_000;
 
 /** Callbacks for the lifecycle of a node. */
-export interface NodeEvents {
+export interface NodeEvents<Machine extends AnyStateMachine = KvMachine> {
   /** Called once, before the log is read. */
-  starting?(node: KvNode): void;
+  starting?(node: KvNode<Machine>): void;
   /** Called when the node goes online or offline. */
-  online(node: KvNode, online: boolean): void;
+  online(node: KvNode<Machine>, online: boolean): void;
   /** Reports how many bytes of the log have been read during startup. */
   reading?(done: number, all: number): void;
 }
@@ -62,17 +71,20 @@ export interface Telemetry {
   readonly tracer?: OpenTelemetryTracer | null | undefined;
 }
 
-/** A member of a key-value group, with its optional servers. This is a whole node except for the process around it. */
-export class KvNode implements KvService {
-  node: KvService['node'];
-  readonly machine = new KvMachine();
+/**
+ * A member of a group, with its optional servers. This is a whole node except for the process around it. It runs the keyspace, unless the
+ * `machine` setting names another machine.
+ */
+export class KvNode<Machine extends AnyStateMachine = KvMachine> implements NodeService<Machine> {
+  node: NodeService['node'];
+  readonly machine: Machine;
   readonly electionMinMs: number | undefined;
-  group: KvGroup | null = null;
+  group: GroupOf<Machine> | null = null;
   readonly scheduler = new NodeScheduler();
-  checkpoints: KvService['checkpoints'] = null;
+  checkpoints: NodeService['checkpoints'] = null;
   memory: NodeMemory | null = null;
   /** The calls of the typed API; null until the log is open. */
-  calls: TypedCalls | null = null;
+  calls: CallsTo<Machine> | null = null;
   readonly overview = new ClusterOverview(this);
   readonly times = new CommandTimes();
   readonly metrics = new NodeMetrics(this);
@@ -96,7 +108,9 @@ export class KvNode implements KvService {
   /** The callers that wait for the log to open. */
   readonly #early = new Set<() => void>();
 
-  protected constructor({ id, listen, resp, http, timing, plugins }: MemberSettings, parts: NodeParts) {
+  protected constructor(settings: MemberSettings, parts: NodeParts) {
+    const { id, listen, resp, http, timing, plugins } = settings;
+    this.machine = createMachine(settings) as Machine;
     this.electionMinMs = timing.electionMinMs;
     this.#parts = parts;
     this.plugins = new NodePlugins(parts.plugins, plugins);
@@ -111,7 +125,7 @@ export class KvNode implements KvService {
     return this.#servers?.exposed ?? null;
   }
 
-  get tls(): NonNullable<KvService['tls']> | null {
+  get tls(): NonNullable<NodeService['tls']> | null {
     const tls = this.#servers?.tls ?? null;
     return tls === null ? null : { until: tls.certificate.until, optional: tls.optional };
   }
@@ -135,15 +149,15 @@ export class KvNode implements KvService {
    * @param signal aborts the wait for space on a full disk.
    * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`, `STORAGE_*`, `ABORTED`. Nothing is left running after a failure.
    */
-  static async start(
+  static async start<Machine extends AnyStateMachine = KvMachine>(
     settings: MemberSettings,
     keys: readonly Uint8Array[],
     logger: Logger,
-    events: NodeEvents,
+    events: NodeEvents<Machine>,
     signal?: AbortSignal,
     parts: NodeParts = {},
-  ): Promise<KvNode> {
-    const node = new KvNode(settings, parts);
+  ): Promise<KvNode<Machine>> {
+    const node = new KvNode<Machine>(settings, parts);
     events.starting?.(node);
     try {
       await node.#start(settings, keys, logger, events, signal);
@@ -225,7 +239,7 @@ export class KvNode implements KvService {
     settings: MemberSettings,
     keys: readonly Uint8Array[],
     logger: Logger,
-    events: NodeEvents,
+    events: NodeEvents<Machine>,
     signal: AbortSignal | undefined,
   ): Promise<void> {
     const dataName = settingName(settings, 'data');
@@ -257,7 +271,7 @@ export class KvNode implements KvService {
       (done, all) => events.reading?.(done, all),
       stores,
     );
-    const checkpoints = new WatchedLeases(store, platform.clock);
+    const checkpoints = store === null ? null : new WatchedLeases(store, platform.clock);
     // The node closes the transport that it was given.
     this.#closers.pop();
     const audit = await AuditLog.open(settings.data, settings.id, platform);
@@ -286,7 +300,7 @@ export class KvNode implements KvService {
       this.#serveGroup(group, checkpoints, platform, events);
     } catch (error) {
       // There is no group to close the checkpoint store, so close it here.
-      await new Promise<void>((resolve) => checkpoints.close(() => resolve()));
+      if (checkpoints !== null) await new Promise<void>((resolve) => checkpoints.close(() => resolve()));
       throw error;
     }
   }
@@ -312,7 +326,7 @@ export class KvNode implements KvService {
     const [limit, limitName] = [settings.maxMemoryBytes ?? null, settingName(settings, 'maxMemoryBytes')];
     const memory = new NodeMemory({
       heap: processHeap,
-      state: this.machine,
+      state: measured(this.machine),
       clock,
       logger,
       limit,
@@ -322,18 +336,34 @@ export class KvNode implements KvService {
     return memory;
   }
 
-  #serveGroup(group: KvGroup, store: WatchedLeases, platform: Platform, events: NodeEvents): void {
+  #serveGroup(
+    group: AnyGroup,
+    store: WatchedLeases | null,
+    platform: Platform,
+    events: NodeEvents<Machine>,
+  ): void {
     const { clock } = platform;
     const since = clock.now();
     this.#aliveMs = () => clock.now() - since;
-    this.group = group;
-    this.calls = new TypedCalls(group, gatewayOf(this), clock);
+    this.group = group as GroupOf<Machine>;
+    this.calls = new TypedCalls(group, gatewayOf<unknown>(this), clock) as CallsTo<Machine>;
     this.memory?.serve(group);
     this.overview.serve(group);
     void broadcastEvents(group.events(), [this.overview, this.metrics]);
-    this.checkpoints = servedCheckpoints(group, store, platform);
+    this.checkpoints = store === null ? null : servedCheckpoints(group, store, platform);
     for (const done of this.#early) done();
     this.#online = new OnlineTracker(group, (online) => events.online(this, online));
     this.removed = this.#online.removed;
   }
+}
+
+/** Returns the view of a machine that `NodeMemory` measures. A custom machine need not estimate its memory. */
+function measured(machine: AnyStateMachine): Pick<KvMachine, 'memory' | 'allowHeap'> {
+  if (isKeyspace(machine)) return machine;
+  return {
+    get memory() {
+      return 'memory' in machine && typeof machine.memory === 'number' ? machine.memory : 0;
+    },
+    allowHeap() {},
+  };
 }

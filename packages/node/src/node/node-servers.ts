@@ -1,6 +1,6 @@
 import { type Logger, SmaltiError } from '@smalti/core';
-import { Access, type KvService, type KvTraffic, NodeTls } from '../service/index.ts';
-import { certificateOf, passwordsOf, settingName } from '../settings/index.ts';
+import { Access, type KvTraffic, type NodeService, NodeTls, usesKeyspace } from '../service/index.ts';
+import { certificateOf, passwordsOf, settingName, UsageError } from '../settings/index.ts';
 import { type ClientPort, exposureOf } from './exposure.ts';
 import { LiveFiles } from './live-files.ts';
 import type { LoadProtocols, ProtocolServer, ServedSettings } from './protocols.ts';
@@ -30,7 +30,7 @@ export class NodeServers {
 
   /** @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. Nothing is left open after a failure. */
   static async open(
-    service: KvService,
+    service: NodeService,
     settings: ServedSettings,
     logger: Logger,
     load?: LoadProtocols,
@@ -72,7 +72,7 @@ export class NodeServers {
   }
 
   async #open(
-    service: KvService,
+    service: NodeService,
     settings: ServedSettings,
     logger: Logger,
     load: LoadProtocols,
@@ -81,7 +81,11 @@ export class NodeServers {
     this.tls = await tlsOf(settings, this.#files, logger);
     const deps = { service, settings, logger, access, tls: this.tls };
     if (settings.resp !== null) {
-      const resp = await (await load()).resp(deps);
+      if (!usesKeyspace(service)) {
+        const rule = `needs the built-in keyspace, but this node runs the state machine ${service.machine.descriptor.name}: remove it`;
+        throw new UsageError(settingName(settings, 'resp'), settings.resp, rule);
+      }
+      const resp = await (await load()).resp({ ...deps, service });
       this.resp = await this.#listen(resp, settingName(settings, 'resp'), settings.resp);
       this.#serverOf.redis = resp;
     }

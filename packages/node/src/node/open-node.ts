@@ -2,6 +2,7 @@ import {
   deriveGroupId,
   type GroupId,
   type Hasher,
+  isSnapshotStateMachine,
   type NetworkId,
   SmaltiError,
   type SnapshotStore,
@@ -9,14 +10,14 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
-import { KvMachine } from '@smalti/keyspace';
 import { createNode, type Platform, type SmaltiNode } from '@smalti/raft';
 import { type WsTransport, wsTransport } from '@smalti/transport-ws';
 import { isHub, type NodePlugins, type TransportContext } from '../plugins/index.ts';
-import type { NodeTls } from '../service/index.ts';
+import { createMachine, KEYSPACE_SIGNATURE, type MachineFactory, type NodeTls } from '../service/index.ts';
 import { type MemberSettings, type SettingsOrigin, settingName } from '../settings/index.ts';
 import { MIN_KEY_BYTES } from '../settings/key-file.ts';
 import type { DirectoryStores } from './directory-stores.ts';
+import { otherMachine, recordedMachine, recordMachine } from './machine-record.ts';
 import { BUILT_IN_SIGNATURE } from './strategies.ts';
 import type { InRoom } from './when-room.ts';
 
@@ -65,8 +66,8 @@ export async function openTransport(
 /** A node, and the checkpoints of its group. */
 export interface OpenNode {
   readonly node: SmaltiNode;
-  /** The group closes this store once it is joined. */
-  readonly checkpoints: SnapshotStore;
+  /** The group closes this store once it is joined. Null if the machine has no snapshots. */
+  readonly checkpoints: SnapshotStore | null;
   /** The group id to join with, if the log is stored under one that the keys do not give. */
   readonly group: GroupId | null;
 }
@@ -105,8 +106,11 @@ export async function openNode(
     );
   }
   try {
+    const machine = createMachine(settings);
+    await room(() => recordMachine(data, machine.signature));
     const open = () => stores.openCheckpoints(platform, { ...store.identity, group });
-    return { node, checkpoints: await room(open), group: isFromComment ? group : settings.group };
+    const checkpoints = isSnapshotStateMachine(machine) ? await room(open) : null;
+    return { node, checkpoints, group: isFromComment ? group : settings.group };
   } catch (error) {
     await node.close().catch(() => {});
     throw error;
@@ -119,6 +123,7 @@ export interface GroupNaming extends SettingsOrigin {
   readonly network: string;
   readonly keyFile: string;
   readonly keyComments?: readonly Uint8Array[];
+  readonly machine?: MachineFactory | undefined;
   /** The group id, if the key that the group was bootstrapped with is no longer accepted; otherwise null. */
   readonly group: GroupId | null;
 }
@@ -140,16 +145,22 @@ export function groupsNamed(
   hasher: Hasher,
 ): GroupsNamed {
   const { data, network, keyFile, keyComments = [], group } = naming;
-  const derived = groupsOf(toNetworkId(network), keys, hasher);
+  const { signature } = createMachine(naming);
+  const derived = groupsOf(toNetworkId(network), keys, hasher, signature);
   const commented = groupsOf(
     toNetworkId(network),
     keyComments.filter(({ length }) => length >= MIN_KEY_BYTES),
     hasher,
+    signature,
   );
   const fromComments = commented.filter((id) => !derived.includes(id));
   const named = [...(group === null ? [] : [group]), ...derived, ...fromComments];
   const accept = (groups: readonly GroupId[]): void => {
-    if (groups.length === 0 || named.some((id) => groups.includes(id))) return;
+    // A derived id proves the machine. An id that was given does not, so the directory's record decides then.
+    if (groups.length === 0 || derived.some((id) => groups.includes(id))) return;
+    const recorded = recordedMachine(data);
+    if (recorded !== signature) throw otherMachine(where, recorded, signature);
+    if (named.some((id) => groups.includes(id))) return;
     throw new SmaltiError(
       'STORAGE_FOREIGN',
       `${where}: holds the log of another group (${short(groups[0])}) than the key in ` +
@@ -163,12 +174,17 @@ export function groupsNamed(
 }
 
 /** Returns the group id that each key derives, in the order of the keys. */
-export function groupsOf(network: NetworkId, keys: readonly Uint8Array[], hasher: Hasher): GroupId[] {
+export function groupsOf(
+  network: NetworkId,
+  keys: readonly Uint8Array[],
+  hasher: Hasher,
+  machine: string = KEYSPACE_SIGNATURE,
+): GroupId[] {
   return keys.map((key) =>
     deriveGroupId(hasher, {
       network,
       key,
-      machine: new KvMachine().signature,
+      machine,
       strategies: [BUILT_IN_SIGNATURE],
       validators: [],
     }),

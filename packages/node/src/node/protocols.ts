@@ -1,5 +1,5 @@
 import type { Logger } from '@smalti/core';
-import type { Access, KvService, NodeTls, ServerCounts } from '../service/index.ts';
+import type { Access, KvService, NodeService, NodeTls, ServerCounts } from '../service/index.ts';
 import type { MemberSettings } from '../settings/index.ts';
 
 /** The settings that protocol servers read: addresses, credentials and limits. */
@@ -29,7 +29,7 @@ export interface ProtocolServer {
 
 /** The node passes these dependencies to each protocol server. */
 export interface ProtocolDeps {
-  readonly service: KvService;
+  readonly service: NodeService;
   readonly settings: ServedSettings;
   readonly logger: Logger;
   readonly access: Access;
@@ -38,7 +38,7 @@ export interface ProtocolDeps {
 
 /** Creates a server for each client protocol. `@smalti/server` exports the implementation as `protocols`. */
 export interface Protocols {
-  resp(deps: ProtocolDeps): Promise<ProtocolServer>;
+  resp(deps: ProtocolDeps & { readonly service: KvService }): Promise<ProtocolServer>;
   http(deps: ProtocolDeps): Promise<ProtocolServer>;
 }
 

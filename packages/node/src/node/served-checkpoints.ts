@@ -1,13 +1,13 @@
-import { type Clock, SmaltiError } from '@smalti/core';
+import { type Clock, invariant, SmaltiError } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
-import type { KvCheckpoints, KvGroup } from '../service/index.ts';
+import type { AnyGroup, KvCheckpoints } from '../service/index.ts';
 import type { WatchedLeases } from './watched-leases.ts';
 
 /** How often the progress of a requested checkpoint is checked. */
 const PROGRESS_CHECK_MS = 1_000;
 
 /** The checkpoints of a group on this node, as its servers use them. */
-export function servedCheckpoints(group: KvGroup, store: WatchedLeases, platform: Platform): KvCheckpoints {
+export function servedCheckpoints(group: AnyGroup, store: WatchedLeases, platform: Platform): KvCheckpoints {
   const { clock, hasher } = platform;
   return {
     store,
@@ -33,7 +33,7 @@ export function servedCheckpoints(group: KvGroup, store: WatchedLeases, platform
 /** Waits for `taken` as long as the checkpoint makes progress. */
 async function followProgress(
   taken: Promise<unknown>,
-  group: KvGroup,
+  group: AnyGroup,
   clock: Clock,
   timeoutMs: number,
   quorumTimeoutMs: number,
@@ -54,12 +54,13 @@ async function followProgress(
 }
 
 /** Resolves when this node has applied everything that was acknowledged before the call, which needs a quorum. */
-async function readBarrier(group: KvGroup, clock: Clock, timeoutMs: number): Promise<void> {
+async function readBarrier(group: AnyGroup, clock: Clock, timeoutMs: number): Promise<void> {
+  invariant(group.readBarrier !== undefined, 'the group of a node has a read barrier');
   const late = new AbortController();
   const message = `timed out after ${timeoutMs} ms waiting for a majority of the voters, which a checkpoint needs`;
   const timer = clock.setTimer(timeoutMs, () => late.abort(new SmaltiError('TIMEOUT', message)));
   try {
-    await group.query({ op: 'exists', keys: [] }, 'strong', { signal: late.signal, timeoutMs });
+    await group.readBarrier({ signal: late.signal, timeoutMs });
   } catch (error) {
     throw late.signal.aborted ? late.signal.reason : error;
   } finally {

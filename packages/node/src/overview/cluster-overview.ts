@@ -1,12 +1,13 @@
 import type { GroupEvent } from '@smalti/raft';
 import type { AuditEntry } from '../audit/index.ts';
 import {
+  type AnyGroup,
   byName,
   FOLLOWED,
   followedMembers,
-  type KvGroup,
+  isKeyspace,
   type KvOverview,
-  type KvService,
+  type NodeService,
 } from '../service/index.ts';
 import { orderInWords } from './event-words.ts';
 import { nodeReport } from './node-report.ts';
@@ -21,11 +22,11 @@ const TIMEOUT_MS = 300;
 const QUESTION = Buffer.from(REPORT);
 const NOTHING = new Uint8Array(0);
 
-type Status = ReturnType<KvGroup['status']>;
+type Status = ReturnType<AnyGroup['status']>;
 
 /** The parts that exist once there is a group. */
 interface Served {
-  readonly group: KvGroup;
+  readonly group: AnyGroup;
   readonly events: RecentEvents;
   readonly roundTrips: RoundTrips;
 }
@@ -34,19 +35,19 @@ interface Served {
  * One node's view of the whole cluster. It requests a report from each member over the existing bonds, and only while there is a viewer.
  */
 export class ClusterOverview implements KvOverview {
-  readonly #service: KvService;
+  readonly #service: NodeService;
   readonly #now: () => number;
   #served: Served | null = null;
   #view: { readonly text: Promise<string>; readonly at: number } | null = null;
   #own: { readonly report: NodeReport; readonly at: number } | null = null;
 
-  constructor(service: KvService, now: () => number = () => performance.now()) {
+  constructor(service: NodeService, now: () => number = () => performance.now()) {
     this.#service = service;
     this.#now = now;
   }
 
   /** Starts answering the status requests of peers, once the group exists. */
-  serve(group: KvGroup): void {
+  serve(group: AnyGroup): void {
     const events = new RecentEvents(group.status().id, () => group.status().sync?.totals.bySource ?? {});
     this.#served = { group, events, roundTrips: new RoundTrips(group, this.#now) };
     group.questions.answerBy((question) => {
@@ -102,7 +103,7 @@ export class ClusterOverview implements KvOverview {
 
 type Reports = ReadonlyMap<string, NodeReport | null>;
 
-function clusterView(service: KvService, status: Status, reports: Reports): ClusterView {
+function clusterView(service: NodeService, status: Status, reports: Reports): ClusterView {
   const { id, incarnation, cluster, leader, term, members, bonds } = status;
   const known = members.map((member): MemberView => {
     const { id, incarnation, role, preference, address } = member;
@@ -136,6 +137,9 @@ function clusterView(service: KvService, status: Status, reports: Reports): Clus
     term,
     members: known.sort((a, b) => byName(a.id, b.id)),
     strangers: bonds.filter((bond) => !isMember(bond)).map((bond) => bond.id),
+    ...(isKeyspace(service.machine)
+      ? {}
+      : { machine: { name: service.machine.descriptor.name, version: status.machineVersion.inForce } }),
     rehearsal: service.rehearsal?.view ?? null,
   };
 }

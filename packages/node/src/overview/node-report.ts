@@ -1,13 +1,13 @@
-import type { KvService } from '../service/index.ts';
-import { memoryTrouble } from '../service/index.ts';
+import type { NodeService } from '../service/index.ts';
+import { isKeyspace, memoryTrouble } from '../service/index.ts';
 import type { RecentEvents } from './recent-events.ts';
 import type { CheckpointReport, FollowerReport, NodeReport } from './view.ts';
 
-type Status = ReturnType<NonNullable<KvService['group']>['status']>;
+type Status = ReturnType<NonNullable<NodeService['group']>['status']>;
 
 /** Builds this node's report on itself. */
 export function nodeReport(
-  service: KvService,
+  service: NodeService,
   status: Status,
   events: RecentEvents,
   roundTrips: Readonly<Record<string, number>>,
@@ -29,7 +29,7 @@ export function nodeReport(
     committed: committed.index,
     applied: applied.index,
     log,
-    keys: service.machine.size,
+    keys: isKeyspace(service.machine) ? service.machine.size : 0,
     memory: service.memory?.use ?? null,
     commands: service.times?.report() ?? null,
     roundTrips,

@@ -1,5 +1,5 @@
 import type { PeerId } from '@smalti/core';
-import type { KvGroup } from '../service/index.ts';
+import type { AnyGroup } from '../service/index.ts';
 
 /** The request with which a node measures its round-trip time to a peer. */
 export const PING = 'smalti ping';
@@ -10,12 +10,12 @@ const QUESTION = Buffer.from(PING);
 
 /** The round-trip times to the other nodes. They are measured once a second, as long as they are being read. */
 export class RoundTrips {
-  readonly #group: Pick<KvGroup, 'questions' | 'status'>;
+  readonly #group: Pick<AnyGroup, 'questions' | 'status'>;
   readonly #now: () => number;
   #measuredAt = Number.NEGATIVE_INFINITY;
   #found: Readonly<Record<string, number>> = {};
 
-  constructor(group: Pick<KvGroup, 'questions' | 'status'>, now: () => number = () => performance.now()) {
+  constructor(group: Pick<AnyGroup, 'questions' | 'status'>, now: () => number = () => performance.now()) {
     this.#group = group;
     this.#now = now;
   }

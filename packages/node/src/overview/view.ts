@@ -15,6 +15,8 @@ export interface ClusterView {
   readonly members: readonly MemberView[];
   /** The nodes that are connected to this one but are not members. */
   readonly strangers: readonly string[];
+  /** The custom machine that the cluster runs, and its version in force; absent for the keyspace. */
+  readonly machine?: { readonly name: string; readonly version: number };
   /** Null unless `smalti start` runs this node. */
   readonly rehearsal: RehearsalView | null;
 }
@@ -55,6 +57,7 @@ export interface NodeReport {
   readonly committed: number;
   readonly applied: number;
   readonly log: { readonly first: number; readonly last: number; readonly bytes: number };
+  /** The number of keys in the keyspace; 0 for a custom machine. */
   readonly keys: number;
   readonly memory: { readonly used: number; readonly limit: number } | null;
   readonly commands: CommandReport | null;

@@ -1,5 +1,5 @@
 import type { GroupStatus } from '@smalti/raft';
-import type { KvGroup } from './kv-service.ts';
+import type { AnyGroup } from './node-machine.ts';
 
 type Member = GroupStatus['members'][number];
 /** The fields of a member's status that only the leader knows. */
@@ -28,7 +28,9 @@ export function followedMembers({ role, members }: GroupStatus): Uint8Array | nu
 }
 
 /** Returns the members with the leader's data on them, on any node. If the leader does not answer, it returns this node's own data. */
-export async function membersAsLed(group: Pick<KvGroup, 'status' | 'questions'>): Promise<readonly Member[]> {
+export async function membersAsLed(
+  group: Pick<AnyGroup, 'status' | 'questions'>,
+): Promise<readonly Member[]> {
   const { role, leader, members } = group.status();
   if (role === 'leader' || leader === null) return members;
   const answer = await group.questions.ask(leader, QUESTION, TIMEOUT_MS);

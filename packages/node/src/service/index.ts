@@ -12,10 +12,22 @@ export {
   type KvRehearsal,
   type KvService,
   type KvTracer,
+  type NodeService,
   timeOf,
+  usesKeyspace,
 } from './kv-service.ts';
 export type { KvTraffic, ServerCounts } from './kv-traffic.ts';
 export { byName } from './name-order.ts';
+export {
+  type AnyGroup,
+  checkMachineFactory,
+  createMachine,
+  type GroupOf,
+  isKeyspace,
+  KEYSPACE_SIGNATURE,
+  type MachineFactory,
+  type NodeMachine,
+} from './node-machine.ts';
 export { type Certificate, NodeTls } from './node-tls.ts';
 export { areSameSecret, digestOfSecret } from './secrets.ts';
 export { syncFolder } from './sync-folder.ts';

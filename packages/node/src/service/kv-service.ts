@@ -1,4 +1,4 @@
-import type { Cursor, Meter, Scheduler } from '@smalti/core';
+import type { AnyStateMachine, Cursor, Meter, Scheduler } from '@smalti/core';
 import type { KvCommand, KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import type { Group, GroupHandle } from '@smalti/raft';
 import type { AuditEntry } from '../audit/audit-entry.ts';
@@ -8,12 +8,21 @@ import type { PluginStatus } from '../plugins/index.ts';
 import type { KvCheckpoints } from './kv-checkpoints.ts';
 import type { KvMemory } from './kv-memory.ts';
 import type { KvTraffic } from './kv-traffic.ts';
+import { type GroupOf, isKeyspace } from './node-machine.ts';
 
 export type KvGroup = Group<KvCommand, KvQuery, KvResult>;
 export type KvHandle = GroupHandle<KvCommand, KvQuery, KvResult>;
 
-/** The interface between a node and its servers. */
-export interface KvService {
+/** The interface between a node that runs the keyspace and its servers. */
+export interface KvService extends NodeService<KvMachine> {}
+
+/** Returns true if the node runs the keyspace, and false if it runs a custom machine. */
+export function usesKeyspace(service: NodeService): service is KvService {
+  return isKeyspace(service.machine);
+}
+
+/** The interface between a node and its servers, whichever machine the node runs. */
+export interface NodeService<Machine = AnyStateMachine> {
   /** The node's id, version and addresses, for status replies. */
   readonly node: {
     readonly id: string;
@@ -23,9 +32,9 @@ export interface KvService {
     readonly http: string;
   };
   /** The group's machine. Reading it directly returns this node's local state, which may be stale. */
-  readonly machine: KvMachine;
+  readonly machine: Machine;
   /** Null while the log is being opened, and again when the node stops. */
-  readonly group: KvGroup | null;
+  readonly group: GroupOf<Machine> | null;
   /** The group's scheduler, which the servers share; absent if they use their own. */
   readonly scheduler?: Scheduler;
   /** Resolves when the group exists, or after the time that a client would wait for a leader. */

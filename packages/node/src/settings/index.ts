@@ -8,6 +8,7 @@ export type {
   AllSettings,
   MemberSettings,
   NodeSettings,
+  ProcessSettings,
   ServerLimits,
   StartSettings,
   SyncChoice,

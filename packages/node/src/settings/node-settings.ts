@@ -5,7 +5,7 @@ import { isTlsUrl } from './checks.ts';
 import type { Environment } from './environment.ts';
 import { passwordsIn } from './passwords.ts';
 import { SERVER_LIMITS, settingName } from './schema.ts';
-import type { MemberSettings, NodeSettings } from './settings.ts';
+import type { MemberSettings, ProcessSettings } from './settings.ts';
 import { SettingsSource } from './settings-source.ts';
 import type { Flags } from './take.ts';
 import { UsageError } from './usage-error.ts';
@@ -17,13 +17,17 @@ const AUTOPILOT = ['maxVoters', 'promoteAfterMs', 'replaceAfterMs', 'forgetAfter
  *
  * @throws UsageError that names the flag, variable or key, its value, and what to do.
  */
-export function nodeSettings(flags: Flags, environment: Environment = process.env): NodeSettings {
+export function nodeSettings(flags: Flags, environment: Environment = process.env): ProcessSettings {
   const source = SettingsSource.ofCommand(flags, environment);
-  const settings: NodeSettings = {
-    ...commonSettings(source),
+  const common = commonSettings(source);
+  const settings: ProcessSettings = {
+    ...common,
     id: source.require('id', 'give the node a name, such as --id n1'),
     listen: source.require('listen', 'set the address for its peers, such as 127.0.0.1:9001'),
-    resp: source.require('resp', 'set the address for Redis clients, such as 127.0.0.1:7001'),
+    resp:
+      common.machine !== undefined
+        ? common.resp
+        : source.require('resp', 'set the address for Redis clients, such as 127.0.0.1:7001'),
     http: source.require('http', 'set the address for HTTP, such as 127.0.0.1:8001'),
     data: source.require('data', 'name the directory of this node'),
     keyFile: source.require('keyFile', "name the file with the group's key"),
@@ -92,7 +96,7 @@ function tokenOf(source: SettingsSource): string | null {
   return token === undefined ? null : checkToken(source.where('adminToken'), undefined, token);
 }
 
-function checkMembership(settings: NodeSettings, source: SettingsSource): void {
+function checkMembership(settings: ProcessSettings, source: SettingsSource): void {
   const { id, listen, peers, bootstrap, join, cluster, preference, policy, autopilot } = settings;
   const hasPeers = Object.keys(peers).length > 0;
   // A node with a cluster id can wait for the members to dial it.
@@ -123,10 +127,11 @@ function checkMembership(settings: NodeSettings, source: SettingsSource): void {
   }
 }
 
-function checkPorts(settings: NodeSettings, source: SettingsSource): void {
+function checkPorts(settings: ProcessSettings, source: SettingsSource): void {
   const taken = new Map<string, string>();
   for (const key of ['listen', 'resp', 'http'] as const) {
     const address = settings[key];
+    if (address === null) continue;
     const other = taken.get(address);
     if (other !== undefined && !address.endsWith(':0')) {
       throw source.error(key, address, `is the address of ${other} too; choose another port`);

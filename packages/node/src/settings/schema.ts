@@ -4,6 +4,7 @@
  */
 import { MAX_PAYLOAD_BYTES } from '@smalti/core';
 import { PLUGIN_CHECKS, type Plugins } from '../plugins/kinds.ts';
+import { checkMachineFactory } from '../service/node-machine.ts';
 import * as checks from './checks.ts';
 
 /** The kind of value that a setting takes. */
@@ -352,6 +353,13 @@ export const SETTINGS = {
     }),
     default: {},
     help: 'When checkpoints are taken, and how fast they are written.',
+  },
+  machine: {
+    fileKey: 'machine',
+    option: 'machine',
+    type: { check: checkMachineFactory, ts: 'MachineFactory' },
+    defaultText: 'the built-in keyspace',
+    help: 'A custom state machine: the result of `defineMachine`, or a function that returns a new `StateMachine`.',
   },
   plugins: {
     fileKey: 'plugins',

@@ -1,6 +1,7 @@
 import type { GroupId, Preference } from '@smalti/core';
 import type { AutopilotOptions, CheckpointOptions, Limits, Timing } from '@smalti/raft';
 import type { Plugins } from '../plugins/index.ts';
+import type { MachineFactory } from '../service/index.ts';
 import type { LogLevel } from './checks.ts';
 import type { SettingsOrigin, SettingValues } from './schema.ts';
 
@@ -68,6 +69,8 @@ export interface MemberSettings extends SettingsOrigin {
   readonly checkpoints: CheckpointSettings;
   readonly sync: SyncChoice;
   readonly plugins?: Plugins;
+  /** Creates the node's state machine; absent for the keyspace. */
+  readonly machine?: MachineFactory | undefined;
   /** Applies only to a standalone process. An embedding program passes a logger instead. */
   readonly logLevel?: LogLevel;
 }
@@ -78,6 +81,9 @@ export interface NodeSettings extends MemberSettings {
   readonly http: string;
   readonly logLevel: LogLevel;
 }
+
+/** The settings of `smalti node`. A node with a custom machine has no Redis address. */
+export type ProcessSettings = Omit<NodeSettings, 'resp'> & Pick<MemberSettings, 'resp'>;
 
 /** Bounds of the node's servers. */
 export interface ServerLimits {
@@ -107,6 +113,8 @@ export interface StartSettings {
   readonly fresh: boolean;
   /** The nodes' config file or module, if there is one. */
   readonly config?: string;
+  /** The name of the custom machine that the config module sets. Nodes with one open no Redis port. */
+  readonly machineName?: string;
   readonly logLevel: LogLevel;
   /** The nodes' password file; null to use the environment. */
   readonly passwordFile?: string | null;

@@ -16,7 +16,11 @@ async function burst(commandMs: number): Promise<{ maxLatencyMs: number; totalMs
     maxLatencyMs = Math.max(maxLatencyMs, latencyMs);
     clock.setTimer(latencyMs, () => done(null, {}));
   };
-  const gateway = { admit: (command: KvCommand) => ({ refused: null, command }), release() {} };
+  const gateway = {
+    rules: { commandBytes: () => 64 },
+    admitOrDowngrade: (command: KvCommand) => ({ refused: null, command }),
+    release() {},
+  };
   const queue = new CallQueue({
     gateway: gateway as never,
     handle: { submit } as never,

@@ -276,6 +276,11 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
    * ```
    */
   query(query: Query, consistency?: Consistency, options?: CallOptions): Promise<Answer<Result>>;
+  /**
+   * Resolves with the applied position once this node has applied every command that was acknowledged anywhere before the call. It is a
+   * strong query that does not call the state machine, and fails like one. Every group and handle of this package has it.
+   */
+  readBarrier?(options?: CallOptions): Promise<Cursor>;
   /** The callback form of `execute`, for servers. `done` is never called synchronously. */
   submit(command: Command, done: Done<Executed<Result>>, options?: CommandOptions): void;
   /** The callback form of `query`, for servers. The default consistency is `strong`. `done` is never called synchronously. */

@@ -24,6 +24,9 @@ import { HandleCalls } from './handle-calls.ts';
 import type { Reads } from './reads.ts';
 import { checkedId, ENVELOPE_BYTES, type RequestKind, type Settle, type Settlement } from './request.ts';
 
+/** Stands for the query of a read barrier. */
+const NO_QUERY = Symbol('no query');
+
 /** A handle's interface to its group. */
 export interface HandlePort<Command, Query, Result> {
   readonly machine: StateMachine<Command, Query, Result>;
@@ -77,6 +80,10 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   async feedMany(commands: readonly Command[], options: CallOptions = {}): Promise<Fed> {
     const { first, last, term } = await this.#send(commands, true, options);
     return { first, last, term };
+  }
+
+  async readBarrier(options: CallOptions = {}): Promise<Cursor> {
+    return (await this.query(NO_QUERY as Query, 'strong', options)).at;
   }
 
   query(
@@ -183,7 +190,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
 
   #look(query: Query): Answer<Result> {
     const port = this.#port;
-    const answer = port.machine.query(query);
+    const answer = query === NO_QUERY ? (null as Result) : port.machine.query(query);
     return { result: answerFor(port.machine, answer), at: port.applied(), ageMs: port.ageMs() };
   }
 

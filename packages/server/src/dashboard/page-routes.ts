@@ -1,4 +1,11 @@
-import { type Access, type KvRehearsal, type KvService, timeOf } from '@smalti/node/internal';
+import {
+  type Access,
+  type KvRehearsal,
+  type KvService,
+  type NodeService,
+  timeOf,
+  usesKeyspace,
+} from '@smalti/node/internal';
 import type { Misfortune } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
 import { checkToken } from '../http/admin-token.ts';
@@ -27,7 +34,7 @@ const POLICY = [
 ].join('; ');
 
 /** The routes of the dashboard: the page at `/`, and its files and API under `/page/`. */
-export function pageRoutes(service: KvService, access: Access, token: string | null): Hono<HttpEnv> {
+export function pageRoutes(service: NodeService, access: Access, token: string | null): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
   app.get('/', (context) => {
@@ -49,6 +56,29 @@ export function pageRoutes(service: KvService, access: Access, token: string | n
     return context.body(null, 204);
   });
 
+  if (usesKeyspace(service)) addKeyRoutes(app, service, access, token);
+
+  app.post('/page/nodes/:node/:misfortune', (context) => {
+    const rehearsal = rehearsalOf(context, service, token);
+    const { node, misfortune } = context.req.param();
+    if (!FAULTS.includes(misfortune)) throw noSuchPath();
+    refuseLast(rehearsal, node, misfortune as Misfortune);
+    return answerFirst(context, () => rehearsal.strike(node, misfortune as Misfortune));
+  });
+
+  app.post('/page/writes/:wanted', (context) => {
+    const rehearsal = rehearsalOf(context, service, token);
+    const { wanted } = context.req.param();
+    if (!usesKeyspace(service))
+      throw new HttpError(409, 'BAD_REQUEST', 'demo writes need the built-in keyspace', 'not-applied');
+    return answerFirst(context, () => rehearsal.write(wanted === 'on'));
+  });
+
+  app.get('/page/:file', (context) => file(context, context.req.param('file')));
+  return app;
+}
+
+function addKeyRoutes(app: Hono<HttpEnv>, service: KvService, access: Access, token: string | null): void {
   app.use('/page/keys', knownReaderOnly(access, token));
   app.use('/page/key', knownReaderOnly(access, token));
 
@@ -73,23 +103,6 @@ export function pageRoutes(service: KvService, access: Access, token: string | n
     const etag = value?.length === size ? await etagOf(value) : undefined;
     return json(context, JSON.stringify({ ...content, etag }));
   });
-
-  app.post('/page/nodes/:node/:misfortune', (context) => {
-    const rehearsal = rehearsalOf(context, service, token);
-    const { node, misfortune } = context.req.param();
-    if (!FAULTS.includes(misfortune)) throw noSuchPath();
-    refuseLast(rehearsal, node, misfortune as Misfortune);
-    return answerFirst(context, () => rehearsal.strike(node, misfortune as Misfortune));
-  });
-
-  app.post('/page/writes/:wanted', (context) => {
-    const rehearsal = rehearsalOf(context, service, token);
-    const { wanted } = context.req.param();
-    return answerFirst(context, () => rehearsal.write(wanted === 'on'));
-  });
-
-  app.get('/page/:file', (context) => file(context, context.req.param('file')));
-  return app;
 }
 
 async function file(context: Context<HttpEnv>, name: string): Promise<Response> {
@@ -123,7 +136,7 @@ function bytesOf(context: Context<HttpEnv>, name: string): string | null {
   return found === undefined ? null : decodeKey(found.slice(name.length + 1));
 }
 
-function rehearsalOf(context: Context<HttpEnv>, service: KvService, token: string | null): KvRehearsal {
+function rehearsalOf(context: Context<HttpEnv>, service: NodeService, token: string | null): KvRehearsal {
   checkToken(context, token);
   const { rehearsal = null } = service;
   if (rehearsal !== null && rehearsal.view !== null) return rehearsal;

@@ -1,5 +1,5 @@
 import { type Logger, memberKey, type PeerId, type SmaltiError } from '@smalti/core';
-import { byName, type KvGroup, type KvService, membersAsLed } from '@smalti/node/internal';
+import { type AnyGroup, byName, membersAsLed, type NodeService } from '@smalti/node/internal';
 import type { ChangeOptions, GroupStatus, MemberChange } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
 import { checkToken } from './admin-token.ts';
@@ -19,7 +19,7 @@ const MAX_NODES = 256;
  * The routes under `/admin`, which work on every node. Listing the members needs the same access as `/status`. Membership changes,
  * leadership transfers, skips, checkpoints and backups need the admin token.
  */
-export function adminRoutes(service: KvService, token: string | null, logger: Logger): Hono<HttpEnv> {
+export function adminRoutes(service: NodeService, token: string | null, logger: Logger): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
   app.get('/admin/members', async (context) => context.json(await membersView(groupOf(service))));
@@ -109,7 +109,7 @@ export function adminRoutes(service: KvService, token: string | null, logger: Lo
 
 async function change(
   context: Context<HttpEnv>,
-  group: KvGroup,
+  group: AnyGroup,
   changes: readonly MemberChange[],
 ): Promise<Response> {
   const options: ChangeOptions = {
@@ -129,7 +129,7 @@ function askerOf(context: Context<HttpEnv>): string {
 
 /** Waits until this node knows the new leader, which can be after the transfer has returned. */
 async function led(
-  group: KvGroup,
+  group: AnyGroup,
   to: string | null,
   before: PeerId | null,
   timeoutMs: number,
@@ -141,11 +141,11 @@ async function led(
 }
 
 /** Responds to a successful change with this node's view of the members, which may not include the change yet. */
-async function done(context: Context<HttpEnv>, group: KvGroup): Promise<Response> {
+async function done(context: Context<HttpEnv>, group: AnyGroup): Promise<Response> {
   return context.json(await membersView(group));
 }
 
-async function membersView(of: KvGroup): Promise<Record<string, unknown>> {
+async function membersView(of: AnyGroup): Promise<Record<string, unknown>> {
   const known = await membersAsLed(of);
   const { id, role, leader, term, group, cluster, committed } = of.status();
   const members = known.toSorted((a, b) => byName(a.id, b.id));
@@ -169,7 +169,7 @@ function isCalled({ id, incarnation }: Pick<GroupStatus, 'id' | 'incarnation'>, 
   return node === id || node === memberKey(id, incarnation);
 }
 
-function groupOf(service: KvService): KvGroup {
+function groupOf(service: NodeService): AnyGroup {
   const { group } = service;
   if (group === null) {
     throw new HttpError(503, 'NOT_READY', 'this node is opening its log, or stops', 'not-applied');

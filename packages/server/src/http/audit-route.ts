@@ -1,11 +1,11 @@
-import type { KvService } from '@smalti/node/internal';
+import type { NodeService } from '@smalti/node/internal';
 import { Hono } from 'hono';
 import { checkToken } from './admin-token.ts';
 import { HttpError } from './http-error.ts';
 import { type HttpEnv, rawPath } from './raw-path.ts';
 
 /** `GET /audit` returns the admin operations that this node has recorded, oldest first. It needs the admin token. */
-export function auditRoute(service: KvService, token: string | null): Hono<HttpEnv> {
+export function auditRoute(service: NodeService, token: string | null): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
   app.get('/audit', (context) => {

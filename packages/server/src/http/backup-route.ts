@@ -1,6 +1,6 @@
 import { partsOf, writeArchive } from '@smalti/backup';
-import { decodeRoot, type Logger, type Manifest, SmaltiError } from '@smalti/core';
-import { type KvCheckpoints, type KvService, timeOf } from '@smalti/node/internal';
+import { decodeRoot, isSnapshotStateMachine, type Logger, type Manifest, SmaltiError } from '@smalti/core';
+import type { KvCheckpoints, NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import { HttpError } from './http-error.ts';
 import { flagOf, timeoutOf } from './query.ts';
@@ -24,7 +24,7 @@ const reading = new WeakMap<KvCheckpoints, number>();
  */
 export async function backup(
   context: Context<HttpEnv>,
-  service: KvService,
+  service: NodeService,
   logger: Logger,
 ): Promise<Response> {
   const { checkpoints } = service;
@@ -79,7 +79,7 @@ export async function backup(
 }
 
 /** Returns the milliseconds since the group time of a checkpoint. */
-async function ageOf(manifest: Manifest, { store }: KvCheckpoints, service: KvService): Promise<number> {
+async function ageOf(manifest: Manifest, { store }: KvCheckpoints, service: NodeService): Promise<number> {
   const [root] = await partsOf(store).get([manifest.root]);
   if (root == null) {
     throw new HttpError(
@@ -89,13 +89,13 @@ async function ageOf(manifest: Manifest, { store }: KvCheckpoints, service: KvSe
     );
   }
   // Group time stands still without a leader.
-  return Math.max(0, Math.round(Math.max(timeOf(service), Date.now()) - decodeRoot(root).time));
+  return Math.max(0, Math.round(Math.max(service.group?.time ?? 0, Date.now()) - decodeRoot(root).time));
 }
 
 /** `POST /admin/checkpoint` takes a checkpoint now, and returns this node's newest agreed one. */
 export async function takeCheckpoint(
   context: Context<HttpEnv>,
-  service: KvService,
+  service: NodeService,
 ): Promise<{ readonly marker: number; readonly bytes: number } | null> {
   const { checkpoints } = service;
   if (checkpoints === null) throw none(service);
@@ -104,9 +104,13 @@ export async function takeCheckpoint(
   return newest === undefined ? null : { marker: newest.anchor.index, bytes: newest.bytes };
 }
 
-function none(service: KvService): HttpError {
+function none(service: NodeService): HttpError {
   if (service.group === null)
     return new HttpError(503, 'NOT_READY', 'this node is opening its log, or stops');
+  if (!isSnapshotStateMachine(service.machine)) {
+    const text = `the state machine ${service.machine.descriptor.name} has no snapshots, which checkpoints and backups need: implement SnapshotStateMachine, or use defineMachine`;
+    return new HttpError(404, 'NO_CHECKPOINT', text);
+  }
   return new HttpError(
     404,
     'NO_CHECKPOINT',

@@ -1,5 +1,7 @@
-import { SmaltiError } from '@smalti/core';
-import type { KvGroup, KvService } from '@smalti/node/internal';
+import { createHash } from 'node:crypto';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { isSnapshotStateMachine, SmaltiError, type Snapshot } from '@smalti/core';
+import { type AnyGroup, isKeyspace, type NodeService } from '@smalti/node/internal';
 
 /** A digest of the whole state after the entry at that index was applied. */
 export interface Digest {
@@ -20,9 +22,13 @@ const MAX_SOUGHT = 256;
 /** Digests that are requested without an index use at most 1/`SHARE` of the time. */
 const SHARE = 10;
 
+/** A custom machine's snapshot is hashed in batches of this many items, and in time slices of this length. */
+const BATCH_ITEMS = 64;
+const SLICE_MS = 4;
+
 /** Computes digests of the state, one at a time and once per index. */
 export class Digests {
-  readonly #service: KvService;
+  readonly #service: NodeService;
   readonly #known = new Map<number, Digest>();
   readonly #sought = new Map<number, Sought>();
   #latest: Promise<Digest | null> | null = null;
@@ -31,12 +37,12 @@ export class Digests {
   #restUntil = 0;
   #work: Promise<unknown> = Promise.resolve();
 
-  constructor(service: KvService) {
+  constructor(service: NodeService) {
     this.#service = service;
   }
 
   /**
-   * Returns a digest of the current state, or null if there is no group. If digests take long, the result may be for a slightly
+   * Returns a digest of the current state, or null if there is no group or the machine has no snapshots. If digests take long, the result may be for a slightly
    * older state, which its `index` identifies.
    */
   latest(): Promise<Digest | null> {
@@ -50,9 +56,9 @@ export class Digests {
    * Waits until `index` is applied, and returns the digest at exactly that index. A caller that times out can retry: a computation
    * that has started, or that other callers wait for, continues.
    *
-   * @throws SmaltiError `INDEX_PASSED`, `TIMEOUT`, `OVERLOADED`, `GROUP_CLOSED`.
+   * @throws SmaltiError `INDEX_PASSED`, `TIMEOUT`, `OVERLOADED`, `GROUP_CLOSED`; `BAD_OPTION` if the machine has no snapshots.
    */
-  async at(group: KvGroup, index: number, timeoutMs: number): Promise<Digest> {
+  async at(group: AnyGroup, index: number, timeoutMs: number): Promise<Digest> {
     const known = this.#known.get(index);
     if (known !== undefined) return known;
     if (this.#sought.size >= MAX_SOUGHT && !this.#sought.has(index)) {
@@ -75,7 +81,7 @@ export class Digests {
   async #now(): Promise<Digest | null> {
     for (;;) {
       const { group } = this.#service;
-      if (group === null) return null;
+      if (group === null || !isSnapshotStateMachine(this.#service.machine)) return null;
       const index = group.status().applied.index;
       const known = this.#known.get(index);
       if (known !== undefined) return known;
@@ -103,7 +109,7 @@ export class Digests {
   #begin(index: number): Promise<Digest> {
     const sought = this.#seek(index);
     if (sought.work !== null) return sought.work;
-    const capture = this.#service.machine.capture();
+    const capture = captureOf(this.#service);
     sought.work = this.#enqueue(async () => ({ index, sha256: await capture.digest() }))
       .then((digest) => this.#remember(digest))
       .finally(() => {
@@ -138,6 +144,30 @@ export class Digests {
     }
     return digest;
   }
+}
+
+/** Captures the state of a node's machine in O(1). */
+function captureOf({ machine, group }: NodeService): { digest(): Promise<string>; release(): void } {
+  if (isKeyspace(machine)) return machine.capture();
+  if (!isSnapshotStateMachine(machine)) {
+    const text = `the state machine ${machine.descriptor.name} has no snapshots, so its state has no digest`;
+    throw new SmaltiError('BAD_OPTION', text);
+  }
+  const snapshot = machine.createSnapshot(group?.status().machineVersion.inForce ?? 1);
+  return { digest: () => digestOf(snapshot), release: () => snapshot.release() };
+}
+
+async function digestOf(snapshot: Snapshot): Promise<string> {
+  const hash = createHash('sha256');
+  let sliceEnd = performance.now() + SLICE_MS;
+  for (let at = 0; at < snapshot.length; at += BATCH_ITEMS) {
+    for (const { key, value } of snapshot.items(at, Math.min(at + BATCH_ITEMS, snapshot.length)))
+      hash.update(`${key.length} ${value.length} `).update(key).update(value);
+    if (performance.now() < sliceEnd) continue;
+    await nextTurn();
+    sliceEnd = performance.now() + SLICE_MS;
+  }
+  return hash.digest('hex');
 }
 
 /** @throws SmaltiError `TIMEOUT` if `performance.now()` reaches `until` first. */

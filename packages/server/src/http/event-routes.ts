@@ -1,4 +1,4 @@
-import type { KvGroup, KvService } from '@smalti/node/internal';
+import type { AnyGroup, NodeService } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
 import { stream } from 'hono/streaming';
 import { eventView } from './event-view.ts';
@@ -9,7 +9,7 @@ import { type HttpEnv, rawPath } from './raw-path.ts';
 const SSE = 'text/event-stream';
 
 /** `GET /events` streams this node's group events from now on, as JSON lines or as server-sent events. */
-export function eventRoutes(service: KvService): Hono<HttpEnv> {
+export function eventRoutes(service: NodeService): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
   app.get('/events', noHead, (context) => {
@@ -28,7 +28,7 @@ export function eventRoutes(service: KvService): Hono<HttpEnv> {
   return app;
 }
 
-function told(context: Context<HttpEnv>, group: KvGroup, asStream: boolean): Response {
+function told(context: Context<HttpEnv>, group: AnyGroup, asStream: boolean): Response {
   return stream(context, async (out) => {
     const gone = new AbortController();
     out.onAbort(() => gone.abort());

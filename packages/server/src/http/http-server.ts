@@ -5,10 +5,11 @@ import type { Logger } from '@smalti/core';
 import {
   Access,
   boundAddress,
-  type KvService,
   listenOn,
+  type NodeService,
   type NodeTls,
   type ServerCounts,
+  usesKeyspace,
 } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
 import { pageRoutes } from '../dashboard/index.ts';
@@ -19,7 +20,7 @@ import { auditRoute } from './audit-route.ts';
 import { checkAccess } from './check-access.ts';
 import { ConnectionLimit } from './connection-limit.ts';
 import { eventRoutes } from './event-routes.ts';
-import { gone, type HttpError, noSuchPath, sendError, toHttpError } from './http-error.ts';
+import { gone, HttpError, noSuchPath, sendError, toHttpError } from './http-error.ts';
 import { kvRoutes } from './kv-routes.ts';
 import { LastAnswers } from './last-answers.ts';
 import { metricsRoute } from './metrics-route.ts';
@@ -58,9 +59,16 @@ const CHECK_MS = 1_000;
 /** How long a client has to send one more request when the server stops, in milliseconds. */
 const LEAVING_MS = 100;
 
+const KEYSPACE_PATHS = ['/kv/*', '/sessions', '/page/keys', '/page/key'];
+
+function noKeyspace({ machine }: NodeService): HttpError {
+  const text = `this route needs the built-in keyspace, but this node runs the state machine ${machine.descriptor.name}`;
+  return new HttpError(404, 'NOT_FOUND', text, 'not-applied');
+}
+
 /** Returns the application with all routes. */
 export function routesOf(
-  service: KvService,
+  service: NodeService,
   logger: Logger,
   { maxValueBytes, adminToken }: Omit<HttpLimits, 'maxConnections'>,
   access = new Access(),
@@ -68,8 +76,12 @@ export function routesOf(
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   app.use(refusePages(adminToken));
   app.use(checkAccess(access, adminToken));
-  app.route('/', kvRoutes(service, maxValueBytes));
-  app.route('/', sessionRoutes(service));
+  if (usesKeyspace(service)) {
+    app.route('/', kvRoutes(service, maxValueBytes));
+    app.route('/', sessionRoutes(service));
+  } else {
+    for (const path of KEYSPACE_PATHS) app.all(path, () => Promise.reject(noKeyspace(service)));
+  }
   app.route('/', statusRoutes(service));
   app.route('/', metricsRoute(service));
   app.route('/', adminRoutes(service, adminToken, logger));
@@ -102,7 +114,7 @@ export class HttpServer {
   #requests = 0;
 
   constructor(
-    service: KvService,
+    service: NodeService,
     logger: Logger,
     limits: Partial<HttpLimits> = {},
     access = new Access(),

@@ -1,4 +1,4 @@
-import type { KvService } from '@smalti/node/internal';
+import type { NodeService } from '@smalti/node/internal';
 import { Hono } from 'hono';
 import { HttpError } from './http-error.ts';
 import { type HttpEnv, rawPath } from './raw-path.ts';
@@ -7,7 +7,7 @@ import { type HttpEnv, rawPath } from './raw-path.ts';
 const TEXT = 'text/plain; version=0.0.4; charset=utf-8';
 
 /** `GET /metrics` serves Prometheus, even while the node is opening its log. */
-export function metricsRoute(service: KvService): Hono<HttpEnv> {
+export function metricsRoute(service: NodeService): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
   app.get('/metrics', async (context) => {

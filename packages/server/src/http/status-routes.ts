@@ -1,4 +1,4 @@
-import { type KvService, memoryTrouble, type PluginStatus } from '@smalti/node/internal';
+import { memoryTrouble, type NodeService, type PluginStatus } from '@smalti/node/internal';
 import type { MemoryUse } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
 import { checkpointView } from './checkpoint-view.ts';
@@ -15,7 +15,7 @@ const MAX_WAIT_MS = 300_000;
 const NO_DIGEST = 'none';
 
 /** `/healthz`, `/readyz` and `/status`. */
-export function statusRoutes(service: KvService): Hono<HttpEnv> {
+export function statusRoutes(service: NodeService): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   const digests = new Digests(service);
 
@@ -69,6 +69,8 @@ interface NodeFacts {
   readonly pid: number;
   /** The version of the program. */
   readonly version: string;
+  /** The `name` and `signature` of the state machine. */
+  readonly machine: { readonly name: string; readonly signature: string };
   /** Where other nodes reach this one. */
   readonly listen: string;
   /** Where this one speaks the Redis protocol; empty if it does not. */
@@ -80,14 +82,14 @@ interface NodeFacts {
   /** Memory of this node, `used` and `limit` in bytes, and `full`: the voters that have none left, so that writes are refused. */
   readonly memory: (MemoryUse & { readonly full: readonly string[] }) | null;
   /** `until` when the certificate is good, and whether TLS is `optional` for clients; null without TLS. */
-  readonly tls: NonNullable<KvService['tls']> | null;
+  readonly tls: NonNullable<NodeService['tls']> | null;
   /** The `kind`, `name` and `version` of each plugin that this node uses. */
   readonly plugins: readonly PluginStatus[];
   /** `sha256` of the whole state at `index`, which is the same on all nodes. */
   readonly digest: Digest | null;
 }
 
-function statusOf(service: KvService, digest: Digest | null): NodeFacts & Record<string, unknown> {
+function statusOf(service: NodeService, digest: Digest | null): NodeFacts & Record<string, unknown> {
   const { group, node } = service;
   if (group === null) throw notReady();
   const { committed, applied, sync, checkpoints, ...status } = group.status();
@@ -99,6 +101,7 @@ function statusOf(service: KvService, digest: Digest | null): NodeFacts & Record
     applied: applied.index,
     pid: process.pid,
     version: node.version,
+    machine: { name: service.machine.descriptor.name, signature: service.machine.signature },
     listen: node.listen,
     resp: node.resp,
     online: service.online,

@@ -19,7 +19,7 @@ class AskedGroup extends FakeGroup {
   };
 
   override async query(...asked: Parameters<FakeGroup['query']>): ReturnType<FakeGroup['query']> {
-    const [, consistency, options] = asked as [unknown, unknown, { readonly signal?: AbortSignal }?];
+    const [, consistency, options] = asked;
     const over = new Promise<never>((_, reject) => {
       options?.signal?.addEventListener('abort', () => reject(options.signal?.reason));
     });

@@ -1,5 +1,6 @@
 import {
   type ClientSessionId,
+  type Cursor,
   cursor,
   type GroupId,
   SmaltiError,
@@ -163,7 +164,11 @@ export class FakeGroup implements KvGroup {
   sync: GroupStatus['sync'] = null;
   kept: GroupStatus['checkpoints'] = null;
 
-  query(query: KvQuery, consistency: Consistency): Promise<Answer<KvResult>> {
+  async readBarrier(options?: CallOptions): Promise<Cursor> {
+    return (await this.query({ op: 'dbsize' }, 'strong', options)).at;
+  }
+
+  query(query: KvQuery, consistency: Consistency, _options?: CallOptions): Promise<Answer<KvResult>> {
     const { ageMs } = this;
     const fresh = typeof consistency !== 'string' && ageMs !== null && ageMs <= consistency.maxAgeMs;
     if (consistency === 'weak' || fresh) {

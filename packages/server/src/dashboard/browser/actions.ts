@@ -47,7 +47,7 @@ export function actionsOf(
 /** Returns the actions for the whole cluster. */
 export function clusterActions(view: ClusterView): Action[] {
   const actions = [asks('Take a checkpoint', CHECKPOINT), asks('Add a node', addition(view))];
-  if (view.rehearsal === null) return actions;
+  if (view.rehearsal === null || view.machine !== undefined) return actions;
   const { writes } = view.rehearsal;
   const act = (): void => void ask(`page/writes/${writes ? 'off' : 'on'}`, { method: 'POST' });
   return [{ label: writes ? 'Stop writing' : 'Write all the time', act }, ...actions];

@@ -35,6 +35,11 @@ function show(seen: ClusterView): void {
   showCheckpoints(seen);
   showPlugins(seen);
   showOrigin(seen);
+  // Only the keyspace has keys to browse.
+  if (seen.machine !== undefined && !byId('views').hidden) {
+    byId('views').hidden = true;
+    route();
+  }
 }
 
 function showNodes(seen: ClusterView): void {
@@ -60,12 +65,14 @@ function showNodes(seen: ClusterView): void {
 function showOrigin(seen: ClusterView): void {
   const version = seen.members.find(({ id }) => id === seen.by)?.report?.version ?? '';
   const words = `As ${seen.by} knows it. Smalti ${version}${seen.cluster === null ? '' : `, cluster ${seen.cluster.slice(0, 8)}`}`;
+  const machine =
+    seen.machine === undefined ? '' : `State machine ${seen.machine.name}, version ${seen.machine.version}. `;
   const places = elsewhere(seen, location);
   const by = byId('by');
-  const shown = JSON.stringify([words, places, knownToken()]);
+  const shown = JSON.stringify([words, machine, places, knownToken()]);
   if (by.dataset.shown === shown) return;
   by.dataset.shown = shown;
-  by.replaceChildren(`${words}. `, ...linksTo(seen, places));
+  by.replaceChildren(`${words}. ${machine}`, ...linksTo(seen, places));
 }
 
 function linksTo(seen: ClusterView, places: readonly Place[]): (Node | string)[] {
@@ -99,7 +106,8 @@ async function untilSeen(): Promise<void> {
 
 async function watch(): Promise<never> {
   for (let failures = 0; ; ) {
-    await untilSeen();
+    // The first view tells whether the cluster has a data view at all.
+    if (view !== null) await untilSeen();
     const next = new Promise((resolve) => setTimeout(resolve, EVERY_MS));
     const answer = await ask<ClusterView>('page/cluster', { token: false }).catch((error: Error) => error);
     if (answer instanceof Error) {
@@ -126,7 +134,7 @@ function notice(...words: readonly (Node | string)[]): void {
 }
 
 function route(): void {
-  const isData = location.hash === '#data';
+  const isData = location.hash === '#data' && view?.machine === undefined;
   byId('cluster-view').hidden = isData;
   byId('data-view').hidden = !isData;
   for (const link of document.querySelectorAll('nav a')) {

@@ -134,7 +134,7 @@ function factsOf(view: ClusterView, { id, incarnation, report }: MemberView, con
         ? []
         : [`${milliseconds(away)} ms from the leader`];
   const used = memory === null ? [] : [`${bytes(memory.used)} of memory`];
-  return [...first, `${count(keys)} keys`, ...used];
+  return [...first, ...(view.machine === undefined ? [`${count(keys)} keys`] : []), ...used];
 }
 
 function progressOf(session: CatchUpReport): string {

@@ -1,0 +1,59 @@
+import type { AnyStateMachine, Codec } from '@smalti/core';
+import { type Demands, demandsOf, type KvCommand, needsVersion, priorityOf, sizeOf } from '@smalti/keyspace';
+import { isKeyspace, type NodeMachine } from '../service/index.ts';
+
+/** A command of a custom machine is assumed to add twice its encoded size to the state, and this many bytes. */
+const ENTRY_BYTES = 160;
+
+/** What the gateway and its queues know about the commands and queries of a machine. */
+export interface CommandRules<Command> {
+  /** Names a command in messages. */
+  nameOf(command: Command): string;
+  /** Returns the machine version that a command needs. It may throw for an invalid command, as may `demandsOf`. */
+  versionOf(command: Command): number;
+  demandsOf(command: Command): Demands;
+  priorityOf(command: Command): ReturnType<typeof priorityOf>;
+  /** Returns an upper bound of the encoded size. */
+  commandBytes(command: Command): number;
+  queryBytes(query: unknown): number;
+}
+
+const KEYSPACE_RULES: CommandRules<KvCommand> = {
+  nameOf: ({ op }) => op,
+  versionOf: needsVersion,
+  demandsOf,
+  priorityOf,
+  commandBytes: sizeOf,
+  queryBytes: sizeOf,
+};
+
+/** Returns the rules of the keyspace, or derives those of a custom machine from its codecs and optional members. */
+export function rulesOf<Command>(machine: AnyStateMachine): CommandRules<Command> {
+  return isKeyspace(machine) ? (KEYSPACE_RULES as CommandRules<Command>) : customRules(machine);
+}
+
+function customRules<Command>(machine: NodeMachine<Command, unknown, unknown>): CommandRules<Command> {
+  return {
+    nameOf: () => 'the command',
+    versionOf: (command) => machine.versionFor?.(command) ?? 1,
+    demandsOf: (command) => ({
+      bytes:
+        machine.grows?.(command) === false ? 0 : 2 * encodedBytes(machine.commands, command) + ENTRY_BYTES,
+      elements: 0,
+      dependsOnState: false,
+      shortens: false,
+    }),
+    priorityOf: () => 'normal',
+    commandBytes: (command) => encodedBytes(machine.commands, command),
+    queryBytes: (query) => encodedBytes(machine.queries, query),
+  };
+}
+
+/** The group reports a value that the codec rejects, with the error `ENCODING`. */
+function encodedBytes<T>(codec: Codec<T>, value: T): number {
+  try {
+    return codec.encode(value).length;
+  } catch {
+    return 0;
+  }
+}

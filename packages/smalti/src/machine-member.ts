@@ -1,0 +1,107 @@
+import type { CallOptions, ReadOptions } from '@smalti/collections';
+import { SmaltiError, type StateMachine } from '@smalti/core';
+import {
+  type CallsOf,
+  callsOf,
+  type MachineCommand,
+  type MachineDefinition,
+  type MachineQuery,
+} from '@smalti/machine';
+import type { GroupOf, Member } from '@smalti/node';
+import { gatewayOf, guardedGroup } from '@smalti/node/internal';
+import type { SmaltiServers } from './smalti.ts';
+
+/** This process's membership in a group that runs a custom state machine. */
+export class MachineMember<Command, Query, Result> implements AsyncDisposable {
+  /** The Raft group: members, status, events and checkpoints. */
+  readonly group: GroupOf<StateMachine<Command, Query, Result>>;
+  readonly servers: SmaltiServers;
+  /** Resolves with the reason if this process cannot take part any more, for example after a disk failure or its removal from the group. */
+  readonly failed: Promise<SmaltiError>;
+  readonly #member: Member<StateMachine<Command, Query, Result>>;
+
+  /** `openSmalti` creates it. */
+  constructor(member: Member<StateMachine<Command, Query, Result>>) {
+    this.group = guardedGroup(member.group, gatewayOf<Command>(member));
+    this.servers = { redis: null, http: member.node.http || null };
+    this.failed = Promise.race([member.failed, member.removed]);
+    this.#member = member;
+  }
+
+  /**
+   * Applies a command exactly once, and resolves with its result. Calls take effect in call order, and a burst waits for capacity.
+   * @throws SmaltiError `REJECTED` if the machine rejects the command. For any error, `outcome` says whether the command was applied.
+   */
+  async execute(command: Command, options: CallOptions = {}): Promise<Result> {
+    checkOptions(options, ['signal', 'timeoutMs']);
+    return await this.#traced('command', command, () => this.#member.calls.execute(command, options));
+  }
+
+  /** Runs a query on this process's state. By default the read is linearizable. */
+  async query(query: Query, options: ReadOptions = {}): Promise<Result> {
+    checkOptions(options, ['signal', 'timeoutMs', 'consistency']);
+    const { consistency = 'strong', ...rest } = options;
+    return await this.#traced('query', query, () => this.#member.calls.query(query, consistency, rest));
+  }
+
+  /**
+   * Waits for the commands in flight, transfers leadership if this process leads, and closes all ports and files. The process stays a
+   * member, and acknowledged commands are kept.
+   */
+  close(): Promise<void> {
+    return this.#member.close();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  /** Returns the name of the span of a call. */
+  protected spanName(kind: 'command' | 'query', _call: Command | Query): string {
+    return kind;
+  }
+
+  async #traced(
+    kind: 'command' | 'query',
+    call: Command | Query,
+    send: () => ReturnType<Member<StateMachine<Command, Query, Result>>['calls']['execute']>,
+  ): Promise<Result> {
+    const { tracer } = this.#member;
+    return (await (tracer === null ? send() : tracer.ofProgram(this.spanName(kind, call), send))).result;
+  }
+}
+
+/** A member whose machine comes from `defineMachine`. It has one typed function for each command and query. */
+export class DefinedMember<Commands, Queries> extends MachineMember<MachineCommand, MachineQuery, unknown> {
+  /** Each function validates its input, and then behaves like {@link execute}. */
+  readonly commands: CallsOf<Commands, CallOptions>;
+  /** Each function validates its input, and then behaves like {@link query}. */
+  readonly queries: CallsOf<Queries, ReadOptions>;
+
+  /** `openSmalti` creates it. */
+  constructor(
+    member: Member<StateMachine<MachineCommand, MachineQuery, unknown>>,
+    machine: MachineDefinition<Commands, Queries>,
+  ) {
+    super(member);
+    this.commands = callsOf<Commands, CallOptions>(machine.commandNames, (name, input, options) =>
+      this.execute(machine.command(name, input), options),
+    );
+    this.queries = callsOf<Queries, ReadOptions>(machine.queryNames, (name, input, options) =>
+      this.query(machine.query(name, input), options),
+    );
+  }
+
+  protected override spanName(_: string, { name }: MachineQuery): string {
+    return name;
+  }
+}
+
+/** Without this check, a second input such as `deposit('ada', 5)` would be dropped silently. */
+function checkOptions(options: unknown, known: readonly string[]): void {
+  const isObject = typeof options === 'object' && options !== null;
+  const unknown = isObject ? Object.keys(options).find((name) => !known.includes(name)) : String(options);
+  if (unknown === undefined) return;
+  const text = `invalid call option ${unknown}: a call takes one input, and then an object with ${known.join(', ')}`;
+  throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
+}
