@@ -6,11 +6,11 @@ import { KINDS, kindOf, kinds } from './kinds.ts';
 
 const usage = `usage: npm create smalti-plugin [NAME] -- [${kinds.map((kind) => `--${kind}`).join(' | ')}]
 
-  NAME   the folder that is made, or the name of the package: my-storage, @me/my-storage
+  NAME   the folder to create, or the package name: my-storage, @me/my-storage
 
 ${kinds.map((kind) => `  --${kind.padEnd(14)} ${KINDS[kind].title}`).join('\n')}
 
-What is left out is asked for.
+Missing arguments are prompted for.
 `;
 
 try {
@@ -37,13 +37,13 @@ async function main(): Promise<void> {
     chosen[0] ?? kindOf(await ask(`What is it to be: ${kinds.join(', ')}?`, `--${kinds.join(', --')}`));
   const place = positionals[0] ?? (await ask('What is its name?', 'its name'));
   const folder = relative(process.cwd(), createPlugin({ kind, place }));
-  process.stdout.write(`\n${folder} has a ${kind} that works. Prove it, and make it yours:
+  process.stdout.write(`\n${folder} contains a working ${kind} plugin. Run its tests, then adapt it:
 
   cd ${folder}
   npm install
   npm test
 
-The guide is then in node_modules/@smalti/core/${KINDS[kind].guide}.\n`);
+After the install, the guide is in node_modules/@smalti/core/${KINDS[kind].guide}.\n`);
 }
 
 /** @param missing the argument to name in the error if there is no terminal to prompt on. */

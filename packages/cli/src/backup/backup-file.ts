@@ -35,7 +35,7 @@ export class BackupFile implements ByteSource {
     } catch (error) {
       throw readError(file, error);
     }
-    throw new SmaltiError('STORAGE_ACCESS', `${file}: is not a file; name a backup`);
+    throw new SmaltiError('STORAGE_ACCESS', `${file}: is not a file; give the path of a backup`);
   }
 
   /** Opens a file, a pipe, or standard input for `-`. @throws UsageError; SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`. */
@@ -43,7 +43,7 @@ export class BackupFile implements ByteSource {
     if (file === '-') {
       const input = stdin ?? process.stdin;
       if (input.isTTY === true)
-        throw new UsageError('FILE', file, 'is a terminal; pipe a backup in, or name a file');
+        throw new UsageError('FILE', file, 'is a terminal; pipe a backup in, or give a file name');
       return await BackupFile.#copyOf('standard input', input);
     }
     const isPipe = (await stat(file).catch(() => null))?.isFIFO() === true;
@@ -124,7 +124,7 @@ export class BackupFile implements ByteSource {
 
 function readError(name: string, error: unknown): SmaltiError {
   const { code } = error as NodeJS.ErrnoException;
-  return new SmaltiError('STORAGE_ACCESS', `${name}: cannot be read (${code}); name a backup`, {
+  return new SmaltiError('STORAGE_ACCESS', `${name}: cannot be read (${code}); give the path of a backup`, {
     cause: error,
   });
 }
@@ -133,8 +133,8 @@ function readError(name: string, error: unknown): SmaltiError {
 export function writeError(place: string, error: unknown): SmaltiError {
   const { code } = error as NodeJS.ErrnoException;
   const isFull = code === 'ENOSPC' || code === 'EDQUOT';
-  let advice = isFull ? 'free some space, or name another place' : 'name a place that can be written';
-  if (code === 'EPIPE') advice = 'its reader stopped before the end of the backup';
+  let advice = isFull ? 'free some space, or choose another path' : 'choose a writable path';
+  if (code === 'EPIPE') advice = 'the reader closed the pipe before the end of the backup';
   const message = `${place}: cannot be written (${code}); ${advice}`;
   return new SmaltiError(isFull ? 'STORAGE_FULL' : 'STORAGE_ACCESS', message, { cause: error });
 }

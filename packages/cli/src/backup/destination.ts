@@ -33,12 +33,12 @@ export async function openDestination(name: string, force: boolean, stdout: Stdo
   const found = name === '-' ? null : await statOf(name);
   if (name === '-' || (found !== null && isOpenAs(found, stdout))) {
     if (stdout.isTTY === true)
-      throw new UsageError('FILE', name, 'is a terminal; redirect the output, or name a file');
+      throw new UsageError('FILE', name, 'is a terminal; redirect the output, or give a file name');
     const write = (bytes: Uint8Array): Promise<void> =>
       new Promise((done, fail) => void stdout.write(bytes, (error) => (error ? fail(error) : done())));
     return await streamDestination('standard output', true, { write, close: async () => {} });
   }
-  if (found?.isDirectory()) throw new UsageError('FILE', name, 'is a directory; name a file in it');
+  if (found?.isDirectory()) throw new UsageError('FILE', name, 'is a directory; give a file name');
   if (found?.isBlockDevice() && !force)
     throw new UsageError('FILE', name, 'is a block device; overwrite it with --force');
   if (found === null || found.isFile()) return await fileDestination(name, force);
@@ -59,7 +59,7 @@ async function fileDestination(name: string, force: boolean): Promise<Destinatio
   const part = `${file}.part`;
   const checkFile = async (): Promise<void> => {
     if ((await isRegularFile(file)) && !force) {
-      throw new UsageError('FILE', name, 'is there already; name another, or replace it with --force');
+      throw new UsageError('FILE', name, 'already exists; choose another name, or replace it with --force');
     }
   };
   await checkFile();
@@ -141,7 +141,7 @@ async function isRegularFile(path: string): Promise<boolean> {
   throw new UsageError(
     'FILE',
     path,
-    'is not a regular file and is never replaced; remove it, or name another file',
+    'is not a regular file and is never replaced; remove it, or choose another name',
   );
 }
 

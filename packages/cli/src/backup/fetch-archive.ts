@@ -81,11 +81,11 @@ export async function fetchArchive(
     let connected = false;
     const path = `/admin/backup?${query}`;
     const call = beginRequest(address, path, tls, { headers }, (response) => {
-      call.setTimeout(STALL_MS, () => call.destroy(new Error(`nothing came for ${STALL_MS} ms`)));
+      call.setTimeout(STALL_MS, () => call.destroy(new Error(`no data received for ${STALL_MS} ms`)));
       resolve(response);
     });
     // The node reports a stalled checkpoint itself, so the client only has to detect a silent node.
-    const silence = setTimeout(() => call.destroy(new Error('no answer in time')), timeoutMs + SLACK_MS);
+    const silence = setTimeout(() => call.destroy(new Error('timed out')), timeoutMs + SLACK_MS);
     answered.signal.addEventListener('abort', () => clearTimeout(silence));
     if (take !== null) void showCheckpoint(address, request, answered.signal, () => silence.refresh());
     onceConnected(call, () => (connected = true));
@@ -137,7 +137,7 @@ async function receive(
       try {
         next = await chunks.next();
       } catch (error) {
-        const why = `the backup ended after ${done} bytes: ${(error as Error).message}`;
+        const why = `the backup was interrupted after ${done} bytes: ${(error as Error).message}`;
         return unanswered(address, why, false).failure;
       }
       if (next.done === true) return null;
@@ -161,6 +161,6 @@ async function refusal(address: string, response: IncomingMessage): Promise<Fail
     // Use the part of the response that has arrived.
   }
   const answer = understand(address, response.statusCode ?? 0, text, false);
-  invariant(!answer.ok, 'what is not refused was read as a backup');
+  invariant(!answer.ok, 'an accepted response must have been read as a backup');
   return answer.failure;
 }

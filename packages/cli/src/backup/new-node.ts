@@ -52,7 +52,7 @@ export class NewNode {
     const { signature } = createMachine({ machine });
     await recordMachine(data, signature);
     const [group] = groupsOf(toNetworkId(network), keys, platform.hasher, signature);
-    invariant(group !== undefined, 'a group has a key');
+    invariant(group !== undefined, 'a group must have a key');
     const node = toPeerId(id);
     const stores = new DirectoryStores(data, new NodePlugins(plugins));
     const log = await stores.openLog(platform, { node }, folder);

@@ -96,7 +96,7 @@ function printResult(settings: RestoreSettings, { node, checkpoint }: Restored, 
   const facts = { file, data, network, cluster, group, index, ...member };
   if (json) output.out(`${JSON.stringify(facts, null, 2)}\n`);
   else {
-    const made = `${data}: ${id} of the new cluster ${cluster}, with the state at index ${index}\n`;
+    const made = `${data}: created ${id} of the new cluster ${cluster}, with the state at index ${index}\n`;
     output.out(made + startCommands({ ...settings, cluster }));
   }
 }

@@ -45,7 +45,7 @@ export function showSummary(summary: BackupSummary): string {
   return [
     ['cluster', cluster],
     ['group', group],
-    ['index', `${index}, of term ${term}`],
+    ['index', `${index}, term ${term}`],
     ['time', new Date(time).toISOString()],
     ['machine', `${machine.signature}, format ${machine.version}`],
     ['items', items.join(', ')],

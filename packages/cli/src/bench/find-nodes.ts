@@ -49,6 +49,6 @@ function noKeyspace(address: string, signature: unknown): Failure {
 }
 
 function unknownPlace(address: string): Failure {
-  const message = `${address}: does not say where it speaks the Redis protocol; say it with --resp`;
+  const message = `${address}: does not report its Redis address; give it with --resp`;
   return { code: 'NOT_READY', message, outcome: null, reason: null };
 }

@@ -118,7 +118,7 @@ function connected(address: string, tls: ClientTls | null, timeoutMs: number): P
   return new Promise((resolve, fail) => {
     const trust = tls === null || tls.ca === null ? {} : { ca: tls.ca };
     const socket = tls === null ? connect(place) : connectSecurely({ ...place, ...trust });
-    const timer = setTimeout(() => socket.destroy(new Error('no answer in time')), timeoutMs);
+    const timer = setTimeout(() => socket.destroy(new Error('timed out')), timeoutMs);
     const reject = (error: Error): void => fail(new Error(`UNREACHABLE ${address}: ${error.message}`));
     socket.once('error', reject);
     socket.once('close', () => clearTimeout(timer));

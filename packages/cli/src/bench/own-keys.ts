@@ -60,7 +60,7 @@ export class OwnKeys {
     try {
       await this.#inTurns(AT_ONCE, (number) => command('DEL', this.#nameOf(number)));
     } catch (error) {
-      const rest = `the keys under ${this.prefix} could not be removed, and are gone after ${KEPT_SECONDS / 60} minutes`;
+      const rest = `the keys under ${this.prefix} could not be deleted, and will expire in ${KEPT_SECONDS / 60} minutes`;
       throw new Error(`${(error as Error).message}; ${rest}`, { cause: error });
     }
   }

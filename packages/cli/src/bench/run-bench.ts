@@ -24,7 +24,7 @@ export async function runBench(
   const [failure] = failures;
   if (resp.length === 0 && failure !== undefined) return printFailure(withAdvice(failure), json, output);
   const say = (text: string): void => (json ? undefined : output.error(text));
-  for (const { code, message } of failures) say(`${code} ${message}; the others are measured\n`);
+  for (const { code, message } of failures) say(`${code} ${message}; measuring the other nodes\n`);
 
   const entrance = { password, tls, timeoutMs };
   const keys = new OwnKeys(settings.keys, () => openAny(resp, entrance));
@@ -88,10 +88,10 @@ function introduction(others: number, { count, prefix }: OwnKeys, trials: readon
   const there =
     others === 0
       ? ''
-      : ` There are ${others} keys, which stay as they are; whoever uses them waits longer meanwhile.`;
+      : ` The ${others} existing keys are not changed, but their clients will see higher latency.`;
   return (
-    `for ${seconds} s, as much as it can do.${there} ${count} keys under ${prefix} are written again and again, ` +
-    `${showBytes(bytes)} in all, and removed in the end; Ctrl-C does that at once\n`
+    `running at full load for ${seconds} s.${there} The benchmark overwrites ${count} keys under ${prefix}, ` +
+    `${showBytes(bytes)} in total, and deletes them at the end or on Ctrl-C\n`
   );
 }
 
@@ -115,5 +115,5 @@ function failureOf({ message }: Error): Failure {
 
 function withAdvice(failure: Failure): Failure {
   if (failure.code !== 'UNREACHABLE') return failure;
-  return { ...failure, message: `${failure.message}. To have a group on this machine: smalti start` };
+  return { ...failure, message: `${failure.message}. To run a group on this machine: smalti start` };
 }

@@ -46,7 +46,7 @@ export function askNode(
     let connected = false;
     const fail = (error: NodeJS.ErrnoException): void => {
       const isLate = error.name === 'AbortError' || error.name === 'TimeoutError';
-      const what = isLate ? 'no answer in time' : failureOf(error);
+      const what = isLate ? 'timed out' : failureOf(error);
       resolve(
         connected ? unanswered(address, what, isChange) : unreachable(address, error.code ?? what, tls),
       );
@@ -62,7 +62,7 @@ export function askNode(
       let bytes = 0;
       response.on('data', (chunk: Buffer) => {
         bytes += chunk.length;
-        if (bytes > MAX_ANSWER_BYTES) response.destroy(new Error('an endless answer'));
+        if (bytes > MAX_ANSWER_BYTES) response.destroy(new Error('the response is too large'));
         else chunks.push(chunk);
       });
       response.on('error', fail);
@@ -85,8 +85,8 @@ export function failureOf(error: NodeJS.ErrnoException & { readonly rawPacket?: 
   const said = error.rawPacket?.toString('latin1') ?? '';
   // A node's reply on the wrong port includes its HTTP address.
   const [, http] = /that is spoken at ([\w.:[\]-]+)/.exec(said) ?? [];
-  const what = /^[-+:$*]/.test(said) ? 'speaks the Redis protocol, and no HTTP' : 'speaks no HTTP';
-  return `${what}; ${http === undefined ? 'is that the address after --http?' : `give --http ${http}`}`;
+  const what = /^[-+:$*]/.test(said) ? 'this is a Redis port, not an HTTP port' : 'this is not an HTTP port';
+  return `${what}; ${http === undefined ? "use the node's --http address" : `use --http ${http}`}`;
 }
 
 /** Starts a request to a node on a new connection. */
@@ -132,7 +132,7 @@ export function understand(address: string, status: number, text: string, isChan
   if (typeof body !== 'object' || body === null) {
     return unanswered(
       address,
-      `status ${status}, and what no node says; is that the address after --http?`,
+      `unexpected response with status ${status}; use the node's --http address`,
       isChange,
     );
   }
@@ -153,19 +153,21 @@ const NO_TLS = /^(?:EPROTO|ERR_SSL)/;
 
 /** Returns the failure for a request that was never sent, because the connection or the TLS handshake failed. */
 export function unreachable(address: string, why: string, tls: ClientTls | null): Refused {
-  let advice = 'name a node that runs, as it was given after its --http';
+  let advice = 'give the --http address of a running node';
   if (tls !== null && NOT_TRUSTED.test(why)) {
     advice =
-      'name who signed its certificate with --tls-ca-file, and the node by a name that the certificate has';
+      "give the certificate of its CA with --tls-ca-file, and use a host name that the node's certificate lists";
   } else if (tls !== null && NO_TLS.test(why))
-    advice = 'if that node has no TLS, leave out --tls and --tls-ca-file';
+    advice = 'if that node does not use TLS, omit --tls and --tls-ca-file';
   const message = `${address}: cannot be reached (${why}); ${advice}`;
   return { ok: false, failure: { code: 'UNREACHABLE', message, outcome: 'not-applied', reason: null } };
 }
 
 /** Returns the failure for a request that may have been received, but whose outcome is unknown. */
 export function unanswered(address: string, what: string, isChange: boolean): Refused {
-  const rest = isChange ? '; it may be done, or may still be: look with smalti members' : '';
+  const rest = isChange
+    ? '; the change may have been applied, or may still be: check with smalti members'
+    : '';
   const outcome = isChange ? 'unknown' : null;
   return {
     ok: false,

@@ -26,11 +26,13 @@ function silentLine(body: Body): string[] {
   const spare = up - Math.floor(voters.length / 2) - 1;
   const names = silent.map(({ id }) => cell(id)).join(', ');
   if (spare < 0) {
-    const hears = `${cell(body.id)} hears ${up} of ${voters.length} voters (not ${names})`;
-    return [`${hears}: nothing can be written there until it hears ${-spare} more`];
+    const hears = `${cell(body.id)} can reach ${up} of ${voters.length} voters (not ${names})`;
+    return [`${hears}: writes through it fail until it reaches ${-spare} more`];
   }
   const rest =
-    spare === 0 ? 'the loss of one more stops the group' : `the group bears the loss of ${spare} more`;
+    spare === 0
+      ? 'one more failure stops the group'
+      : `the group tolerates ${spare} more ${spare === 1 ? 'failure' : 'failures'}`;
   return [`${up} of ${voters.length} voters are up (not ${names}): ${rest}`];
 }
 
@@ -39,7 +41,8 @@ function twiceLine(one: Body, other: Body): string {
   const [stays, goes] = one.role === 'voter' ? [one, other] : [other, one];
   const { id, incarnation, address } = goes;
   return (
-    `${cell(id)} runs twice, at ${cell(stays.address)} and ${cell(address)}: give one another --id, with an empty ` +
-    `directory, and remove what it was: smalti remove ${cell(id)}@${cell(incarnation)}`
+    `two nodes have the id ${cell(id)}, at ${cell(stays.address)} and ${cell(address)}: restart the second ` +
+    'with another --id and an empty directory, and remove its old membership: smalti remove ' +
+    `${cell(id)}@${cell(incarnation)}`
   );
 }

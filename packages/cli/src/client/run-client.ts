@@ -64,7 +64,7 @@ async function askAny(settings: ClientSettings): Promise<NodeAnswer> {
     if (answer.ok || !isForAnother(answer.failure)) return answer;
     last = answer;
   }
-  if (last === null) throw new Error('there is an address');
+  if (last === null) throw new Error('at least one address is required');
   return last;
 }
 
@@ -103,13 +103,13 @@ function summary(command: ClientCommand, body: Readonly<Record<string, unknown>>
     case 'remove':
       return gone(command.nodes, body);
     case 'promote':
-      return `${command.nodes.join(', ')}: may vote\n`;
+      return `${command.nodes.join(', ')}: promoted to voter\n`;
     case 'demote':
-      return `${command.nodes.join(', ')}: may not vote any more\n`;
+      return `${command.nodes.join(', ')}: demoted to learner\n`;
     case 'transfer':
-      return body.leader === null ? 'leadership was handed over\n' : `${String(body.leader)} leads\n`;
+      return body.leader === null ? 'leadership was transferred\n' : `${String(body.leader)} is the leader\n`;
     case 'skip':
-      return `the command in entry ${command.index} is skipped: start the nodes again whose state machine has failed\n`;
+      return `the command in entry ${command.index} is skipped: restart the nodes whose state machine failed\n`;
     default:
       return '';
   }
@@ -120,8 +120,8 @@ function gone(nodes: readonly string[], { id, strangers }: Readonly<Record<strin
   return nodes
     .map((node) =>
       unknown.includes(node)
-        ? `${node}: was no member before, as ${String(id)} knew; nothing was done\n`
-        : `${node}: no member any more\n`,
+        ? `${node}: not a member according to ${String(id)}; nothing was changed\n`
+        : `${node}: removed\n`,
     )
     .join('');
 }

@@ -20,8 +20,8 @@ export function showMembers(body: Body): string {
   rows.sort((a, b) => order(a) - order(b));
   const head = ['NODE', 'ROLE', 'HEARD', 'PREFERENCE', 'ON DISK', 'ADDRESS', 'INCARNATION'];
   const voters = members.filter(({ role }) => role === 'voter').length;
-  const leader = body.leader === null ? 'nobody leads' : `${cell(body.leader)} leads`;
-  const sum = `${voters} of ${members.length} members vote, ${leader}, as ${cell(body.id)} knows; committed ${cell(body.committed)}\n`;
+  const leader = body.leader === null ? 'there is no leader' : `${cell(body.leader)} is the leader`;
+  const sum = `${voters} of ${members.length} members vote, ${leader}, according to ${cell(body.id)}; committed ${cell(body.committed)}\n`;
   return table(head, rows) + sum + memberNews(body);
 }
 
@@ -65,7 +65,7 @@ export function showAudit(answers: readonly (readonly [string, NodeAnswer])[]): 
     .sort((a, b) => Number(a.time) - Number(b.time))
     .map(({ time, node, detail, by, outcome }) => [timeOf(time), ...[node, detail, outcome, by].map(cell)]);
   return rows.length === 0
-    ? 'nothing was ordered yet\n'
+    ? 'the audit log is empty\n'
     : table(['TIME', 'NODE', 'ORDER', 'OUTCOME', 'BY'], rows);
 }
 

@@ -55,7 +55,7 @@ export async function examineNode(
   if (holder === null) return first;
   const usedBy = holder.name;
   if (!holder.isSeen) {
-    const text = `${directory}: ${usedBy} had it when this was written, and may have it still; it may also be a copy`;
+    const text = `${directory}: was locked by ${usedBy}, which may still be using it, unless this directory is a copy`;
     return { ...first, usedBy, findings: [...first.findings, note('STORAGE_LOCKED', text)] };
   }
   if (!first.findings.some(({ weight }) => weight === 'damage')) return { ...first, usedBy };
@@ -117,8 +117,8 @@ async function look(directory: string, onProgress: ProgressCallback, plugins?: P
 
 function givenUp(directory: string, { cluster, data }: Successor): Finding {
   const text =
-    `${resolve(directory)}: its cluster was given up: smalti recover has made cluster ${cluster} of it, in ${data}. No node starts ` +
-    'here any more';
+    `${resolve(directory)}: its cluster was abandoned: smalti recover created cluster ${cluster} from it, in ` +
+    `${data}. Nodes refuse to start here`;
   return note('STORAGE_FOREIGN', text);
 }
 

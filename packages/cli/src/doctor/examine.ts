@@ -40,7 +40,7 @@ export async function examine(path: string, section: Section, plugins?: Plugins)
   if (!found.isDirectory()) return await examineFile(path, section);
   const names = await readable(path, () => readdir(path, { withFileTypes: true }));
   if (names.some((each) => OF_CHECKPOINTS.test(each.name))) {
-    const rule = `has the checkpoints of a node alone; name the directory that it is in, ${dirname(path)}`;
+    const rule = `contains only the checkpoints of a node; give the parent directory, ${dirname(path)}`;
     throw new UsageError('PATH', path, rule);
   }
   if (names.some((each) => OF_NODE.test(each.name)))
@@ -90,7 +90,7 @@ async function examineNodes(
   for (const folder of folders) nodes.push(await lookAtNode(folder, section, plugins));
   if (marker !== null && nodes.length > 0 && !(await isWritten(join(path, FileName.key)))) {
     const where = join(path, FileName.key);
-    const text = `${where} is missing or empty, and there is data of ${nodes[0]?.node}; put the key back`;
+    const text = `${where} is missing or empty, but ${nodes[0]?.node} has data; restore the key file`;
     findings.push(damageOf(new SmaltiError('STORAGE_FOREIGN', text)));
   }
   return reportOf(path, { nodes, findings });
@@ -106,8 +106,8 @@ async function examineFile(path: string, section: Section): Promise<Report> {
       (name) => OF_NODE.test(name) || OF_CHECKPOINTS.test(name),
     );
     const rule = isOfNode
-      ? `is one of the files of a node; name its directory, ${dirname(path)}`
-      : 'is no backup of Smalti, and no data directory';
+      ? `is a file inside a data directory; give the directory, ${dirname(path)}`
+      : 'is neither a Smalti backup nor a data directory';
     throw new UsageError('PATH', path, rule);
   }
 }
@@ -130,8 +130,8 @@ async function examineBackups(path: string, names: readonly Dirent[], section: S
   const some = names.slice(0, 3).map(({ name }) => name);
   const rule =
     some.length === 0
-      ? 'is empty: a node that starts there is a new one'
-      : `has nothing of Smalti: it has ${some.join(', ')}; name a data directory, or a backup`;
+      ? 'is empty: a node that starts there is a new node'
+      : `contains no Smalti data, only ${some.join(', ')}; give a data directory or a backup`;
   throw new UsageError('PATH', path, rule);
 }
 
@@ -175,9 +175,9 @@ async function readable<T>(path: string, work: () => Promise<T>): Promise<T> {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'ENOTDIR')
-      throw new UsageError('PATH', path, 'is not there; name a data directory, or a backup');
+      throw new UsageError('PATH', path, 'does not exist; give a data directory or a backup');
     if (code !== 'EACCES' && code !== 'EPERM') throw error;
-    const text = `${path}: cannot be read (${code}); look at it as the user whose it is, or as root`;
+    const text = `${path}: cannot be read (${code}); run this command as its owner or as root`;
     throw new SmaltiError('STORAGE_ACCESS', text, { cause: error });
   }
 }

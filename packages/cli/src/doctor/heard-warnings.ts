@@ -20,25 +20,26 @@ export function heardWarnings(folder: string, meaning: Meaning, findings: Findin
 export const meaningOfLog: Meaning = (message, { tail }, where) => {
   if (tail === 'unsynced') {
     const text =
-      'the last write was not finished, as when the power went. Nobody was told that it was done: the next start leaves it behind';
+      'the last write is incomplete, as after a power failure. It was never acknowledged, and the next start discards it';
     return note('STORAGE_CORRUPT', `${where}: ${text}`);
   }
   if (tail === 'doubtful') {
     const text =
-      'the end of the log is damaged, and what was there may have been acknowledged. The next start leaves it behind, and the node ' +
-      'gets from the others what is missing before it counts again. If there are no others, smalti recover says what is lost';
+      'the end of the log is corrupt, and may have held acknowledged entries. The next start discards it, and ' +
+      'the node fetches the missing entries from its peers before its vote counts again. If no peer is left, ' +
+      'smalti recover shows what is lost';
     return damage('STORAGE_CORRUPT', `${where}: ${text}`);
   }
-  return damage('STORAGE_CORRUPT', `${where}: ${message}. The next start makes it anew`);
+  return damage('STORAGE_CORRUPT', `${where}: ${message}. The next start recreates it`);
 };
 
 /** Explains the warnings of the checkpoint store. Chunks that are needed and missing are reported for each checkpoint separately. */
 export const meaningOfCheckpoints: Meaning = (message, { batch, name }, where) => {
   const place = typeof name === 'string' ? `${where}/${name}` : where;
   if (batch !== undefined)
-    return note('STORAGE_CORRUPT', `${place}: ${message}: those that are needed are told below`);
+    return note('STORAGE_CORRUPT', `${place}: ${message}: any that are needed are listed below`);
   return damage(
     'STORAGE_CORRUPT',
-    `${place}: ${message}. The node fetches it from the others, or takes the next one`,
+    `${place}: ${message}. The node fetches it from its peers, or takes a new checkpoint`,
   );
 };

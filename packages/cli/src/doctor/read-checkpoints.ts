@@ -83,8 +83,9 @@ export async function readCheckpoints(
 
 function notWhole(folder: string, { anchor }: Manifest, parts: number, missing: number): Finding {
   const text =
-    `${folder}: of the checkpoint at index ${anchor.index} ${missing} of ${parts} parts are missing or damaged. The node fetches ` +
-    'them from the others when they are needed; if there are no others, begin anew with a backup of the group';
+    `${folder}: the checkpoint at index ${anchor.index} has ${missing} of ${parts} parts missing or corrupt. ` +
+    'The node fetches them from its peers when they are needed; if no peer is left, restore the group from a ' +
+    'backup';
   return damage('STORAGE_CORRUPT', text);
 }
 
@@ -123,7 +124,7 @@ export function rootIn(
 ): CheckpointRoot {
   const found = roots.get(root);
   if (found !== undefined) return found;
-  throw new SmaltiError('STORAGE_CORRUPT', `the checkpoint at index ${anchor.index} is not whole`);
+  throw new SmaltiError('STORAGE_CORRUPT', `the checkpoint at index ${anchor.index} is incomplete`);
 }
 
 /** Returns true if the checkpoints belong to the group. */

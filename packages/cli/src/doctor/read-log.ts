@@ -27,8 +27,9 @@ import { isOf, type ReadCheckpoints, rootIn } from './read-checkpoints.ts';
 /** The approximate number of bytes of entries that are read at once. */
 const PAGE_BYTES = 1024 * 1024;
 const ONLY_IN_CHECKPOINTS =
-  'the checkpoints are missing that the log goes on from: the node cannot start with it. If a majority of the nodes has its data, ' +
-  'remove the directory, and the node joins again; if not, begin anew with a backup of the group. They had all up to entry';
+  'the checkpoints that precede the log are missing, so the node cannot start. If a majority of the nodes ' +
+  'have their data, remove the directory and the node rejoins; otherwise restore the group from a backup. ' +
+  'The checkpoints covered the log up to entry';
 
 /** A node's data of one group. */
 export interface GroupReport {
@@ -87,7 +88,7 @@ export async function readGroup(
   try {
     if (log.last.index === 0) {
       findings.push(
-        note('STORAGE_RANGE', `the log of group ${group} is blank: the node never belonged to a cluster`),
+        note('STORAGE_RANGE', `the log of group ${group} is empty: the node never belonged to a cluster`),
       );
       return null;
     }
@@ -126,8 +127,9 @@ export async function readGroup(
 
 function inDoubt({ last }: Remains): Finding {
   const text =
-    `what the node acknowledged after entry ${last.index} may be missing: the end of its log was damaged, or its directory went back ` +
-    'in time. It gets the log from the others before it counts again: start it. If there are no others, smalti recover says what is lost';
+    `entries that the node acknowledged after entry ${last.index} may be missing: the end of its log was ` +
+    'corrupt, or its directory was rolled back. Start the node: it fetches the log from its peers before its ' +
+    'vote counts again. If no peer is left, smalti recover shows what is lost';
   return damage('STORAGE_CORRUPT', text);
 }
 
@@ -151,13 +153,11 @@ async function readEntries(log: GroupLog, cluster: ClusterId, hasher: Hasher): P
     );
     for (const entry of entries) {
       if (!framer.verify(entry))
-        throw new SmaltiError(
-          'STORAGE_CORRUPT',
-          `entry ${entry.index} is damaged: its checksum does not hold`,
-        );
+        throw new SmaltiError('STORAGE_CORRUPT', `entry ${entry.index} is corrupt: checksum mismatch`);
       newest = Math.max(newest, versionIn(entry));
     }
-    if (entries.length === 0) throw new SmaltiError('STORAGE_CORRUPT', `entry ${next} is missing in the log`);
+    if (entries.length === 0)
+      throw new SmaltiError('STORAGE_CORRUPT', `entry ${next} is missing from the log`);
     next = (next + entries.length) as Index;
   }
   return newest;

@@ -10,9 +10,9 @@ export function openedBy({ signature, version }: GroupReport['machine']): string
   const formats = 'log 1, checkpoints 1';
   const { signature: ours, version: newest } = new KvMachine();
   if (signature !== null && signature !== ours)
-    return `${formats}, state machine ${signature} version ${version}: for programs that have it`;
+    return `${formats}, state machine ${signature} version ${version}: for programs with that state machine`;
   const machine = `${formats}, state machine ${version}`;
-  if (version > newest) return `${machine}: for a newer release than this one, which knows ${newest}`;
-  if (version <= MACHINE_OF_0_1_0) return `${machine}: for release 0.1.0, and all later ones`;
+  if (version > newest) return `${machine}: needs a newer release; this one supports up to ${newest}`;
+  if (version <= MACHINE_OF_0_1_0) return `${machine}: for release 0.1.0 and later`;
   return `${machine}: for releases after ${version <= MACHINE_OF_0_2_0 ? '0.1.0' : '0.2.0'}`;
 }

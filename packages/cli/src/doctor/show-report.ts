@@ -17,7 +17,7 @@ export function showReport(report: Report): string {
   return [
     ...nodes.map(showNode),
     ...backups.map((backup) => `${backup.file}: a backup\n${showSummary(backup)}`),
-    ...(listed.length === 0 ? [] : ['What was noticed:\n', ...listed]),
+    ...(listed.length === 0 ? [] : ['Findings:\n', ...listed]),
     `${path}: ${verdictOf(report)}\n`,
   ].join('');
 }
@@ -37,10 +37,9 @@ export function isWhole(report: Report): boolean {
 
 export function verdictOf(report: Report): string {
   const damages = findingsIn(report).filter(({ weight }) => weight === 'damage').length;
-  if (damages > 0)
-    return `damaged: ${damages === 1 ? 'one thing is' : `${damages} things are`} wrong, see above`;
+  if (damages > 0) return `damaged: ${damages === 1 ? '1 problem' : `${damages} problems`} found, see above`;
   const users = report.nodes.filter(({ usedBy }) => usedBy !== null).length;
-  return users === 0 ? 'whole' : 'whole, as far as can be told while it is used';
+  return users === 0 ? 'whole' : 'whole, as far as can be checked while it is in use';
 }
 
 function showNode(node: NodeReport): string {
@@ -59,16 +58,15 @@ function showNode(node: NodeReport): string {
 function showGroup({ cluster, group, members, first, last, committed, term, machine }: GroupReport): string {
   const voters = members.filter(({ votes }) => votes).map(({ id }) => id);
   const learners = members.filter(({ votes }) => !votes).map(({ id }) => id);
-  const learning = learners.length === 0 ? '' : `; ${learners.join(', ')} without a vote`;
-  const range =
-    first > last.index ? `nothing after entry ${last.index}` : `entries ${first} to ${last.index}`;
+  const learning = learners.length === 0 ? '' : `; learners: ${learners.join(', ')}`;
+  const range = first > last.index ? `empty after entry ${last.index}` : `entries ${first} to ${last.index}`;
   const written = last.time === 0 ? '' : `, written ${new Date(last.time).toISOString()}`;
   return lines([
     ['cluster', cluster],
     ['group', group],
     ['members', `${voters.join(', ')}${learning}`],
-    ['log', `${range}, of term ${last.term}${written}`],
-    ['committed', `up to ${committed}, as far as is known here; the newest term is ${term}`],
+    ['log', `${range}, term ${last.term}${written}`],
+    ['committed', `at least up to ${committed}; the highest term seen is ${term}`],
     ['formats', openedBy(machine)],
   ]);
 }
@@ -79,7 +77,7 @@ function showCheckpoint({ index, agreed, parts, missing, bytes }: CheckpointRepo
 }
 
 function showSpace({ log, checkpoints, other }: NodeReport['space']): string {
-  const rest = other === 0 ? '' : `, files of others ${showBytes(other)}`;
+  const rest = other === 0 ? '' : `, other files ${showBytes(other)}`;
   return `log ${showBytes(log)}, checkpoints ${showBytes(checkpoints)}${rest}`;
 }
 

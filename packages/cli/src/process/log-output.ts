@@ -49,7 +49,7 @@ export class LogOutput {
   /** Writes a line, which must include its newline. */
   write(line: string): void {
     if (this.#full) {
-      this.#lose(1, 'nobody reads them');
+      this.#lose(1, 'the output is not being read');
       return;
     }
     this.#waiting += line;

@@ -39,7 +39,7 @@ export async function runNodeProcess(
   paceCollector(processHeap, process.execArgv);
   const output = standardOutput(2, (count, because) => {
     // Log this as an error whatever the log level is, because the lost lines had already passed that filter.
-    logger.error('lines of this log are lost', { count, because });
+    logger.error('log lines were dropped', { count, because });
   });
   const lastLine = lastLineHere((text) => output.write(text));
   const write = (line: string): void => output.write(line);
@@ -51,7 +51,8 @@ export async function runNodeProcess(
   const signals = new NodeSignals();
   for (const warning of warnings) logger.warn(warning);
   if (keys.doubt !== null) logger.warn(keys.doubt, { file: settings.keyFile });
-  if (keys.exposed) logger.warn('others on this machine can read the key file', { file: settings.keyFile });
+  if (keys.exposed)
+    logger.warn('other users on this machine can read the key file', { file: settings.keyFile });
   let node: KvNode<AnyStateMachine> | null;
   try {
     const events: NodeEvents<AnyStateMachine> = {
@@ -75,7 +76,7 @@ export async function runNodeProcess(
     return ExitCode.done;
   }
   if (node === null) {
-    logger.error(`stopped before it had started: that took more than ${STOP_MS} ms; look at the disk`);
+    logger.error(`stopped during startup, which did not finish within ${STOP_MS} ms; check the disk`);
     return ExitCode.failed;
   }
   reporter.watch(node);
@@ -136,9 +137,9 @@ async function closeInTime(node: KvNode<AnyStateMachine>, logger: Logger): Promi
   });
   try {
     if ((await Promise.race([node.close(), late])) !== 'late') return true;
-    logger.error(`stopping takes more than ${STOP_MS} ms; ending all the same, which the log survives`);
+    logger.error(`shutdown timed out after ${STOP_MS} ms; exiting anyway, which is safe for the log`);
   } catch (error) {
-    logger.error('could not stop as usual', { error });
+    logger.error('graceful shutdown failed', { error });
   } finally {
     clearTimeout(timer);
   }

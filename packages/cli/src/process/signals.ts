@@ -22,7 +22,7 @@ export class NodeSignals {
     // The terminal and the parent process may both send a signal, so a second one changes nothing.
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stop(signal));
 
-    const stopOrphan = (): void => stop('the process that started this one is gone');
+    const stopOrphan = (): void => stop('the parent process exited');
     process.on('disconnect', stopOrphan);
     if (process.connected === false) stopOrphan();
 

@@ -16,25 +16,25 @@ export const CONFIG_FLAG = [
 export function addBackupCommands(program: Command, run: Run): void {
   const define = (name: BackupCommand, text: string, what = 'file'): Command => {
     const command = program.command(`${name} <${what}>`).description(text);
-    command.option('--json', 'tell it as one JSON document, for programs');
+    command.option('--json', 'print JSON');
     return command.action((file: string) => run(name, file, command.opts()));
   };
 
   define('backup', 'Back up everything that a running cluster has acknowledged, to a file or to - (stdout).')
     .option(
       '--http <list>',
-      'where nodes serve HTTP, e.g. 127.0.0.1:8001,127.0.0.1:8002; the first that can gives it (default: 127.0.0.1:8001)',
+      'the HTTP addresses of nodes, e.g. 127.0.0.1:8001,127.0.0.1:8002; the first that can serve a backup is used (default: 127.0.0.1:8001)',
       repeatable(),
     )
     .option('--fresh', 'fail if no new checkpoint can be taken, instead of using an older one with a warning')
     .option(...CONFIG_FLAG)
-    .option('--force', 'replace a file of that name')
-    .option('--timeout <ms>', 'how long the checkpoint may make no progress (default: 60000)')
-    .option('--token-file <file>', 'the file with the token of the nodes (default: SMALTI_TOKEN)')
-    .option('--token <token>', 'the token itself, which others on this machine can see')
-    .option('--password-file <file>', 'the file with the password of the nodes: the token lets in as well')
-    .option('--tls', 'the nodes speak TLS, with certificates that this machine trusts')
-    .option('--tls-ca-file <file>', 'the same, with certificates that this authority has signed');
+    .option('--force', 'overwrite an existing file')
+    .option('--timeout <ms>', 'fail if the checkpoint makes no progress for this long (default: 60000)')
+    .option('--token-file <file>', 'file with the admin token (default: SMALTI_TOKEN)')
+    .option('--token <token>', 'the admin token itself; other users on this machine can see it')
+    .option('--password-file <file>', 'file with the client password; not needed with the admin token')
+    .option('--tls', "connect with TLS, trusting the system's certificate authorities")
+    .option('--tls-ca-file <file>', 'connect with TLS, trusting the certificate authority in this file');
   define('verify', 'Verify a backup offline, from a file or from - (stdin).');
   const restore = define(
     'restore',
@@ -44,23 +44,26 @@ export function addBackupCommands(program: Command, run: Run): void {
   addPlace(restore);
   const recover = define(
     'recover',
-    'Make what is left of a group, the directory of one node, the first node of a new one. Says before what may be lost.',
+    'Create a new cluster from one surviving data directory. Shows possible data loss first.',
     'directory',
   );
-  recover.option('--id <name>', 'the name of the node whose directory it is, and of the new one');
+  recover.option('--id <name>', 'the name of the surviving node, which the new node keeps');
   addPlace(recover)
-    .option('--group <id>', 'the id of the old group, if the key it was born with is gone from the key file')
-    .option('--dry-run', 'only say what there is, and what may be lost')
-    .option('--yes <words>', 'the words that it asks for, for scripts');
+    .option(
+      '--group <id>',
+      'the id of the old group, if the key it was bootstrapped with has been removed from the key file',
+    )
+    .option('--dry-run', 'only show what the directory holds and what may be lost')
+    .option('--yes <words>', 'confirmation phrase, for use in scripts');
 }
 
 /** Adds the flags that describe a new node. */
 function addPlace(command: Command): Command {
   return command
     .option(...CONFIG_FLAG)
-    .option('--data <dir>', 'the directory of the new node: empty, or not there')
-    .option('--listen <host:port>', 'where other nodes will reach it, as smalti node is told')
-    .option('--advertise <host:port>', 'the address that the others are told (default: as --listen says)')
-    .option('--key-file <file>', "the new group's key: a line of 16 bytes or more")
-    .option('--network <name>', 'nodes of different networks never meet (default: smalti)');
+    .option('--data <dir>', 'the data directory of the new node; must be empty or not exist')
+    .option('--listen <host:port>', 'the address for peer connections, as in smalti node')
+    .option('--advertise <host:port>', 'the address that peers connect to (default: the --listen address)')
+    .option('--key-file <file>', "file with the new group's key: a line of 16 bytes or more")
+    .option('--network <name>', 'nodes connect only to nodes with the same network name (default: smalti)');
 }

@@ -12,31 +12,32 @@ export function addClientCommands(program: Command, run: Run): void {
   };
   const change = (name: ClientCommand['name'], usage: string, text: string): Command =>
     define(name, usage, text)
-      .option('--token-file <file>', 'the file with the token of the nodes (default: SMALTI_TOKEN)')
-      .option('--token <token>', 'the token itself, which others on this machine can see');
+      .option('--token-file <file>', 'file with the admin token (default: SMALTI_TOKEN)')
+      .option('--token <token>', 'the admin token itself; other users on this machine can see it');
   const forced = (name: ClientCommand['name'], usage: string, text: string): Command =>
-    change(name, usage, text).option(
-      '--force',
-      'do it even if the group may not be able to go on afterwards',
-    );
+    change(name, usage, text).option('--force', 'make the change even if the group may lose its quorum');
 
-  define('status', '', 'How the nodes at these addresses are.');
-  define('members', '', 'Who the members of the group are, as the first node that answers knows.');
-  change('audit', '', 'Who has changed the members or who leads, skipped, restored or recovered, and when.');
+  define('status', '', 'Show the status of each node.');
+  define('members', '', 'List the members of the group, according to the first node that responds.');
+  change(
+    'audit',
+    '',
+    'Show the audit log: membership changes, leadership transfers, skips, restores and recoveries.',
+  );
   forced(
     'add',
     ' <node> [address]',
-    'Make a node a member, ID or ID@INCARNATION; one started with --join needs it not.',
+    'Add a member (ID or ID@INCARNATION). Not needed for nodes started with --join.',
   ).option('--preference <what>', 'normal, reluctant or observer');
-  forced('remove', ' <nodes...>', 'Remove members, all in one change. They are told, and stop.');
-  forced('promote', ' <nodes...>', 'Let learners vote.');
-  forced('demote', ' <nodes...>', 'Make voters learners.');
-  change('transfer', ' [node]', 'Hand leadership over, to that voter or to the best there is.');
+  forced('remove', ' <nodes...>', 'Remove members in one membership change. The removed nodes shut down.');
+  forced('promote', ' <nodes...>', 'Promote learners to voters.');
+  forced('demote', ' <nodes...>', 'Demote voters to learners.');
+  change('transfer', ' [node]', 'Transfer leadership to the given voter, or to the most up-to-date one.');
   change(
     'skip',
     ' <index>',
-    'Have no replica apply the command in an entry at which every state machine has failed.',
-  ).option('--reason <text>', 'why, for those who come later: it is kept in the log (needed)');
+    "Skip the command in a log entry at which every replica's state machine has failed.",
+  ).option('--reason <text>', 'the reason, which is recorded in the log (required)');
 }
 
 /** Returns a parser for a flag that may be repeated. */
@@ -49,14 +50,15 @@ function reaching(command: Command): Command {
   return command
     .option(
       '--http <list>',
-      'where nodes serve HTTP, e.g. 127.0.0.1:8001,127.0.0.1:8002; not needed for those of smalti start in this folder (default: 127.0.0.1:8001)',
+      'the HTTP addresses of nodes, e.g. 127.0.0.1:8001,127.0.0.1:8002; not needed for nodes that smalti start ' +
+        'runs in this folder (default: 127.0.0.1:8001)',
       repeatable(),
     )
     .option('--timeout <ms>', 'how long to wait, such as 30s (default: 10000)')
-    .option('--json', 'tell it as one JSON document, for programs')
-    .option('--password-file <file>', 'the file with the password of the nodes (default: SMALTI_PASSWORD)')
-    .option('--tls', 'the nodes speak TLS, with certificates that this machine trusts')
-    .option('--tls-ca-file <file>', 'the same, with certificates that this authority has signed');
+    .option('--json', 'print JSON')
+    .option('--password-file <file>', 'file with the client password (default: SMALTI_PASSWORD)')
+    .option('--tls', "connect with TLS, trusting the system's certificate authorities")
+    .option('--tls-ca-file <file>', 'connect with TLS, trusting the certificate authority in this file');
 }
 
 /** Adds the command that benchmarks a running group. */
@@ -64,22 +66,22 @@ export function addBenchCommand(program: Command, run: (flags: Flags) => Promise
   const command = program
     .command('bench')
     .description(
-      'Measure a group that runs, for some seconds: writes, strong reads, and both. It writes keys of its own, and removes them.',
+      'Benchmark a running group with writes, linearizable reads, and a mix. Uses its own keys and deletes them afterwards.',
     );
   reaching(command)
     .option(
       '--resp <list>',
-      'where the same nodes speak the Redis protocol, if it is not where they say, as behind a port of a container',
+      'the Redis addresses of the same nodes, if they differ from those the nodes report, as with published container ports',
       repeatable(),
     )
-    .option('--connections <list>', 'so many clients at once; 1,50 measures both (default: 50)', repeatable())
-    .option('--size <list>', 'bytes of each value (default: 100)', repeatable())
+    .option('--connections <list>', 'concurrent clients; 1,50 measures both (default: 50)', repeatable())
+    .option('--size <list>', 'value size in bytes (default: 100)', repeatable())
     .option(
       '--pipeline <list>',
-      'commands that a client sends before it waits for answers (default: 1)',
+      'commands that a client sends before it waits for replies (default: 1)',
       repeatable(),
     )
-    .option('--keys <count>', 'how many keys it writes, again and again (default: 1000)')
-    .option('--seconds <count>', 'how long each is measured (default: 3)')
+    .option('--keys <count>', 'number of distinct keys (default: 1000)')
+    .option('--seconds <count>', 'duration of each measurement (default: 3)')
     .action(() => run(command.opts()));
 }

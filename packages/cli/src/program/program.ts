@@ -166,7 +166,7 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
           .replace(/\s*\n\s*/g, ' ');
         // "Unknown option" does not help a user whose flag looks right, so point out any hard-to-see characters.
         const odd = oddWordIn(args);
-        const hint = odd === null ? '' : `; of ${JSON.stringify(odd.word)}: ${odd.why}`;
+        const hint = odd === null ? '' : `; in ${JSON.stringify(odd.word)}: ${odd.why}`;
         write(`smalti: BAD_OPTION ${line.replaceAll('\r', '')}${hint}; see smalti --help\n`);
       },
     })
@@ -185,11 +185,11 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
 
   const start = program
     .command('start')
-    .description('Run a whole group on this machine, each node a process of its own, until Ctrl-C.')
-    .option('--nodes <count>', 'how many nodes (default: as many as the directory has, or 3)')
+    .description('Run a local cluster, with one process per node, until Ctrl-C.')
+    .option('--nodes <count>', 'number of nodes (default: as many as the directory has, or 3)')
     .option('--base-port <port>', 'Redis protocol on port+i, HTTP on port+1000+i (default: 7000)')
-    .option('--data <dir>', 'where everything is kept (default: .smalti)')
-    .option('--fresh', 'begin anew: removes what an earlier start made in the directory, and nothing else');
+    .option('--data <dir>', 'the directory for all data and logs (default: .smalti)')
+    .option('--fresh', 'start over: delete only what an earlier start created in the directory');
   addSettings(start, START_SETTINGS).action((options: Flags) => run.start(byFlag(options)));
   addClientCommands(program, (name, words, options) => run.client(name, words, byFlag(options)));
   addBenchCommand(program, (options) => run.bench(byFlag(options)));
@@ -197,14 +197,14 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
   program
     .command('doctor <path>')
     .description(
-      'Say what a data directory or a backup is, and whether it is whole. It only reads, also while a node uses it.',
+      'Inspect a data directory or a backup, and check its integrity. Read-only, and safe while a node is running.',
     )
-    .option('--json', 'tell it as one JSON document, for programs')
+    .option('--json', 'print JSON')
     .option(...CONFIG_FLAG)
     .action((path: string, options: Flags) => run.doctor(path, byFlag(options)));
   program
     .command('completion <shell>')
-    .description('Write what has bash, zsh or fish complete this command: source <(smalti completion bash)')
+    .description('Print a completion script for bash, zsh or fish: source <(smalti completion bash)')
     .action((shell: string) => output.out(completionOf(program, shell)));
   return program;
 }

@@ -60,49 +60,48 @@ export function showFindings(findings: Findings): string {
   const { index, term } = last;
   const written = new Date(last.time).toISOString();
   const facts = [
-    ['last entry', `${index}, of term ${term}, written ${written}`],
-    ['committed', `entries up to ${Math.min(index, committed)}, as far as is known here`],
+    ['last entry', `${index}, term ${term}, written ${written}`],
+    ['committed', `at least up to entry ${Math.min(index, committed)}`],
     ['uncertain', uncertain === 0 ? 'nothing' : `${countOf(uncertain, index)}: ${UNCERTAIN}`],
     ['members', members.join(', ')],
-    ['running', running.length === 0 ? 'none answers at the address that is known here' : running.join(', ')],
+    ['running', running.length === 0 ? 'no member responds at its last known address' : running.join(', ')],
   ];
   const lines = facts.map(([name = '', text = '']) => `  ${name.padEnd(12)}${text}\n`).join('');
   const before =
     successor === null
       ? ''
-      : `  It was given up before: cluster ${successor.cluster} was made of it, in ${successor.data}\n`;
+      : `  Already recovered: cluster ${successor.cluster} was created from it, in ${successor.data}\n`;
   const losses = lossesOf(findings).map((loss) => `  - ${loss}\n`);
-  return `${directory}: what ${id} has of cluster ${cluster}\n${lines}${before}What may be lost:\n${losses.join('')}${CHOICE}`;
+  return `${directory}: data of ${id} in cluster ${cluster}\n${lines}${before}What may be lost:\n${losses.join('')}${CHOICE}`;
 }
 
 const UNCERTAIN =
-  'whether the group has committed that, is not known here. From now on it counts, even if a client was told otherwise';
+  'may or may not have been committed. The new cluster applies them, even if a client received an error';
 const CHOICE =
-  'If the directory of another node is left, look at that one too, with --dry-run, and recover the one whose last entry has ' +
-  'the highest term, and among equal terms the highest index.\n';
+  "If another node's directory survives, inspect it too with --dry-run. Recover the one whose last entry " +
+  'has the highest term, and among equal terms the highest index.\n';
 
 function lossesOf({ id, members, last, lost, term, doubt }: Findings): string[] {
   const { index } = last;
   const losses = [
-    `all that the group committed after entry ${index}. How much that is, nobody can tell from this directory: ` +
-      'nothing was written in it later',
+    `everything that the group committed after entry ${index}. This directory cannot show how much that is, because it has no later entry`,
   ];
   if (lost > 0) {
     losses.push(
-      `${countOf(lost, index + lost)}, which were committed: the checkpoint that had them is damaged`,
+      `${countOf(lost, index + lost)}, which were committed: the checkpoint that held them is corrupt`,
     );
   }
   if (term > last.term) {
     losses.push(
-      `what another leader has committed: ${id} knows of elections up to term ${term}, and has no entry of them`,
+      `entries committed by a later leader: ${id} saw elections up to term ${term}, but has no entry from them`,
     );
   }
   if (!members.includes(id)) {
-    losses.push(`all since ${id} was removed: it is no member any more, and the others went on without it`);
+    losses.push(`everything since ${id} was removed from the group, which continued without it`);
   }
   if (doubt) {
     losses.push(
-      `what ${id} itself has acknowledged: the end of its log was damaged, or its directory went back in time`,
+      `entries that ${id} itself acknowledged: the end of its log was corrupt, or its directory was rolled back`,
     );
   }
   return losses;

@@ -72,7 +72,7 @@ async function refuseNested(old: string, made: string): Promise<void> {
   throw new UsageError(
     '--data',
     made,
-    `must be another directory than ${old}, and neither may be in the other`,
+    `must differ from ${old}, and neither directory may contain the other`,
   );
 }
 
@@ -92,15 +92,19 @@ async function realPath(path: string): Promise<string> {
 }
 
 async function expectWords({ yes, json }: RecoverSettings, { words }: Findings, ask: Ask): Promise<void> {
-  const rule = `must be ${JSON.stringify(words)}; nothing was done`;
+  const rule = `must be ${JSON.stringify(words)}; nothing was changed`;
   if (yes !== null) {
     if (yes === words) return;
     throw new UsageError('--yes', yes, rule);
   }
   if (ask === null || json)
-    throw new UsageError('--yes', undefined, `is missing, and nobody can be asked: it ${rule}`);
-  const typed = await ask(`To go on, type: ${words}\n> `);
-  if (typed.trim() !== words) throw new UsageError('what was typed', typed.trim(), rule);
+    throw new UsageError(
+      '--yes',
+      undefined,
+      `is required when there is no terminal to prompt on: it ${rule}`,
+    );
+  const typed = await ask(`To continue, type: ${words}\n> `);
+  if (typed.trim() !== words) throw new UsageError('the confirmation', typed.trim(), rule);
 }
 
 async function makeNode(
@@ -124,7 +128,7 @@ async function makeNode(
     // Mark the old directory first, so that nodes can never start in both.
     await giveUp(from, { cluster: node.founder.cluster, data });
     await finishRestore(data);
-    const detail = `give up the cluster of ${from}, and go on with it as cluster ${node.founder.cluster}`;
+    const detail = `abandon the cluster of ${from}, and recover its data as cluster ${node.founder.cluster}`;
     await auditMade(data, id, { order: 'recover', detail });
     return node;
   } finally {
@@ -141,11 +145,11 @@ function nextSteps(
   const warning =
     others.length === 0
       ? ''
-      : `${others.join(', ')}: start none of them with its old directory. Enough of them together would go on with the old ` +
-        'cluster, beside the new one\n';
+      : `${others.join(', ')}: do not start these nodes with their old directories. A majority of them would ` +
+        'revive the old cluster alongside the new one\n';
   return (
-    `${made.data}: ${id} of the new cluster ${made.cluster}, with all up to entry ${last.index}\n` +
+    `${made.data}: created ${id} of the new cluster ${made.cluster}, with the log up to entry ${last.index}\n` +
     startCommands({ ...made, id, network, keyFile, config, machine }) +
-    `${directory}: is kept as it was, and no node starts there any more\n${warning}`
+    `${directory}: its data is unchanged, but nodes now refuse to start there\n${warning}`
   );
 }

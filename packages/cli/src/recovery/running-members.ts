@@ -40,15 +40,16 @@ export function refuseRunning(
   { node }: StoreIdentity,
 ): void {
   if (running.length === 0) return;
-  const who = `${running.join(', ')} ${running.length === 1 ? 'runs' : 'run'}`;
-  const text = `cluster ${cluster} is not gone: ${who}. ${adviceFor(running, configuration, node)}. Nothing was done`;
+  const who = `${running.join(', ')} ${running.length === 1 ? 'is' : 'are'} running`;
+  const text = `cluster ${cluster} is still alive: ${who}. ${adviceFor(running, configuration, node)}. Nothing was changed`;
   throw new SmaltiError('ALREADY_BORN', text, { details: { cluster, running } });
 }
 
 function adviceFor(running: readonly PeerId[], { voters }: Configuration, self: PeerId): string {
-  if (running.includes(self)) return `Another process has a copy of this directory: stop that ${self} first`;
+  if (running.includes(self))
+    return `Another process is running a copy of this directory: stop that ${self} first`;
   const votes = voters.filter(({ id }) => id === self || running.includes(id)).length;
   return votes * 2 > voters.length
-    ? `With ${self} that is a majority of its voters: start ${self} as ever, or with an empty directory and --join`
-    : 'Stop all that is left of it, look at each directory with --dry-run, and recover the one that has most';
+    ? `Together with ${self} that is a majority of the voters: start ${self} as usual, or with an empty directory and --join`
+    : 'Stop all remaining nodes, inspect each directory with --dry-run, and recover the most up-to-date one';
 }

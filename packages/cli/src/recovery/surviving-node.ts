@@ -62,7 +62,7 @@ export class SurvivingNode implements GroupStores {
     try {
       const group = named.find((each) => store.groups.includes(each));
       if (group === undefined) {
-        throw new SmaltiError('STORAGE_RANGE', `${data}: has no log; name the data directory of a node`);
+        throw new SmaltiError('STORAGE_RANGE', `${data}: contains no log; give the data directory of a node`);
       }
       const log = await called<GroupLog>((done) => store.openGroup(group, done));
       const checkpoints = (await isThere(join(data, CHECKPOINTS)))

@@ -100,20 +100,20 @@ export function verifySettings(file: string, flags: Flags): VerifySettings {
 export function restoreSettings(file: string, flags: Flags): RestoreSettings {
   return {
     file: checked('FILE', file, checks.path),
-    data: required(flags, 'data', checks.path, 'name the directory of the new node'),
+    data: required(flags, 'data', checks.path, 'set the data directory of the new node'),
     id: required(flags, 'id', checks.peerId, 'give the new node a name, such as --id n1'),
     ...reachOf(flags),
     ...offlineSettings(flags),
     network: take(flags, 'network', checks.networkId, 'smalti'),
-    keyFile: required(flags, 'key-file', checks.path, "name the file with the new group's key"),
+    keyFile: required(flags, 'key-file', checks.path, "give the path of the file with the new group's key"),
     json: take(flags, 'json', checks.flag, false),
   };
 }
 
 /** @throws UsageError. */
 export function recoverSettings(directory: string, flags: Flags): RecoverSettings {
-  const id = required(flags, 'id', checks.peerId, 'say which node it is, as smalti node was told');
-  const keyFile = required(flags, 'key-file', checks.path, "name the file with the group's key");
+  const id = required(flags, 'id', checks.peerId, 'give the id that the node was started with');
+  const keyFile = required(flags, 'key-file', checks.path, 'give the path of the file with the group key');
   return {
     data: checked('DIRECTORY', directory, checks.path),
     ...offlineSettings(flags),
@@ -134,14 +134,14 @@ function newPlace(flags: Flags): NewPlace {
       flags,
       'data',
       checks.path,
-      'name the directory of the new node, or see what may be lost with --dry-run',
+      'set the data directory of the new node, or preview the possible data loss with --dry-run',
     ),
     ...reach,
   };
 }
 
 function reachOf(flags: Flags): Pick<NewPlace, 'listen' | 'address'> {
-  const advice = 'say where other nodes will reach the new one, as in 127.0.0.1:9001';
+  const advice = 'set the address at which peers will reach the new node, such as 127.0.0.1:9001';
   const listen = required(flags, 'listen', checks.dialAddress, advice);
   const address = take(flags, 'advertise', checks.dialAddress, listen);
   return { listen, address: isWildcard(address) ? '' : address };

@@ -32,13 +32,17 @@ export function benchSettings(flags: Flags): BenchSettings {
     throw new UsageError(
       '--resp',
       resp.join(),
-      `must name as many places as --http, which names ${http.length}`,
+      `must list as many addresses as --http, which lists ${http.length}`,
     );
   }
   const sizes = take(flags, 'size', numbers(checks.size(1, MAX_SIZE)), [100]);
   const keys = take(flags, 'keys', checks.wholeNumber(1, MAX_KEYS), 1_000);
   if (keys * Math.max(...sizes) > MAX_BYTES) {
-    throw new UsageError('--keys', keys, `of ${Math.max(...sizes)} bytes are more than 1 GiB: take fewer`);
+    throw new UsageError(
+      '--keys',
+      keys,
+      `of ${Math.max(...sizes)} bytes exceed 1 GiB in total: use fewer keys or smaller values`,
+    );
   }
   return {
     http,

@@ -113,8 +113,7 @@ function commandOf(name: ClientCommand['name'], words: readonly string[], flags:
     case 'skip': {
       const index = checked('INDEX', first, checks.wholeNumber(1, MAX_INDEX));
       const reason = take<string | null>(flags, 'reason', checks.skipReason, null);
-      if (reason === null)
-        throw new UsageError('--reason', undefined, 'must say why, for those who come later');
+      if (reason === null) throw new UsageError('--reason', undefined, 'must give the reason for the skip');
       return { name, index, reason };
     }
     case 'add': {

@@ -106,7 +106,7 @@ export class ChildNode {
     if (message.type === 'online') {
       this.online = message.online;
       this.cluster = message.cluster;
-    } else if (message.type === 'started') this.waitsFor = 'it hears no leader yet';
+    } else if (message.type === 'started') this.waitsFor = 'it has no leader yet';
     else if (message.type === 'waiting') this.waitsFor = message.why;
     else {
       this.removed = message.type === 'removed';
@@ -116,8 +116,6 @@ export class ChildNode {
 
   #reason(code: number | null, signal: NodeJS.Signals | null): string {
     if (this.#failure !== null) return this.#failure;
-    return signal === null
-      ? `exit code ${code}; its log tells more: ${this.place.log}`
-      : `killed by ${signal}`;
+    return signal === null ? `exit code ${code}; see its log: ${this.place.log}` : `killed by ${signal}`;
   }
 }

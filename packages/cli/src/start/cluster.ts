@@ -155,8 +155,8 @@ export class Cluster {
     const { tokenFile } = this.#layout;
     const { tls } = this.#settings;
     const page = `${tls && !tls.optional ? 'https' : 'http'}://${this.#living[0]?.place.http}/`;
-    if (!isatty(1)) return `page  ${page}  the token for changes is in ${tokenFile}`;
-    return `page  ${page}#token=${readFileSync(tokenFile, 'utf8').trim()}  open it in a browser, and kill a node`;
+    if (!isatty(1)) return `page  ${page}  the admin token is in ${tokenFile}`;
+    return `page  ${page}#token=${readFileSync(tokenFile, 'utf8').trim()}  open the dashboard in a browser, and try killing a node`;
   }
 
   #readyLine(): string {
@@ -179,11 +179,11 @@ export class Cluster {
     const living = this.#living;
     if (node.removed && living.length > 0) {
       const back = `stop, remove ${node.place.data}, start again, and run smalti add ${id}`;
-      this.#say(`${id} is no member of the group any more, and has ended; to have it back: ${back}`);
+      this.#say(`${id} was removed from the group and has exited; to add it again: ${back}`);
       this.#look();
       return;
     }
-    this.#complain(`${id} (pid ${node.pid ?? 'none'}) has ended: ${reason}`);
+    this.#complain(`${id} (pid ${node.pid ?? 'none'}) exited: ${reason}`);
     if (living.length === 0) {
       this.#complain('no node is left');
       this.#end(ExitCode.failed);
@@ -192,10 +192,12 @@ export class Cluster {
     const members = this.#nodes.filter((each) => !each.removed);
     const majority = Math.floor(members.length / 2) + 1;
     const rest =
-      living.length >= majority ? 'the others go on' : `only ${living.length} of ${members.length} are left`;
-    this.#complain(`${rest}; to run ${id} again by itself: ${showCommand(command)}`);
+      living.length >= majority
+        ? 'the other nodes keep running'
+        : `only ${living.length} of ${members.length} are left`;
+    this.#complain(`${rest}; to restart ${id} on its own: ${showCommand(command)}`);
     if (!this.#ready && living.length < majority) {
-      this.#complain(`${majority} nodes are needed to begin`);
+      this.#complain(`${majority} nodes are needed to start`);
       this.#fail();
       return;
     }

@@ -19,7 +19,7 @@ export function lastingOutput(): Output {
 
 function lasting(descriptor: 1 | 2): LogOutput {
   const output: LogOutput = standardOutput(descriptor, (count, because) => {
-    output.write(`smalti: ${count} lines were lost here (${because})\n`);
+    output.write(`smalti: ${count} lines of output were dropped (${because})\n`);
   });
   return output;
 }

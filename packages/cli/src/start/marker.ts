@@ -64,17 +64,17 @@ function parse(directory: string, content: string): Marker {
   if (value.format !== FORMAT) {
     throw new SmaltiError(
       'STORAGE_VERSION',
-      `--data ${directory}: made by smalti ${String(value.version)} in format ${String(value.format)}, and this is ` +
-        `${VERSION} with format ${FORMAT}; use that version, or another directory`,
+      `--data ${directory}: created by smalti ${String(value.version)} in format ${String(value.format)}, but ` +
+        `this is ${VERSION} with format ${FORMAT}; use that version, or another directory`,
       { details: { directory } },
     );
   }
   const { nodes, cluster = null } = value;
   if (typeof nodes !== 'number' || !Number.isInteger(nodes) || nodes < 1 || nodes > MAX_NODES) {
-    throw foreign(directory, `its ${FileName.marker} does not say how many nodes there are`);
+    throw foreign(directory, `its ${FileName.marker} has no valid number of nodes`);
   }
   if (cluster !== null && !(typeof cluster === 'string' && /^[0-9a-f]{32}$/.test(cluster))) {
-    throw foreign(directory, `its ${FileName.marker} names a cluster in a way that is not known`);
+    throw foreign(directory, `its ${FileName.marker} has an invalid cluster id`);
   }
   const { basePort } = value;
   return { nodes, cluster, ...(typeof basePort === 'number' ? { basePort } : {}) };
@@ -86,19 +86,19 @@ async function emptyOrForeign(directory: string): Promise<null> {
     (name) => name !== FileName.lock && name !== `${FileName.marker}.new`,
   );
   if (others.length === 0) return null;
-  throw foreign(directory, `it holds ${others.slice(0, 3).join(', ')} and no ${FileName.marker}`);
+  throw foreign(directory, `it contains ${others.slice(0, 3).join(', ')} but no ${FileName.marker}`);
 }
 
 function foreign(directory: string, why: string): SmaltiError {
   return new SmaltiError(
     'STORAGE_FOREIGN',
-    `--data ${directory}: not made by ${MADE_BY}: ${why}; name an empty directory, or one that is not there yet`,
+    `--data ${directory}: not created by ${MADE_BY}: ${why}; choose an empty or new directory`,
     { details: { directory } },
   );
 }
 
 function unreadable(directory: string, cause: unknown): SmaltiError {
   const { code } = cause as NodeJS.ErrnoException;
-  const what = code === 'ENOTDIR' ? 'is not a directory; name another' : `cannot be read (${code})`;
+  const what = code === 'ENOTDIR' ? 'is not a directory; choose another path' : `cannot be read (${code})`;
   return new SmaltiError('STORAGE_ACCESS', `--data ${directory}: ${what}`, { cause, details: { directory } });
 }

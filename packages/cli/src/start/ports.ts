@@ -6,7 +6,7 @@ import type { Layout } from './layout.ts';
 const USES = [
   ['resp', 'the Redis protocol'],
   ['http', 'HTTP'],
-  ['listen', 'the group'],
+  ['listen', 'peer connections'],
 ] as const;
 
 /**
@@ -27,10 +27,10 @@ async function checkPort(address: string, use: string, basePort: number): Promis
   } catch (error) {
     if (!(error instanceof SmaltiError)) throw error;
     const port = address.slice(address.lastIndexOf(':') + 1);
-    const problem = error.code === 'ADDRESS_IN_USE' ? 'is in use' : 'cannot be listened at';
+    const problem = error.code === 'ADDRESS_IN_USE' ? 'is in use' : 'cannot be opened';
     throw new SmaltiError(
       error.code,
-      `--base-port ${basePort}: port ${port}, for ${use}, ${problem}; stop what is there, or choose another base`,
+      `--base-port ${basePort}: port ${port}, for ${use}, ${problem}; stop the process that uses it, or choose another base port`,
       { cause: error, details: { port: Number(port), flag: '--base-port' } },
     );
   }

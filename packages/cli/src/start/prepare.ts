@@ -45,7 +45,7 @@ export async function prepare(settings: StartSettings): Promise<Prepared> {
 
   await makeDirectory(data);
   // The lock keeps two starts from sharing a directory, and from wiping it under running nodes.
-  const release = await lockDirectory(data, layout.lock, 'another start');
+  const release = await lockDirectory(data, layout.lock, 'another smalti start');
   try {
     const kept = fresh && marker !== null ? await removeMade(data, marker) : [];
     const made = fresh || marker === null;
@@ -66,8 +66,8 @@ async function checkMarker(marker: Marker | null, layout: Layout, nodes: number)
     throw new UsageError(
       '--nodes',
       nodes,
-      `${layout.directory} holds a group of ${marker.nodes}; start it with --nodes ${marker.nodes}, ` +
-        'begin anew with --fresh, or name another --data',
+      `${layout.directory} holds a group of ${marker.nodes}; start it with --nodes ${marker.nodes}, start over ` +
+        'with --fresh, or choose another --data',
     );
   }
   if (await isWritten(layout.keyFile)) return;
@@ -75,8 +75,8 @@ async function checkMarker(marker: Marker | null, layout: Layout, nodes: number)
     if ((await contentOf(node.data).catch(() => [])).length === 0) continue;
     throw new SmaltiError(
       'STORAGE_FOREIGN',
-      `--data ${layout.directory}: ${layout.keyFile} is missing or empty, and there is data of ${node.id}; ` +
-        'put the key back, or begin anew with --fresh',
+      `--data ${layout.directory}: ${layout.keyFile} is missing or empty, but ${node.id} has data; restore the ` +
+        'key file, or start over with --fresh',
       { details: { file: layout.keyFile } },
     );
   }

@@ -44,7 +44,7 @@ export class Rehearsal {
   #strike({ node: id, misfortune }: Extract<Wish, { readonly type: 'strike' }>): void {
     const node = this.#parts.nodes().find(({ place }) => place.id === id);
     if (node === undefined) return;
-    this.#parts.say(`${id}  ${misfortune}  as wished on the page`);
+    this.#parts.say(`${id}  ${misfortune}  requested from the dashboard`);
     if (misfortune === 'kill') node.kill('SIGKILL');
     else if (misfortune === 'pause') node.pause(true);
     else if (misfortune === 'cut-off') this.#cutOff(node, true);

@@ -24,7 +24,7 @@ export async function runStart(
     await release();
     return ExitCode.done;
   }
-  for (const name of kept) output.out(`left ${name}, which start did not make\n`);
+  for (const name of kept) output.out(`kept ${name}, which smalti start did not create\n`);
   const what = made ? 'a new group' : 'the group';
   output.out(
     `starting ${what} of ${layout.nodes.length} in ${layout.directory}; logs are in n1.log and so on\n`,
@@ -32,7 +32,7 @@ export async function runStart(
   const remember = (born: string): void => {
     const marker = { nodes: layout.nodes.length, cluster: born, basePort: settings.basePort };
     writeMarker(layout.directory, marker).catch((error: unknown) => {
-      output.error(`smalti: could not note which cluster this is: ${String(error)}\n`);
+      output.error(`smalti: could not record the cluster id: ${String(error)}\n`);
     });
   };
   const cluster = new Cluster(layout, settings, program, output, known, remember);

@@ -162,7 +162,7 @@ describe('smalti doctor', () => {
     const wal = await openWal({ ...platform, disk: await openDisk(data), node: toPeerId('n3') });
     const { code, report } = await doctor();
     expect(code).toBe(0);
-    expect(report.verdict).toBe('whole, as far as can be told while it is used');
+    expect(report.verdict).toBe('whole, as far as can be checked while it is in use');
     expect(report.nodes[0].usedBy).toMatch(new RegExp(`^process ${process.pid} on `));
     await called((done) => wal.close(done));
   });
@@ -175,7 +175,7 @@ describe('smalti doctor', () => {
     expect(finding).toMatchObject({ weight: 'damage', code: 'STORAGE_CORRUPT' });
     expect(finding.message).toMatch(/wal-0000000001\.log, byte 1536: .*remove the directory/);
     expect(report.nodes[0].checkpoints).toMatchObject([{ index: 12, missing: 0 }]);
-    expect((await doctor(data, false)).out).toMatch(/: damaged: one thing is wrong, see above\n$/);
+    expect((await doctor(data, false)).out).toMatch(/: damaged: 1 problem found, see above\n$/);
   });
 
   it('tells a write that was not finished from one that may have been acknowledged', async () => {
@@ -183,9 +183,7 @@ describe('smalti doctor', () => {
     const { code, report } = await doctor();
     expect(code).toBe(1);
     const messages = report.nodes[0].findings.map(({ message }: { message: string }) => message);
-    expect(messages[0]).toMatch(
-      /the end of the log is damaged, and what was there may have been acknowledged/,
-    );
+    expect(messages[0]).toMatch(/the end of the log is corrupt, and may have held acknowledged entries/);
     expect(report.nodes[0].groups[0].last.index).toBe(19);
   });
 
@@ -197,7 +195,7 @@ describe('smalti doctor', () => {
     expect(report.nodes[0].checkpoints[0].missing).toBeGreaterThan(0);
     const damages = report.nodes[0].findings.filter(({ weight }: { weight: string }) => weight === 'damage');
     expect(damages).toMatchObject([
-      { message: expect.stringMatching(/at index 12 \d+ of \d+ parts are missing/) },
+      { message: expect.stringMatching(/at index 12 has \d+ of \d+ parts missing/) },
     ]);
   });
 
@@ -205,12 +203,14 @@ describe('smalti doctor', () => {
     await giveUp(data, { cluster: 'd4'.repeat(16), data: '/elsewhere' });
     const { code, report } = await doctor();
     expect(code).toBe(0);
-    expect(report.nodes[0].findings[0].message).toMatch(/its cluster was given up: .* in \/elsewhere/);
+    expect(report.nodes[0].findings[0].message).toMatch(/its cluster was abandoned: .* in \/elsewhere/);
     rmSync(data, { recursive: true });
     mkdirSync(join(data, 'restore-unfinished'), { recursive: true });
     const half = await doctor();
     expect(half.code).toBe(1);
-    expect(half.report.nodes[0].findings[0].message).toMatch(/run the same smalti restore again/);
+    expect(half.report.nodes[0].findings[0].message).toMatch(
+      /run the same smalti restore or smalti recover command again/,
+    );
   });
 
   it('looks at several nodes, and at all backups of a folder', async () => {
@@ -247,17 +247,17 @@ describe('smalti doctor', () => {
     const others = join(dir, 'others');
     mkdirSync(others);
     const cases: [string, RegExp][] = [
-      [join(dir, 'nowhere'), /is not there; name a data directory, or a backup/],
-      [others, /is empty: a node that starts there is a new one/],
-      [join(data, 'hard-state'), /is one of the files of a node; name its directory/],
-      [join(data, 'checkpoints'), /has the checkpoints of a node alone/],
+      [join(dir, 'nowhere'), /does not exist; give a data directory or a backup/],
+      [others, /is empty: a node that starts there is a new node/],
+      [join(data, 'hard-state'), /is a file inside a data directory; give the directory/],
+      [join(data, 'checkpoints'), /contains only the checkpoints of a node/],
     ];
     for (const [path, message] of cases)
       await expect(doctor(path)).rejects.toMatchObject({ code: 'BAD_OPTION', message });
     writeFileSync(join(others, 'notes.txt'), 'mine');
-    await expect(doctor(others)).rejects.toThrow(/has nothing of Smalti: it has notes.txt/);
+    await expect(doctor(others)).rejects.toThrow(/contains no Smalti data, only notes.txt/);
     await expect(doctor(join(others, 'notes.txt'))).rejects.toThrow(
-      /is no backup of Smalti, and no data directory/,
+      /is neither a Smalti backup nor a data directory/,
     );
   });
 
@@ -265,7 +265,9 @@ describe('smalti doctor', () => {
     await writeMarker(dir, { nodes: 3, cluster: null, basePort: 7000 });
     const key = join(dir, 'group.key');
     const findings = async () => (await doctor(dir)).report.findings;
-    const lacking = [{ message: expect.stringMatching(/group\.key is missing or empty.*put the key back/) }];
+    const lacking = [
+      { message: expect.stringMatching(/group\.key is missing or empty.*restore the key file/) },
+    ];
     expect(await findings()).toMatchObject(lacking);
     writeFileSync(key, '');
     expect(await findings()).toMatchObject(lacking);

@@ -94,7 +94,7 @@ describe('the output of a log', () => {
     expect(lines[0]).toBe('first');
     const kept = lines.filter((line) => line === long).length;
     // It is told at once, and not with the next line, which may be long in coming.
-    expect(lines.slice(-2)).toEqual([`${2_000 - kept} lost: nobody reads them`, '']);
+    expect(lines.slice(-2)).toEqual([`${2_000 - kept} lost: the output is not being read`, '']);
     expect(kept * 1025).toBeLessThan(600_000);
     to.say('last');
     expect(to.written.endsWith('\nlast\n')).toBe(true);

@@ -141,7 +141,7 @@ describe('commands about backups', () => {
 
   it.each([
     [['backup'], /missing required argument/],
-    [['backup', ''], /FILE "": must be a text/],
+    [['backup', ''], /FILE "": must be a non-empty string/],
     [['backup', 'a', 'b'], /too many arguments/],
     [['backup', 'a', '--http', 'nowhere'], /--http "nowhere": must be HOST:PORT/],
     [['backup', 'a', '--timeout', '0'], /--timeout "0": must be a duration/],

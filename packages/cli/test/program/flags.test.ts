@@ -132,27 +132,27 @@ describe('smalti node', () => {
   });
 
   it.each([
-    ['id', '', /must be a text/],
+    ['id', '', /must be a non-empty string/],
     ['id', 'a b', /must be 1 to 64 characters/],
     ['id', 'x'.repeat(65), /must be 1 to 64 characters/],
-    ['id', 'n3', /does not name this node, n3/],
+    ['id', 'n3', /does not list this node, n3/],
     ['listen', 'localhost', /must be HOST:PORT/],
     ['listen', '127.0.0.1:70000', /at most 65535/],
-    ['listen', '127.0.0.1:0', /others dial it/],
-    ['peers', '', /must be a text|must be ID=HOST:PORT/],
-    ['peers', 'n1', /must be ID=HOST:PORT/],
-    ['peers', 'n1=127.0.0.1:9001,', /must be ID=HOST:PORT/],
+    ['listen', '127.0.0.1:0', /peers connect to it/],
+    ['peers', '', /must be a non-empty string|must be a comma-separated list of ID=HOST:PORT/],
+    ['peers', 'n1', /must be a comma-separated list of ID=HOST:PORT/],
+    ['peers', 'n1=127.0.0.1:9001,', /must be a comma-separated list of ID=HOST:PORT/],
     ['peers', 'n1=127.0.0.1', /the address of n1 must be HOST:PORT/],
-    ['peers', 'n1=127.0.0.1:9001,n1=127.0.0.1:9002', /names n1 twice/],
+    ['peers', 'n1=127.0.0.1:9001,n1=127.0.0.1:9002', /lists n1 twice/],
     ['peers', 'n1=127.0.0.1:9001,n2=127.0.0.1:9001', /gives n1 and n2 the same address/],
-    ['peers', 'n2=127.0.0.1:9002', /does not name this node, n1/],
+    ['peers', 'n2=127.0.0.1:9002', /does not list this node, n1/],
     ['peers', 'n 1=127.0.0.1:9002', /the id "n 1" must be 1 to 64/],
-    ['advertise', '10.0.0.1:0', /others dial it/],
+    ['advertise', '10.0.0.1:0', /peers connect to it/],
     ['join', '10.0.0.1', /must be HOST:PORT/],
-    ['join', '10.0.0.1:9001,', /must be HOST:PORT|must be a text/],
+    ['join', '10.0.0.1:9001,', /must be HOST:PORT|must be a non-empty string/],
     ['preference', 'eager', /must be one of normal, reluctant, observer/],
     ['policy', 'some', /must be one of autopilot, none/],
-    ['max-voters', '4', /must be odd: 4 voters bear no more failures than 3/],
+    ['max-voters', '4', /must be odd: 4 voters tolerate no more failures than 3/],
     ['max-voters', '0', /must be a whole number from 1 to 255/],
     ['promote-after', 'soon', /must be a duration/],
     ['replace-after', '0', /must be a duration/],
@@ -160,26 +160,26 @@ describe('smalti node', () => {
     ['sync', 'magic', /must be one of auto, replay, snapshot/],
     ['checkpoint-bytes', '100', /must be a size/],
     ['admin-token-file', 'nowhere.token', /cannot be read \(ENOENT\)/],
-    ['admin-token-file', 'short.token', /must hold a token of 16 to 1024 .*, and holds one of 4 characters/],
+    ['admin-token-file', 'short.token', /must contain a token of 16 to 1024 .*, but has 4 characters/],
     ['resp', ':7001', /must be HOST:PORT/],
-    ['resp', '127.0.0.1:9001', /is the address of --listen too/],
+    ['resp', '127.0.0.1:9001', /is also the address of --listen/],
     ['http', '127.0.0.1:x', /must be HOST:PORT/],
-    ['http', '127.0.0.1:7001', /is the address of --resp too/],
-    ['data', '', /must be a text/],
-    ['key-file', 'nowhere.key', /cannot be read \(ENOENT\); make one with/],
+    ['http', '127.0.0.1:7001', /is also the address of --resp/],
+    ['data', '', /must be a non-empty string/],
+    ['key-file', 'nowhere.key', /cannot be read \(ENOENT\); generate one with: node -p/],
     ['key-file', '.', /is not a file/],
-    ['key-file', 'short.key', /the key in line 1 must have 16 to 1024 bytes, and has 15/],
-    ['key-file', 'empty.key', /holds no key/],
-    ['key-file', 'many.key', /holds more than 8 keys/],
-    ['key-file', 'twice.key', /holds a key twice/],
-    ['key-file', 'long.key', /is longer than 64 KiB/],
+    ['key-file', 'short.key', /the key on line 1 must have 16 to 1024 bytes, but has 15/],
+    ['key-file', 'empty.key', /contains no key/],
+    ['key-file', 'many.key', /contains more than 8 keys/],
+    ['key-file', 'twice.key', /contains a duplicate key/],
+    ['key-file', 'long.key', /is larger than 64 KiB/],
     ['network', 'a/b', /must be 1 to 64 characters/],
     ['cluster', 'abc', /must be 32 hex digits/],
     ['group', 'abc', /must be 64 hex digits/],
     ['log-level', 'loud', /must be one of debug, info, warn, error, silent/],
-    ['config', '', /must be a text/],
+    ['config', '', /must be a non-empty string/],
     ['config', 'nowhere.json', /cannot be read \(ENOENT\)/],
-    ['config', 'not-json.json', /is not JSON/],
+    ['config', 'not-json.json', /is not valid JSON/],
     ['config', 'array.json', /must be a JSON object/],
   ])('refuses --%s %j', async (name, value, rule) => {
     const isFile = ['key-file', 'admin-token-file', 'config'].includes(name) && value !== '';
@@ -193,11 +193,11 @@ describe('smalti node', () => {
   });
 
   it.each([
-    ['unknown.json', undefined, /"idd" in .*unknown.json: is not known; known are id, data, listen/],
-    ['proto.json', undefined, /"__proto__" in .*: is not known/],
-    ['bad-id.json', 'id', /"id" in .*bad-id.json 1: must be a text/],
+    ['unknown.json', undefined, /"idd" in .*unknown.json: is unknown; expected one of id, data, listen/],
+    ['proto.json', undefined, /"__proto__" in .*: is unknown/],
+    ['bad-id.json', 'id', /"id" in .*bad-id.json 1: must be a non-empty string/],
     ['timing.json', undefined, /"timing.heartbeatMs" in .* 0: must be a duration from 1/],
-    ['timing-name.json', undefined, /"timing.toString" in .*: is not known/],
+    ['timing-name.json', undefined, /"timing.toString" in .*: is unknown/],
     ['timing-order.json', undefined, /"timing.electionMaxMs" in .* 400: must be more than electionMinMs/],
     ['timing-ratio.json', undefined, /must be at least three times heartbeatMs/],
     ['timing-type.json', undefined, /"timing" in .* 5: must be an object/],
@@ -268,7 +268,7 @@ describe('smalti node', () => {
       ['--bootstrap', '--preference', 'observer'],
       /--preference "observer": cannot be given with --bootstrap/,
     ],
-    [['--policy', 'none', '--max-voters', '3'], /--policy "none": leaves nothing to --max-voters/],
+    [['--policy', 'none', '--max-voters', '3'], /--policy "none": makes --max-voters ineffective/],
   ])('refuses %j', async (args, rule) => {
     const { code, error, node } = await run(...nodeArgs(), ...args);
     expect({ code, node }).toEqual({ code: 2, node: null });
@@ -284,7 +284,7 @@ describe('smalti node', () => {
     vi.stubEnv('SMALTI_TOKEN', 'secret');
     const { code, error } = await run(...nodeArgs());
     expect(code).toBe(2);
-    expect(error).toMatch(/^smalti: BAD_OPTION SMALTI_TOKEN: must hold a token/);
+    expect(error).toMatch(/^smalti: BAD_OPTION SMALTI_TOKEN: must contain a token/);
     expect(error).not.toContain('secret');
   });
 
@@ -376,7 +376,7 @@ describe('smalti start', () => {
     ['--base-port', '0', /whole number from 1 to 63510/],
     ['--base-port', '63511', /whole number from 1 to 63510/],
     ['--base-port', '-1', /whole number/],
-    ['--data', '', /must be a text/],
+    ['--data', '', /must be a non-empty string/],
     ['--log-level', 'x', /must be one of/],
   ])('refuses %s %j', async (flag, value, rule) => {
     const { code, error, start } = await run('start', `${flag}=${value}`);
@@ -430,8 +430,8 @@ describe('what an operator asks of a group', () => {
     [['members', 'n4'], /too many arguments/],
     [['members', '--http', 'nowhere'], /--http "nowhere": must be HOST:PORT/],
     [['transfer', '--timeout', '0'], /--timeout "0": must be a duration/],
-    [['skip', '7'], /--reason: must say why/],
-    [['skip', '7', '--reason', ' '], /--reason " ": must be a text of 1 to 1024 bytes/],
+    [['skip', '7'], /--reason: must give the reason/],
+    [['skip', '7', '--reason', ' '], /--reason " ": must be a string of 1 to 1024 bytes/],
     [['skip', 'x', '--reason', 'y'], /INDEX "x": must be a whole number/],
     [['transfer', '--force'], /unknown option '--force'/],
     [['transfer', '--token', 'x', '--token-file', 'y'], /--token: cannot be given with --token-file/],

@@ -43,8 +43,8 @@ describe('a file of one token', () => {
   it.each([
     ['', /is empty/],
     [`${'t'.repeat(20)}\n${'u'.repeat(20)}\n`, /more than one line/],
-    [`the ${'t'.repeat(20)}`, /a blank within it/],
-    ['tttt', /holds one of 4 characters/],
+    [`the ${'t'.repeat(20)}`, /contains whitespace/],
+    ['tttt', /has 4 characters/],
   ])('%j is told why it is none', (text, why) => {
     expect(() => adminToken('--token-file', file(utf8(text)))).toThrow(why);
   });
@@ -52,12 +52,12 @@ describe('a file of one token', () => {
 
 describe('a configuration that is no JSON', () => {
   it.each([
-    ['{\n  // the first\n  "id": "n1"\n}', /JSON has no comments, see line 2/],
-    ['# the first\n{ "id": "n1" }', /JSON has no comments, see line 1/],
-    ['{\n  "id": "http://x",\n}', /no comma before a closing bracket, see line 2/],
+    ['{\n  // the first\n  "id": "n1"\n}', /JSON does not allow comments, see line 2/],
+    ['# the first\n{ "id": "n1" }', /JSON does not allow comments, see line 1/],
+    ['{\n  "id": "http://x",\n}', /does not allow trailing commas, see line 2/],
     ['{\n  “id”: “n1”\n}', /straight double quotes, see line 2/],
     ["{ 'id': 'n1' }", /straight double quotes, see line 1/],
-    ['{ id: "n1" }', /names are in double quotes, see line 1/],
+    ['{ id: "n1" }', /keys need double quotes, see line 1/],
     ['{\n  "max-voters": NaN\n}', /Unexpected token 'N'/],
     ['\n', /it is empty/],
   ])('%j is told why', (text, why) => {
@@ -77,14 +77,14 @@ describe('a key file', () => {
   });
 
   it.each([
-    ['with a byte order mark', utf8(`${BOM}${key}\r\n`), /a byte order mark, .* another group/],
-    ['in UTF-16', utf16le(BOM + key), /UTF-16, .* another group/],
+    ['with a byte order mark', utf8(`${BOM}${key}\r\n`), /a byte order mark, .* a different key/],
+    ['in UTF-16', utf16le(BOM + key), /UTF-16, .* a different key/],
+    ['with letters that are saved in several ways', utf8('Schlüssel der Gruppe'), /non-ASCII characters/],
     [
-      'with letters that are saved in several ways',
-      utf8('Schlüssel der Gruppe'),
-      /other than those of ASCII/,
+      'with the line ends of old Macs',
+      utf8(`${key}\r${'l'.repeat(32)}\r`),
+      /CR line endings, which do not separate keys/,
     ],
-    ['with the line ends of old Macs', utf8(`${key}\r${'l'.repeat(32)}\r`), /CR alone, which part no keys/],
   ])('says if another that looks the same is another key: %s', (_, content, doubt) => {
     expect(readKeyFile(file(content)).doubt).toMatch(doubt);
     expect(readKeyFile(file(utf8(`${key}\r\n`))).doubt).toBe(null);
@@ -120,15 +120,18 @@ describe('a word on the command line', () => {
   }
 
   it.each([
-    [['start', '--nodes=3\r'], /--nodes "3\\r": must be a whole number.*LF, not CR LF/],
-    [['start', '--fresh\r'], /unknown option '--fresh'.*LF, not CR LF/],
-    [['start', '--data', 'somewhere\r'], /--data "somewhere\\r": is not there, and it ends with a line end/],
-    [['start', '--data', "'some where'"], /its quotation marks are taken as a part of it/],
-    [['start', '–-fresh'], /begins with a long dash/],
-    [['start', '--data=~/smalti'], /~\/smalti": is not there, and a shell replaces ~ only at the beginning/],
-    [['start', '--data=$HOME/smalti'], /variables are not replaced in it/],
-    [['start', '--nodes\u00a03'], /a character that nobody sees/],
-    [['transfer', '--token', 'the token'], /--token: must be a token, and holds a blank within it/],
+    [['start', '--nodes=3\r'], /--nodes "3\\r": must be a whole number.*LF line endings, not CRLF/],
+    [['start', '--fresh\r'], /unknown option '--fresh'.*LF line endings, not CRLF/],
+    [
+      ['start', '--data', 'somewhere\r'],
+      /--data "somewhere\\r": does not exist, and it ends with a line break/,
+    ],
+    [['start', '--data', "'some where'"], /it includes literal quotation marks/],
+    [['start', '–-fresh'], /starts with a typographic dash/],
+    [['start', '--data=~/smalti'], /~\/smalti": does not exist, and a shell expands ~ only at the start/],
+    [['start', '--data=$HOME/smalti'], /variables in it are not expanded/],
+    [['start', '--nodes\u00a03'], /an invisible character/],
+    [['transfer', '--token', 'the token'], /--token: must be a token, but contains whitespace/],
   ])('%j is told what nobody sees', async (args, why) => {
     expect(await refusal(...args)).toMatch(why);
   });

@@ -170,9 +170,9 @@ describe('smalti recover', () => {
       words: WORDS,
     });
     const { out: text } = await recover({ into: null, yes: null, json: false });
-    expect(text).toMatch(/last entry +20, of term 4, written 2023-11-14T22:13:20.020Z/);
+    expect(text).toMatch(/last entry +20, term 4, written 2023-11-14T22:13:20.020Z/);
     expect(text).toMatch(/uncertain +3 entries, 18 to 20: /);
-    expect(text).toMatch(/all that the group committed after entry 20\b/);
+    expect(text).toMatch(/everything that the group committed after entry 20\b/);
     expect(text).toMatch(/elections up to term 6/);
     expect(old()).toEqual(before);
     expect(readdirSync(dir)).toEqual(['old']);
@@ -180,7 +180,7 @@ describe('smalti recover', () => {
 
   it('does nothing before somebody has said the words', async () => {
     const before = old();
-    const refused = { code: 'BAD_OPTION', message: /"lose all after entry 20"; nothing was done/ };
+    const refused = { code: 'BAD_OPTION', message: /"lose all after entry 20"; nothing was changed/ };
     await expect(recover({ yes: null })).rejects.toMatchObject(refused);
     await expect(recover({ yes: 'lose all after entry 19' })).rejects.toMatchObject(refused);
     await expect(recover({ yes: null, json: false }, 'yes')).rejects.toMatchObject(refused);
@@ -240,7 +240,9 @@ describe('smalti recover', () => {
       expect(JSON.parse((await recover({ into: null })).out)).toMatchObject({ running: ['n1'] });
       await expect(recover()).rejects.toMatchObject({
         code: 'ALREADY_BORN',
-        message: expect.stringMatching(/n1 runs\. With n3 that is a majority .* Nothing was done/),
+        message: expect.stringMatching(
+          /n1 is running\. Together with n3 that is a majority .* Nothing was changed/,
+        ),
       });
       expect(old()).toEqual(before);
       expect(readdirSync(dir)).toEqual(['old']);
@@ -248,7 +250,7 @@ describe('smalti recover', () => {
   );
 
   it('takes no directory in the old one, or around it', async () => {
-    const refused = { code: 'BAD_OPTION', message: /neither may be in the other/ };
+    const refused = { code: 'BAD_OPTION', message: /neither directory may contain the other/ };
     symlinkSync(settings.data, join(dir, 'link'));
     for (const data of [settings.data, join(settings.data, 'new'), join(dir, 'link', 'a', 'b'), dir]) {
       await expect(
@@ -290,7 +292,7 @@ describe('smalti recover', () => {
       const found = JSON.parse((await recover({ into: null })).out);
       expect(found).toMatchObject({ last: { index: 19 }, committed: 17, uncertain: 2, doubt: true });
     }
-    expect((await recover({ into: null, json: false })).out).toMatch(/n3 itself has acknowledged/);
+    expect((await recover({ into: null, json: false })).out).toMatch(/n3 itself acknowledged/);
     expect(old()).toEqual(before);
   });
 

@@ -133,7 +133,7 @@ describe('the preparation of a start', () => {
     rmSync(join(data, 'group.key'));
     await expect(prepare(await settingsOf())).rejects.toMatchObject({
       code: 'STORAGE_FOREIGN',
-      message: expect.stringMatching(/group.key is missing or empty, and there is data of n1/),
+      message: expect.stringMatching(/group.key is missing or empty, but n1 has data/),
     });
   });
 
@@ -143,7 +143,7 @@ describe('the preparation of a start', () => {
     await new Promise<void>((resolve) => server.listen(settings.basePort + 1_002, '127.0.0.1', resolve));
     await expect(prepare(settings)).rejects.toMatchObject({
       code: 'ADDRESS_IN_USE',
-      message: `--base-port ${settings.basePort}: port ${settings.basePort + 1_002}, for HTTP of n2, is in use; stop what is there, or choose another base`,
+      message: `--base-port ${settings.basePort}: port ${settings.basePort + 1_002}, for HTTP of n2, is in use; stop the process that uses it, or choose another base port`,
     });
     expect(existsSync(data)).toBe(false);
     madeGroup();
@@ -158,7 +158,9 @@ describe('the preparation of a start', () => {
     writeFileSync(join(data, 'precious.txt'), 'precious');
     const refused = {
       code: 'STORAGE_FOREIGN',
-      message: expect.stringMatching(/not made by smalti start: it holds precious.txt and no cluster.json/),
+      message: expect.stringMatching(
+        /not created by smalti start: it contains precious.txt but no cluster.json/,
+      ),
     };
     await expect(prepare(await settingsOf({ fresh }))).rejects.toMatchObject(refused);
     writeFileSync(join(data, 'cluster.json'), '{"name": "something else"}');
@@ -176,7 +178,7 @@ describe('the preparation of a start', () => {
     );
     await expect(prepare(await settingsOf())).rejects.toMatchObject({
       code: 'STORAGE_VERSION',
-      message: expect.stringMatching(/made by smalti 9.0.0 in format 2/),
+      message: expect.stringMatching(/created by smalti 9.0.0 in format 2/),
     });
   });
 
@@ -184,7 +186,7 @@ describe('the preparation of a start', () => {
     writeFileSync(data, '');
     await expect(prepare(await settingsOf())).rejects.toMatchObject({
       code: 'STORAGE_ACCESS',
-      message: `--data ${data}: is not a directory; name another`,
+      message: `--data ${data}: is not a directory; choose another path`,
     });
   });
 

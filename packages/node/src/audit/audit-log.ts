@@ -119,7 +119,7 @@ export class AuditLog {
     const { clock, logger } = this.#parts;
     if (!this.#hasWarned) {
       const { code = String(error) } = error as NodeJS.ErrnoException;
-      logger.warn(`${this.#file} cannot be written (${code}): it is tried again`, { code });
+      logger.warn(`cannot write ${this.#file} (${code}); the write will be retried`, { code });
     }
     this.#hasWarned = true;
     if (this.#isClosed) return;

@@ -11,7 +11,7 @@ export async function auditMade(
   made: Pick<AuditEntry, 'order' | 'detail'>,
 ): Promise<void> {
   const audit = await AuditLog.open(directory, node, { clock: nodeClock, logger: silentLogger });
-  audit.record({ ...made, by: `${userName()}, by the command line`, outcome: 'done' });
+  audit.record({ ...made, by: `${userName()}, on the command line`, outcome: 'done' });
   await audit.close();
 }
 

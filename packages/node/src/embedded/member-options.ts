@@ -19,8 +19,8 @@ export function memberSettings(options: MemberOptions): MemberSettings {
     peers: joins ? {} : peers,
     // A process without peers is a group of one.
     bootstrap: !joins && Object.keys(peers).length === 1 && common.cluster === null,
-    data: source.require('data', 'name the data directory of this process'),
-    keyFile: 'the option key',
+    data: source.require('data', 'set the data directory of this process'),
+    keyFile: 'the key option',
   };
 }
 
@@ -42,7 +42,8 @@ export function optionSettings(source: SettingsSource, options: ServerOptions) {
 export function keysOf(options: MemberOptions): GroupKeys {
   const key = SettingsSource.ofOptions(options).get('key');
   if (key !== undefined && key.length > 0) return keysIn(key);
-  const advice = 'make one with `openssl rand -hex 32`, and pass the same key to all processes of the group';
+  const advice =
+    'generate one with node -p "crypto.randomBytes(32).toString(\'hex\')", and pass the same key to all processes of the group';
   throw new UsageError('key', undefined, `is missing: ${advice}`);
 }
 
@@ -51,7 +52,7 @@ function namesOf(given: string | undefined, own: string, named: readonly string[
   const others = named.filter((address) => address !== own);
   if (given !== undefined && others.length > 0) {
     const rule =
-      'the processes that found a group know each other by their addresses: leave it out, or join a group with `join`';
+      'processes that bootstrap a group are identified by their addresses: omit it, or join a group with `join`';
     throw new UsageError('id', given, rule);
   }
   if (given === undefined && isWildcard(own)) {

@@ -46,7 +46,10 @@ export async function waitForGroup(
   logger: Logger,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const logTimer = setInterval(() => logger.warn(`waits for its group: ${member.waitsFor}`), LOG_INTERVAL_MS);
+  const logTimer = setInterval(
+    () => logger.warn(`waiting for the group: ${member.waitsFor}`),
+    LOG_INTERVAL_MS,
+  );
   try {
     await member.group.when.online(signal === undefined ? {} : { signal });
   } finally {

@@ -329,7 +329,7 @@ function endError({ code, message, cause }: SmaltiError, call: Call): SmaltiErro
 function checkTimeout(call: Call): void {
   const { timeoutMs } = call.options;
   if (timeoutMs === undefined || (Number.isFinite(timeoutMs) && timeoutMs >= 0)) return;
-  const text = `option timeoutMs is ${String(timeoutMs)}, and must be a finite number of milliseconds of at least 0`;
+  const text = `invalid timeoutMs ${String(timeoutMs)}: must be a finite number of milliseconds, at least 0`;
   const details = { option: 'timeoutMs', value: timeoutMs };
   throw new GroupError('BAD_OPTION', text, { outcome: outcomeOf(call), details });
 }

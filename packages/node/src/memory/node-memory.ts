@@ -186,8 +186,9 @@ export class NodeMemory implements KvMemory {
     if (clock.now() - this.#warnedAt < WARN_EVERY_MS) return;
     this.#warnedAt = clock.now();
     logger.warn(
-      'no memory is left for a larger state: the group refuses writes that need some, if this node votes. Delete keys, or ' +
-        `give the node more (a larger container, --max-old-space-size of Node.js, or ${this.#deps.limitName ?? '--max-memory'})`,
+      'out of memory: if this node is a voter, the group refuses writes that grow the state. Delete keys, or ' +
+        'give the node more memory (a larger container, --max-old-space-size of Node.js, or ' +
+        `${this.#deps.limitName ?? '--max-memory'})`,
       { usedMiB: Math.round(used / MIB), limitMiB: Math.round(limit / MIB) },
     );
   }

@@ -58,25 +58,20 @@ const PROTOCOL = { protocol: '`redis` or `http`' };
 const HISTOGRAMS = [
   histogram(
     'command.duration',
-    'How long commands took that clients and programs of this node have sent, from the call until they were applied here.',
+    'Latency of commands sent through this node, from the call until they were applied here.',
     'group.command_ms',
     CALL_BOUNDS,
   ),
-  histogram(
-    'read.duration',
-    'How long strong reads took that were asked on this node.',
-    'group.read_ms',
-    CALL_BOUNDS,
-  ),
+  histogram('read.duration', 'Latency of linearizable reads on this node.', 'group.read_ms', CALL_BOUNDS),
   histogram(
     'disk.sync.duration',
-    'How long the disk took to write a batch of the log and to sync it.',
+    'Time to write and fsync one batch of log entries.',
     'wal.sync_ms',
     SYNC_BOUNDS,
   ),
   histogram(
     'checkpoint.duration',
-    'How long it took from the capture of a state until its checkpoint was whole on the disk of this node.',
+    'Time from capturing the state until its checkpoint was durable on this node.',
     'checkpoint.cut_ms',
     CUT_BOUNDS,
   ),
@@ -91,40 +86,48 @@ const [commandDuration, readDuration, syncDuration, checkpointDuration] = HISTOG
 
 /** The metrics of a node, grouped by topic. */
 export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
-  'The node and its group': [
+  'Node and group': [
     gaugeOfGroup(
       'node.info',
       '',
-      'Always 1: what the node is, in the labels.',
+      'Always 1. The labels identify the node.',
       ({ service, status }) => [
         { value: 1, labels: { version: service.node.version, cluster: status?.cluster ?? '' } },
       ],
-      { version: 'the version of its program', cluster: 'the id of its cluster; empty while it has none' },
+      {
+        version: 'the version of Smalti',
+        cluster: 'the cluster id; empty until the node belongs to a cluster',
+      },
     ),
     gaugeOfGroup(
       'node.online',
       '',
-      '1 while the node leads or follows a leader, once it has applied what was committed before.',
+      '1 while the node is the leader or follows one, and has applied the entries committed before that.',
       ({ service }) => flag(service.online),
     ),
-    ofStatus('node.leading', '', '1 while the node leads. One node of a healthy cluster does.', ({ role }) =>
-      flag(role === 'leader'),
+    ofStatus(
+      'node.leading',
+      '',
+      '1 while the node is the leader. A healthy cluster has exactly one.',
+      ({ role }) => flag(role === 'leader'),
     ),
     gaugeOfGroup(
       'node.trouble',
       '',
-      '1 while the node does less than it should; /status says why.',
+      '1 while the node is degraded; /status gives the reason.',
       ({ service, status }) => (status === null ? null : flag(status.trouble !== null || isFull(service))),
     ),
-    ofStatus('term', '', 'The term, which rises with each election.', (status) => status.term),
-    counterOfGroup('elections', '{election}', 'Elections in which this node has stood.', (from) =>
+    ofStatus(
+      'term',
+      '',
+      'The current Raft term, which increases with each election.',
+      (status) => status.term,
+    ),
+    counterOfGroup('elections', '{election}', 'Elections in which this node was a candidate.', (from) =>
       from.told.total('elections'),
     ),
-    counterOfGroup(
-      'leader.changes',
-      '{change}',
-      'How often this node has come to know another leader.',
-      (from) => from.told.total('leader.changes'),
+    counterOfGroup('leader.changes', '{change}', 'Leader changes seen by this node.', (from) =>
+      from.told.total('leader.changes'),
     ),
     ofStatus(
       'members',
@@ -135,58 +138,55 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
           value: members.filter((member) => member.role === role).length,
           labels: { role },
         })),
-      { role: '`voter`, `learner`, or `outgoing` for voters that a change replaces' },
+      { role: '`voter`, `learner`, or `outgoing` for voters that a membership change is replacing' },
     ),
     ofStatus(
       'member.reachable',
       '',
-      '1 if this node has a connection with that member.',
+      '1 if this node is connected to the member.',
       (status) => others(status, ({ bonded }) => flag(bonded)),
       MEMBER,
     ),
     ofStatus(
       'member.lag',
       '{entry}',
-      'Entries that are not known to be on the disk of that member. The leader alone tells it.',
+      'Entries not yet known to be durable on the member. Only the leader reports it.',
       (status) => others(status, ({ lag }) => lag),
       MEMBER,
     ),
     ofStatus(
       'member.silence',
       's',
-      'Since when that member was not heard: of all others on the leader, of the leader on the others.',
+      'Time since the last message from the member. The leader reports it for all other members, and they report it for the leader.',
       (status) => others(status, ({ heardMs }) => seconds(heardMs)),
       MEMBER,
     ),
     ofStatus(
       'clock.ahead',
       's',
-      'By how much the clock of this node is ahead of the time of the group; less than 0 if it is behind.',
+      "This node's clock minus group time; negative if the clock is behind.",
       ({ clock }) => seconds(clock.aheadMs),
     ),
   ],
-  'The log': [
+  Log: [
     ofStatus('log.end', '', 'The index of the last entry in the log.', ({ log }) => log.last),
-    ofStatus(
-      'log.committed',
-      '',
-      'The index of the last entry that is known here to be committed.',
-      ({ committed }) => committed.index,
-    ),
+    ofStatus('log.committed', '', 'The commit index known to this node.', ({ committed }) => committed.index),
     ofStatus(
       'log.applied',
       '',
-      'The index of the last entry that is applied here.',
+      'The index of the last entry applied on this node.',
       ({ applied }) => applied.index,
     ),
-    ofStatus('log.size', 'By', 'The size of the log on the disk.', ({ log }) => log.bytes),
-    ofStatus('state.age', 's', 'How old what this node has applied may be.', ({ ageMs }) => seconds(ageMs)),
+    ofStatus('log.size', 'By', 'The size of the log on disk.', ({ log }) => log.bytes),
+    ofStatus('state.age', 's', "An upper bound on the staleness of this node's state.", ({ ageMs }) =>
+      seconds(ageMs),
+    ),
     syncDuration,
-    counter('disk.written', 'By', 'What was written into the log.', (from) => from.told.total('wal.bytes')),
+    counter('disk.written', 'By', 'Bytes written to the log.', (from) => from.told.total('wal.bytes')),
     counter(
       'disk.refusals',
       '{write}',
-      'Writes into the log for which the disk had no room. They are tried again.',
+      'Log writes that failed because the disk was full. They are retried.',
       (from) => from.told.total('wal.refused_full'),
     ),
   ],
@@ -194,18 +194,18 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     counter(
       'commands',
       '{command}',
-      'Commands that clients and programs of this node have sent and that have ended. Commands that clients of the Redis protocol have sent together may count as one.',
+      'Finished commands that were sent through this node. A batch of Redis commands may count as one.',
       (from) => from.told.samples('group.commands'),
       {
         outcome:
-          '`applied`; `rejected` by the rules of the state; `not-applied`, and can be sent again; `unknown`: may have been applied',
+          '`applied`; `rejected` by the state machine; `not-applied`, so safe to retry; `unknown`: may have been applied',
       },
     ),
     commandDuration,
     counter(
       'reads',
       '{read}',
-      'Strong reads that were asked on this node and have ended.',
+      'Finished linearizable reads on this node.',
       (from) => from.told.samples('group.reads'),
       { outcome: '`answered` or `failed`' },
     ),
@@ -213,76 +213,74 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     counter(
       'errors',
       '{error}',
-      'Commands and reads that the group did not carry out, or the node refused.',
+      'Commands and reads that failed, or that the node refused.',
       (from) => from.told.samples('group.errors'),
-      { code: 'the code of the error, such as `OVERLOADED`' },
+      { code: 'the error code, such as `OVERLOADED`' },
     ),
     ofStatus(
       'pending.commands',
       '{command}',
-      'Commands of this node that wait for their end.',
+      'Commands in flight on this node.',
       ({ pending }) => pending.commands,
     ),
     ofStatus(
       'pending.size',
       'By',
-      'What these take, of which `smalti_pending_limit_bytes` may be.',
+      'The size of the commands in flight, which `smalti_pending_limit_bytes` limits.',
       ({ pending }) => pending.commandBytes,
     ),
-    gauge('pending.limit', 'By', 'More commands than these are refused with `OVERLOADED`.', (from) =>
-      from.told.level('group.max_pending_bytes'),
+    gauge(
+      'pending.limit',
+      'By',
+      'The limit on the size of commands in flight. Beyond it, commands fail with `OVERLOADED`.',
+      (from) => from.told.level('group.max_pending_bytes'),
     ),
     ofStatus(
       'pending.reads',
       '{read}',
-      'Strong reads of this node that wait for their answer.',
+      'Linearizable reads in flight on this node.',
       ({ pending }) => pending.reads,
     ),
   ],
-  'The state and its checkpoints': [
+  'State and checkpoints': [
     gauge('keys', '{key}', 'Keys in the state of this node.', ({ service }) =>
       service.machine !== undefined && isKeyspace(service.machine) ? service.machine.size : null,
     ),
     gauge(
       'memory.used',
       'By',
-      'Memory that the node needs, as it counts against its limit.',
+      "Memory use that counts against the node's limit.",
       ({ service }) => service.memory?.use.used ?? null,
     ),
     gauge(
       'memory.limit',
       'By',
-      'With so much the group refuses writes that need more, if this node votes.',
+      'The memory limit. When a voter reaches it, the group refuses writes that grow the state.',
       ({ service }) => service.memory?.use.limit ?? null,
     ),
     counterOfGroup(
       'checkpoints',
       '{checkpoint}',
-      'Checkpoints, by what became of them.',
+      'Checkpoints, by outcome.',
       (from) => from.told.samples('checkpoints'),
       {
         outcome:
-          '`agreed`; `disputed` or `abandoned`: without agreement; `diverged`: the state of this node is not that of the majority; `repaired`',
+          "`agreed`; `disputed` or `abandoned`: no agreement; `diverged`: this node's state differs from the majority's; `repaired`",
       },
     ),
     gaugeOfGroup(
       'checkpoint.age',
       's',
-      'Since when there is the newest checkpoint; counted from the start of the node if it is older than that.',
+      "The age of the newest checkpoint, or the node's uptime if that is shorter.",
       ({ status, told, now }) => {
         const at = told.level('checkpoint.agreed_at');
         return newestOf(status) === undefined || at === null ? null : (now - at) / 1_000;
       },
     ),
-    ofStatus(
-      'checkpoint.distance',
-      '{entry}',
-      'Entries that were committed after the newest checkpoint.',
-      (status) => {
-        const newest = newestOf(status);
-        return newest === undefined ? null : Math.max(0, status.committed.index - newest.anchor.index);
-      },
-    ),
+    ofStatus('checkpoint.distance', '{entry}', 'Entries committed since the newest checkpoint.', (status) => {
+      const newest = newestOf(status);
+      return newest === undefined ? null : Math.max(0, status.committed.index - newest.anchor.index);
+    }),
     ofStatus(
       'checkpoint.size',
       'By',
@@ -293,24 +291,24 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     counter(
       'checkpoint.written',
       'By',
-      'Parts of checkpoints that were written to the disk: what has not changed is not written again.',
+      'Checkpoint chunks written to disk. Unchanged chunks are not written again.',
       (from) => from.told.total('chunks.written_bytes'),
     ),
     counter(
       'checkpoint.damaged.parts',
       '{part}',
-      'Parts of checkpoints that were found damaged on the disk. They are fetched again.',
+      'Corrupt checkpoint chunks found on disk. They are fetched again.',
       (from) => from.told.total('chunks.damaged_parts'),
     ),
   ],
-  'Catching up': [
-    ofStatus('catchup.active', '', '1 while the node fetches what it lacks from the others.', ({ sync }) =>
+  'Catch-up': [
+    ofStatus('catchup.active', '', '1 while the node is catching up from its peers.', ({ sync }) =>
       sync === null ? null : flag(sync.session !== null),
     ),
     counterOfGroup(
       'catchup.sessions',
       '{session}',
-      'Sessions in which the node has fetched what it lacked.',
+      'Finished catch-up sessions.',
       ({ status }) => {
         const totals = status?.sync?.totals;
         if (totals === undefined) return null;
@@ -319,12 +317,12 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
           { value: totals.failed, labels: { outcome: 'failed' } },
         ];
       },
-      { outcome: '`done` or `failed`; what failed is tried again' },
+      { outcome: '`done` or `failed`; a failed session is retried' },
     ),
     counterOfGroup(
       'catchup.received',
       'By',
-      'What such sessions have fetched.',
+      'Data fetched by catch-up sessions.',
       ({ status }) => status?.sync?.totals.bytes ?? null,
     ),
   ],
@@ -332,46 +330,46 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     gauge(
       'server.connections',
       '{connection}',
-      'Open connections of clients.',
+      'Open client connections.',
       (from) => served(from, ({ connections }) => connections),
       PROTOCOL,
     ),
     counter(
       'server.accepted',
       '{connection}',
-      'Connections that clients have made.',
+      'Accepted client connections.',
       (from) => served(from, ({ accepted }) => accepted),
       PROTOCOL,
     ),
     counter(
       'server.refused',
       '{connection}',
-      'Connections that were refused: there were too many, or the node runs in protected mode.',
+      'Connections refused because of the connection limit or protected mode.',
       (from) => served(from, ({ refused }) => refused),
       PROTOCOL,
     ),
     counter(
       'server.requests',
       '{request}',
-      'Commands of the Redis protocol and requests of HTTP, whatever they ask for.',
+      'Redis commands and HTTP requests of any kind.',
       (from) => served(from, ({ requests }) => requests),
       PROTOCOL,
     ),
     counter(
       'http.errors',
       '{error}',
-      'Requests of HTTP that were answered with an error.',
+      'HTTP requests that returned an error.',
       (from) => from.told.samples('http.errors'),
-      { code: 'the code of the answer, such as `UNAUTHORIZED`' },
+      { code: 'the error code, such as `UNAUTHORIZED`' },
     ),
     gauge(
       'tls.certificate.expiry.timestamp',
       's',
-      'When the certificate of the node expires, since 1970.',
+      "The expiry time of the node's certificate, as a Unix timestamp.",
       ({ service }) => seconds(service.tls?.until.getTime()),
     ),
   ],
-  'The process': [
+  Process: [
     counter('process.cpu', 's', 'CPU time that the process has used.', () => {
       const { user, system } = process.cpuUsage();
       return (user + system) / 1e6;
@@ -379,7 +377,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     gauge(
       'process.eventloop.delay',
       's',
-      'The 99th percentile of the delay of the event loop, since metrics were last collected.',
+      'The 99th percentile of event loop delay since metrics were last collected.',
       eventLoopDelaySeconds,
     ),
   ],

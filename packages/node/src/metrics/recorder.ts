@@ -72,7 +72,7 @@ export class Recorder implements Meter {
 
   distribution(name: string): Distribution {
     const found = this.#distributions.get(name);
-    if (found === undefined) throw new Error(`no distribution is kept of ${name}`);
+    if (found === undefined) throw new Error(`${name} is not a histogram`);
     return found;
   }
 }

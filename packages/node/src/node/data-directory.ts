@@ -11,7 +11,7 @@ export async function checkDirectory(directory: string, setting = '--data'): Pro
   const path = resolve(directory);
   try {
     const found = await stat(path);
-    if (!found.isDirectory()) throw denied(setting, path, 'is not a directory; name another');
+    if (!found.isDirectory()) throw denied(setting, path, 'is not a directory; choose another path');
     await access(path, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch (error) {
     if (error instanceof SmaltiError) throw error;
@@ -21,7 +21,7 @@ export async function checkDirectory(directory: string, setting = '--data'): Pro
     throw denied(
       setting,
       path,
-      `cannot be read and written (${code}); correct its permissions, or name another`,
+      `is not readable and writable (${code}); fix its permissions, or choose another path`,
       error,
     );
   }
@@ -43,8 +43,8 @@ export async function makeDirectory(directory: string, setting = '--data'): Prom
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (code !== 'ENOSPC' && code !== 'EDQUOT')
-      throw denied(setting, path, `cannot be made (${code}); name another`, error);
-    const message = `${setting} ${path}: cannot be made, as no space is left (${code}); make room`;
+      throw denied(setting, path, `cannot be created (${code}); choose another path`, error);
+    const message = `${setting} ${path}: cannot be created because the disk is full (${code}); free some space`;
     throw new SmaltiError('STORAGE_FULL', message, { cause: error, retryable: true, details: { path } });
   }
 }
@@ -74,13 +74,13 @@ async function checkParent(path: string, setting: string): Promise<void> {
   for (let above = dirname(path); ; above = dirname(above)) {
     try {
       const found = await stat(above);
-      if (!found.isDirectory()) throw denied(setting, path, `cannot be made: ${above} is not a directory`);
+      if (!found.isDirectory()) throw denied(setting, path, `cannot be created: ${above} is not a directory`);
       return await access(above, constants.W_OK | constants.X_OK);
     } catch (error) {
       if (error instanceof SmaltiError) throw error;
       const { code } = error as NodeJS.ErrnoException;
       if ((code === 'ENOENT' || code === 'ENOTDIR') && above !== dirname(above)) continue;
-      throw denied(setting, path, `cannot be made: ${above} cannot be written (${code})`, error);
+      throw denied(setting, path, `cannot be created: ${above} is not writable (${code})`, error);
     }
   }
 }

@@ -20,7 +20,8 @@ export function exposureOf(
     .map(({ flag, given }) => `${flag} ${given}`);
   if (open.length === 0) return null;
   return (
-    `whoever can reach ${open.join(' or ')} can read and change all data: give the node a password with ${settingName(origin, 'passwordFile')}, or ` +
-    `let it serve its own machine alone with ${settingName(origin, 'protectedMode')}`
+    `anyone who can reach ${open.join(' or ')} can read and change all data: set a password with ` +
+    `${settingName(origin, 'passwordFile')}, or restrict the node to local clients with ` +
+    `${settingName(origin, 'protectedMode')}`
   );
 }

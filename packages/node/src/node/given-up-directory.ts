@@ -30,8 +30,9 @@ export async function giveUp(directory: string, { cluster, data }: Successor): P
     await syncFolder(directory);
   } catch (error) {
     const text =
-      `${join(directory, GIVEN_UP)}: cannot be written (${(error as NodeJS.ErrnoException).code}), and without it a node ` +
-      'could start there: make room, or copy the directory to another disk, and run the same command again';
+      `${join(directory, GIVEN_UP)}: cannot be written (${(error as NodeJS.ErrnoException).code}), and this ` +
+      'file must stop nodes from starting there: free some space, or copy the directory to another disk, and ' +
+      'run the same command again';
     throw new SmaltiError('STORAGE_ACCESS', text, { cause: error });
   }
 }
@@ -63,8 +64,9 @@ export async function refuseGivenUp(directory: string, setting = '--data'): Prom
   if (successor === null) return;
   const { cluster, data } = successor;
   const text =
-    `its cluster was given up: smalti recover has made cluster ${cluster} of it, in ${data}. Start the node with ` +
-    `${setting} ${data}. To go on with the old cluster instead, stop all nodes of the new one and remove ${join(resolve(directory), GIVEN_UP)}`;
+    `its cluster was abandoned: smalti recover created cluster ${cluster} from it, in ${data}. Start the ` +
+    `node with ${setting} ${data}. To return to the old cluster instead, stop all nodes of the new one and ` +
+    `remove ${join(resolve(directory), GIVEN_UP)}`;
   throw new SmaltiError('STORAGE_FOREIGN', `${setting} ${resolve(directory)}: ${text}`, {
     details: { directory, cluster, data },
   });

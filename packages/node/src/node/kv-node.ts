@@ -51,7 +51,7 @@ const HAND_OVER_MS = 2_000;
 /** How long requests in flight then have to complete. */
 const DRAIN_MS = 1_000;
 /** The requester that is recorded when a stopping node transfers leadership. */
-const ITSELF = 'the node itself, which stops';
+const ITSELF = 'this node, which is shutting down';
 /** How long a command waits for the log to open, which is as long as it would wait for a leader. */
 const OPENING_MS = 10_000;
 

@@ -80,12 +80,12 @@ export class LiveFiles {
         if (!isSettled || areEqual(found, each.known)) continue;
         each.known = found;
         each.take(found);
-        this.#logger.info('read again what has changed', { files: each.files.map(({ file }) => file) });
+        this.#logger.info('reloaded the changed files', { files: each.files.map(({ file }) => file) });
       } catch (error) {
         if (each.isMissing) continue;
         each.isMissing = error instanceof Unreadable;
         const because = error instanceof Error ? error.message : String(error);
-        this.#logger.warn('what was read before stays in force: the new files cannot be used', { because });
+        this.#logger.warn('the changed files are invalid; keeping the previous contents', { because });
       }
     }
   }
@@ -104,16 +104,12 @@ async function readAll(files: readonly NamedFile[]): Promise<readonly Buffer[]> 
     files.map(async ({ flag, file }) => {
       try {
         const { size } = await stat(file);
-        if (size > MAX_BYTES) throw new UsageError(flag, file, 'is longer than 1 MiB');
+        if (size > MAX_BYTES) throw new UsageError(flag, file, 'is larger than 1 MiB');
         return await readFile(file);
       } catch (error) {
         if (error instanceof UsageError) throw error;
         const reason = (error as NodeJS.ErrnoException).code ?? String(error);
-        throw new Unreadable(
-          flag,
-          file,
-          `cannot be read (${reason}); name a file that this process may read`,
-        );
+        throw new Unreadable(flag, file, `cannot be read (${reason}); check the path and its permissions`);
       }
     }),
   );

@@ -18,7 +18,7 @@ export async function lockDirectory(directory: string, name: string, user: strin
   const lock = await new Promise<DiskLock>((resolve, reject) => {
     disk.lock(name, (error, taken) => {
       if (error === null) return resolve(taken);
-      const inUse = `${user} is using it (${error.message}); stop that one first`;
+      const inUse = `${user} is using it (${error.message}); stop that process first`;
       const why = error.code === 'locked' ? inUse : `cannot be locked: ${error.message}`;
       const code = error.code === 'locked' ? 'STORAGE_LOCKED' : 'STORAGE_ACCESS';
       reject(new SmaltiError(code, `--data ${directory}: ${why}`, { cause: error }));

@@ -138,7 +138,7 @@ async function tlsOf(settings: ServedSettings, files: LiveFiles, logger: Logger)
     const certificate = certificateOf(named, cert, key, settings);
     const until = certificate.until.toISOString();
     if (certificate.until.getTime() < Date.now())
-      logger.warn('the certificate has expired: clients refuse it', { certFile, until });
+      logger.warn('the certificate has expired: clients will reject it', { certFile, until });
     const [tls] = made;
     if (tls === undefined) made.push(new NodeTls(certificate, optional));
     else tls.renew(certificate);

@@ -163,10 +163,9 @@ export function groupsNamed(
     if (named.some((id) => groups.includes(id))) return;
     throw new SmaltiError(
       'STORAGE_FOREIGN',
-      `${where}: holds the log of another group (${short(groups[0])}) than the key in ` +
-        `${keyFile} and the network ${network} name (${short(named[0])}): ` +
-        `use the key that the group was born with, name the group with ${settingName(naming, 'group')} ${groups[0]} if that key was given up, or take an ` +
-        'empty directory',
+      `${where}: holds the log of group ${short(groups[0])}, but the key in ${keyFile} and the network ` +
+        `${network} give group ${short(named[0])}: use the key that the group was bootstrapped with, set ` +
+        `${settingName(naming, 'group')} ${groups[0]} if that key was retired, or use an empty directory`,
       { details: { data, groups, named } },
     );
   };

@@ -13,7 +13,7 @@ export async function refuseItself(settings: MemberSettings, logger: Logger): Pr
   const told = [advertise, peers[id]];
   if (join.length === 0 || !join.every((place) => told.includes(place) || isOwnAddress(place, listen)))
     return;
-  const rule = 'names this node itself: give the address of another member';
+  const rule = "is this node's own address: give the address of another member";
   const name = settingName(settings, 'join');
   if ((await contentOf(data, settingName(settings, 'data'))).length === 0)
     throw new UsageError(name, join.join(), rule);

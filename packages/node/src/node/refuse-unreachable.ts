@@ -14,7 +14,7 @@ export async function refuseUnreachable(settings: MemberSettings, logger: Logger
   const others = Object.entries(peers).flatMap(([peer, place]) => (peer === id ? [] : [place]));
   const why = unreachable(own, [...join, ...others]);
   if (why === null) return;
-  const rule = `${why}: listen at an address that they reach, or at 0.0.0.0, or name one with ${settingName(settings, 'advertise')}`;
+  const rule = `${why}: listen on an address that they can reach or on 0.0.0.0, or set ${settingName(settings, 'advertise')}`;
   const name = settingName(settings, 'listen');
   if ((await contentOf(data, settingName(settings, 'data'))).length === 0)
     throw new UsageError(name, listen, rule);

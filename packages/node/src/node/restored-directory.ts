@@ -14,7 +14,7 @@ const UNFINISHED = 'restore-unfinished';
 /** The file that marks a directory as a node's. */
 const IDENTITY = 'identity';
 /** Describes the possible users of a restore's target directory, for the error message. */
-const USER = 'a node, or another restore,';
+const USER = 'a node or another restore';
 
 /**
  * Refuses a directory whose restore did not finish. Call this before the node touches the directory.
@@ -23,8 +23,7 @@ const USER = 'a node, or another restore,';
 export async function refuseUnfinished(data: string, setting = '--data'): Promise<void> {
   if (!(await isUnfinished(data))) return;
   const text =
-    'a backup was being restored into it and that was not finished: run the same smalti restore again, or smalti recover ' +
-    'if it was that, which begins anew';
+    'holds an unfinished restore: run the same smalti restore or smalti recover command again, which starts over';
   throw new SmaltiError('STORAGE_CORRUPT', `${setting} ${resolve(data)}: ${text}`, { details: { data } });
 }
 
@@ -43,7 +42,7 @@ async function refuseContent(data: string): Promise<void> {
   const names = (await contentOf(data)).filter((name) => name !== NODE_LOCK);
   if (names.length === 0 || (await isUnfinished(data))) return;
   const shown = names.slice(0, 3).join(', ');
-  const text = `is not empty, it has ${shown}: a new node gets an empty directory, and nothing is written over other data`;
+  const text = `is not empty (it contains ${shown}): a new node needs an empty directory, and existing data is never overwritten`;
   throw new SmaltiError('STORAGE_FOREIGN', `--data ${resolve(data)}: ${text}`, { details: { data } });
 }
 

@@ -2,7 +2,7 @@ import type { GroupStatus } from '@smalti/raft';
 
 /** The progress of a slow startup stage, before the node is online. */
 export interface StartStage {
-  readonly what: 'reading the log' | 'fetching what is missing' | 'applying the log';
+  readonly what: 'reading the log' | 'catching up' | 'applying the log';
   readonly unit: 'bytes' | 'entries';
   readonly done: number;
   readonly all: number;
@@ -17,7 +17,7 @@ export function startStage({
   const progress = sync?.session?.progress;
   if (progress != null && progress.bytesTotal !== null) {
     const { bytesDone: done, bytesTotal: all } = progress;
-    return { what: 'fetching what is missing', unit: 'bytes', done, all };
+    return { what: 'catching up', unit: 'bytes', done, all };
   }
   if (applied.index >= committed.index) return null;
   return { what: 'applying the log', unit: 'entries', done: applied.index, all: committed.index };

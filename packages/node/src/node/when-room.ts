@@ -21,10 +21,13 @@ export async function whenRoom<T>(
     } catch (error) {
       if (!(error instanceof SmaltiError) || error.code !== 'STORAGE_FULL') throw error;
       if (tries === 0)
-        logger.warn(`the start waits for room on the disk: ${error.message}`, { code: error.code });
+        logger.warn(`startup is waiting for free disk space: ${error.message}`, { code: error.code });
       await pause(clock, signal);
       if (signal?.aborted === true)
-        throw new SmaltiError('ABORTED', `the start was given up while it waited for room: ${error.message}`);
+        throw new SmaltiError(
+          'ABORTED',
+          `startup was aborted while waiting for free disk space: ${error.message}`,
+        );
     }
   }
 }

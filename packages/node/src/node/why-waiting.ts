@@ -3,16 +3,16 @@ import { refusalIn } from './awaited-peers.ts';
 
 /** Returns a human-readable reason why a node is not online, as far as it is known. */
 export function whyWaiting(status: GroupStatus | null): string {
-  if (status === null) return 'it opens its log';
+  if (status === null) return 'it is opening its log';
   const { leader, applied, committed, trouble, role } = status;
   if (leader !== null) {
     const progress = `it has applied ${applied.index} of ${committed.index} entries`;
     if (trouble !== null) return `${progress}; ${trouble}`;
-    return applied.index < committed.index ? progress : `${progress}, and waits for more`;
+    return applied.index < committed.index ? progress : `${progress}, and is waiting for more`;
   }
   // For a member, its own diagnosis is more useful than a peer's refusal.
   if (role !== 'blank' && trouble !== null) return trouble;
   const refusal = refusalIn(status);
   if (refusal !== null) return `${refusal.address}: ${refusal.code} ${refusal.detail}`;
-  return trouble ?? 'it hears no leader';
+  return trouble ?? 'it cannot reach a leader';
 }

@@ -15,27 +15,27 @@ export function inWords(event: GroupEvent, self: string): EventReport | null {
 /** Describes an admin operation. */
 export function orderInWords({ time, node, detail, by, outcome }: AuditEntry): EventReport {
   const key = `order ${node} ${time} ${detail}`;
-  const text = `${detail}: asked of ${node} by ${by}`;
+  const text = `${detail}: requested on ${node} by ${by}`;
   if (outcome === 'done') return { time, key, tone: 'plain', text };
-  return { time, key, tone: 'bad', text: `${text}; in vain: ${outcome}` };
+  return { time, key, tone: 'bad', text: `${text}; failed: ${outcome}` };
 }
 
 function wordsOf(event: GroupEvent, self: string): Words | null {
   switch (event.type) {
     case 'leader':
       return event.leader === null
-        ? bad(`lost ${self}`, `${self} knows no leader`)
-        : good(`leader ${event.term}`, `${event.leader} leads, in term ${event.term}`);
+        ? bad(`lost ${self}`, `${self} has no leader`)
+        : good(`leader ${event.term}`, `${event.leader} became leader in term ${event.term}`);
     case 'online':
       return event.online
         ? good(`online ${self}`, `${self} is online`)
         : bad(`offline ${self}`, `${self} is offline`);
     case 'bonded':
-      return good(`reached ${event.peer}`, `${event.peer} can be reached`);
+      return good(`reached ${event.peer}`, `${event.peer} is reachable`);
     case 'unbonded':
       return event.code === 'DEPARTED'
         ? plain(`gone ${event.peer}`, `${event.peer} has shut down or left`)
-        : bad(`gone ${event.peer}`, `${event.peer} cannot be reached any more`);
+        : bad(`gone ${event.peer}`, `${event.peer} is unreachable`);
     case 'refused':
       return refused(event, self);
     case 'configuration':
@@ -45,20 +45,20 @@ function wordsOf(event: GroupEvent, self: string): Words | null {
     case 'checkpoint':
       return checkpoint(event, self);
     case 'machine-failed':
-      return bad(`failed ${self}`, `${self} applies nothing any more: ${event.error.message}`);
+      return bad(`failed ${self}`, `${self} stopped applying entries: ${event.error.message}`);
     case 'skip':
       return plain(
         `skip ${event.entry.index}`,
-        `${event.by} had entry ${count(event.entry.index)} skipped: ${event.reason}`,
+        `${event.by} skipped entry ${count(event.entry.index)}: ${event.reason}`,
       );
     case 'disk':
       return event.full
         ? bad(`disk ${self}`, `the disk of ${self} is full`)
-        : good(`disk ${self}`, `the disk of ${self} has room again`);
+        : good(`disk ${self}`, `the disk of ${self} has free space again`);
     case 'note':
       return event.level === 'warn' ? bad(`note ${event.text}`, `${self}: ${event.text}`) : null;
     case 'removed':
-      return plain(`removed ${self}`, `${self} is no member any more`);
+      return plain(`removed ${self}`, `${self} was removed from the group`);
     case 'stopped':
       return bad(`stopped ${self}`, `${self} has stopped: ${event.error.message}`);
     case 'role':
@@ -73,7 +73,7 @@ function refused({ refusal }: EventOf<'refused'>, self: string): Words | null {
   const { code, claimed, address, detail } = refusal;
   if (code === 'LINK_LOST' || code === 'DEPARTED' || code === 'HANDSHAKE_TIMEOUT') return null;
   const who = claimed ?? address;
-  return bad(`refused ${who} ${code}`, `${self} and ${who} do not come together: ${detail}`);
+  return bad(`refused ${who} ${code}`, `${self} and ${who} cannot connect: ${detail}`);
 }
 
 function members({ voters, learners, outgoing }: EventOf<'configuration'>): Words {
@@ -84,9 +84,9 @@ function members({ voters, learners, outgoing }: EventOf<'configuration'>): Word
       .join(', ');
   };
   const learning =
-    learners.length === 0 ? '' : `; ${names(learners)} learn${learners.length === 1 ? 's' : ''}`;
-  const leaving = outgoing.length === 0 ? '' : `, instead of ${names(outgoing)}`;
-  const text = `${names(voters)} vote${voters.length === 1 ? 's' : ''}${leaving}${learning}`;
+    learners.length === 0 ? '' : `; learner${learners.length === 1 ? '' : 's'}: ${names(learners)}`;
+  const leaving = outgoing.length === 0 ? '' : `, replacing ${names(outgoing)}`;
+  const text = `voter${voters.length === 1 ? '' : 's'}: ${names(voters)}${leaving}${learning}`;
   return plain(`members ${text}`, text);
 }
 
@@ -94,8 +94,8 @@ function catchUp(event: EventOf<'catch-up'>, self: string): Words | null {
   switch (event.stage) {
     case 'opened': {
       const lacks = event.ceiling - event.position.index;
-      const what = lacks > 0 ? `${count(lacks)} entries and more` : 'what it lacks';
-      return plain(`catch-up ${self}`, `${self} fetches ${what} from the others`);
+      const what = lacks > 0 ? `at least ${count(lacks)} entries` : 'missing entries';
+      return plain(`catch-up ${self}`, `${self} is fetching ${what} from its peers`);
     }
     case 'done':
       return good(`caught-up ${self}`, `${self} has caught up`);
@@ -119,7 +119,7 @@ function checkpoint(event: EventOf<'checkpoint'>, self: string): Words {
     case 'diverged':
       return bad(
         `${key} ${self}`,
-        `the state of ${self} is not the majority's at entry ${at}: it repairs it`,
+        `the state of ${self} diverged from the majority at entry ${at}, and is being repaired`,
       );
     default:
       return bad(key, `there was no agreement on a checkpoint at entry ${at}`);

@@ -17,5 +17,5 @@ export function memoryTrouble(memory: Pick<KvMemory, 'full'> | null | undefined)
   const full = memory?.full ?? [];
   if (full.length === 0) return null;
   const have = full.length === 1 ? 'has' : 'have';
-  return `${full.join(', ')} ${have} no memory left for a larger state, so writes that need some are refused: ${MEMORY_ADVICE}`;
+  return `${full.join(', ')} ${have} no memory left, so writes that grow the state are refused: ${MEMORY_ADVICE}`;
 }

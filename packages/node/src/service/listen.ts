@@ -36,12 +36,12 @@ function listenError(error: NodeJS.ErrnoException, flag: string, address: string
   if (error.code === 'EADDRINUSE') {
     return new SmaltiError(
       'ADDRESS_IN_USE',
-      `${flag} ${address}: something listens there already; stop it, or choose another port`,
+      `${flag} ${address}: address already in use; stop the process that uses it, or choose another port`,
       { cause: error, details: { flag, address } },
     );
   }
   const retryable = NOT_YET_ASSIGNED.has(error.code ?? '');
-  const advice = retryable ? '; use an address of this machine, or try again when it is assigned' : '';
+  const advice = retryable ? '; use an address of this machine, or retry once the address is assigned' : '';
   return new SmaltiError(
     'BAD_OPTION',
     `${flag} ${address}: cannot listen there (${error.code ?? error.message})${advice}`,

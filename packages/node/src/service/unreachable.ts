@@ -20,7 +20,7 @@ export function unreachable(
   });
   return other === undefined
     ? null
-    : `nodes of other machines, as the one at ${other}, cannot dial ${address}`;
+    : `nodes on other machines, such as ${other}, cannot connect to ${address}`;
 }
 
 /**

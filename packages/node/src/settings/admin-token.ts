@@ -35,7 +35,8 @@ function read(flag: string, file: string): string {
     return decodeText(readFileSync(file));
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code ?? String(error);
-    const advice = 'make one with: openssl rand -hex 32 > FILE, and give all members the same';
+    const advice =
+      'generate one with: node -p "crypto.randomBytes(32).toString(\'hex\')" > FILE, and copy it to all members';
     throw new UsageError(flag, file, `cannot be read (${reason}); ${advice}`);
   }
 }
@@ -47,7 +48,7 @@ function read(flag: string, file: string): string {
 export function typedToken(flag: string, given: string): string {
   const token = withoutComments(given);
   if (!PRINTABLE.test(token))
-    throw new UsageError(flag, undefined, `must be a token, and ${oddityOf(token)}`);
+    throw new UsageError(flag, undefined, `must be a token, but ${oddityOf(token)}`);
   return token;
 }
 
@@ -63,8 +64,8 @@ export function checkToken(where: string, shown: string | undefined, text: strin
   const token = withoutComments(text);
   const isRight = token.length >= MIN_LENGTH && token.length <= MAX_LENGTH && PRINTABLE.test(token);
   if (isRight) return token;
-  const rule = `must hold a token of ${MIN_LENGTH} to ${MAX_LENGTH} printable characters without blanks`;
-  throw new UsageError(where, shown, `${rule}, and ${oddityOf(token)}`);
+  const rule = `must contain a token of ${MIN_LENGTH} to ${MAX_LENGTH} printable characters without spaces`;
+  throw new UsageError(where, shown, `${rule}, but ${oddityOf(token)}`);
 }
 
 function withoutComments(text: string): string {
@@ -74,8 +75,8 @@ function withoutComments(text: string): string {
 /** Describes what is wrong with a token, without revealing it. */
 function oddityOf(token: string): string {
   if (token === '') return 'is empty';
-  if (/[\r\n]/.test(token)) return 'holds more than one line';
-  if (/\s/.test(token)) return 'holds a blank within it';
-  if (!PRINTABLE.test(token)) return 'holds characters that are not printable ASCII';
-  return `holds one of ${token.length} characters`;
+  if (/[\r\n]/.test(token)) return 'has more than one line';
+  if (/\s/.test(token)) return 'contains whitespace';
+  if (!PRINTABLE.test(token)) return 'contains characters that are not printable ASCII';
+  return `has ${token.length} characters`;
 }

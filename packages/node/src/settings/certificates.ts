@@ -49,11 +49,11 @@ export function certificateOf(
   try {
     known = createPrivateKey(secret);
   } catch (error) {
-    const rule = `holds no private key in PEM that needs no passphrase (${reasonOf(error)})`;
+    const rule = `contains no unencrypted PEM private key (${reasonOf(error)})`;
     throw new UsageError(settingName(origin, 'tlsKeyFile'), keyFile, rule);
   }
   if (!first.checkPrivateKey(known)) {
-    const rule = `is not the key of the first certificate in ${certFile}: that has to be this node's own`;
+    const rule = `does not match the first certificate in ${certFile}, which must be this node's own`;
     throw new UsageError(settingName(origin, 'tlsKeyFile'), keyFile, rule);
   }
   try {
@@ -62,7 +62,7 @@ export function certificateOf(
     throw new UsageError(
       settingName(origin, 'tlsCertFile'),
       certFile,
-      `cannot be used (${reasonOf(error)}); is it whole?`,
+      `is invalid (${reasonOf(error)}); check that the file is complete`,
     );
   }
   return { cert: chain, key: secret, until: new Date(first.validTo) };
@@ -80,7 +80,7 @@ export function clientTls(flags: Flags): ClientTls | null {
   try {
     ca = decodeText(readFileSync(file));
   } catch (error) {
-    const advice = 'name the certificate of the authority that signed those of the nodes';
+    const advice = "give the certificate of the CA that signed the nodes' certificates";
     throw new UsageError(CA_FLAG, file, `cannot be read (${reasonOf(error)}); ${advice}`);
   }
   firstOf(CA_FLAG, file, ca);
@@ -91,7 +91,7 @@ function firstOf(flag: string, file: string, pem: string): X509Certificate {
   try {
     return new X509Certificate(pem);
   } catch (error) {
-    throw new UsageError(flag, file, `holds no certificate in PEM (${reasonOf(error)})`);
+    throw new UsageError(flag, file, `contains no PEM certificate (${reasonOf(error)})`);
   }
 }
 

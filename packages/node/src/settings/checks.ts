@@ -23,7 +23,7 @@ const MAX_PORT = 65_535;
 const MAX_VOTERS = 255;
 
 export const text: Check<string> = (value) => {
-  if (typeof value !== 'string' || value === '') throw new RangeError('must be a text that is not empty');
+  if (typeof value !== 'string' || value === '') throw new RangeError('must be a non-empty string');
   return value;
 };
 
@@ -32,7 +32,7 @@ export const path: Check<string> = (value) => {
   if (name.includes('\0')) throw new RangeError('must be a path');
   // Accept an odd name if the path exists, so that data once created under it can still be found.
   const mistyped = mistypedIn(name) ?? unreplacedIn(name);
-  if (mistyped !== null && !existsSync(name)) throw new RangeError(`is not there, and ${mistyped}`);
+  if (mistyped !== null && !existsSync(name)) throw new RangeError(`does not exist, and ${mistyped}`);
   return name;
 };
 
@@ -87,7 +87,7 @@ export const groupId: Check<GroupId> = (value) => {
   try {
     return toGroupId(text(value));
   } catch {
-    throw new RangeError('must be 64 hex digits, as "group" in /status says');
+    throw new RangeError('must be 64 hex digits, like "group" in /status');
   }
 };
 
@@ -95,7 +95,7 @@ export const clusterId: Check<string> = (value) => {
   try {
     return toClusterId(text(value));
   } catch {
-    throw new RangeError('must be 32 hex digits, as "cluster" in /status says');
+    throw new RangeError('must be 32 hex digits, like "cluster" in /status');
   }
 };
 
@@ -159,7 +159,7 @@ function dialable(check: Check<string>): Check<string> {
   return (value) => {
     const place = check(value);
     if (splitAddress(place).port === 0)
-      throw new RangeError('must name a port from 1 to 65535: others dial it');
+      throw new RangeError('must have a port from 1 to 65535, because peers connect to it');
     return place;
   };
 }
@@ -168,7 +168,7 @@ function dialable(check: Check<string>): Check<string> {
 function listOf(check: Check<string>): Check<readonly string[]> {
   return (value) => {
     const places = Array.isArray(value) ? value : typeof value === 'string' ? value.split(',') : [value];
-    if (places.length === 0) throw new RangeError('must name at least one HOST:PORT');
+    if (places.length === 0) throw new RangeError('must list at least one HOST:PORT');
     return [...new Set(places.map((place) => check(typeof place === 'string' ? place.trim() : place)))];
   };
 }
@@ -184,8 +184,7 @@ export const httpAddresses = listOf(dialable(httpAddress));
 /** Accepts an address that means the same node wherever it is dialled. */
 export const ownAddress: Check<string> = (value) => {
   const place = dialAddress(value);
-  if (isWildcard(place))
-    throw new RangeError('is wherever it is dialled: name the address at which others reach the node');
+  if (isWildcard(place)) throw new RangeError('is a wildcard address: give an address that peers can reach');
   return place;
 };
 
@@ -203,11 +202,11 @@ export function joinPeers(earlier: string, later: string): string {
 /** Accepts `n1=host:port,n2=host:port`, or an object that maps ids to addresses. */
 export const peers: Check<Readonly<Record<string, string>>> = (value) => {
   const pairs = typeof value === 'string' ? splitPeers(value) : objectPeers(value);
-  if (pairs.length === 0) throw new RangeError('must name at least one node, as in n1=127.0.0.1:9001');
+  if (pairs.length === 0) throw new RangeError('must list at least one node, as in n1=127.0.0.1:9001');
   const places = new Map<string, string>();
   for (const [id, place] of pairs) {
     const name = rule(() => toPeerIdOrRule(id), `the id ${JSON.stringify(id)}`);
-    if (places.has(name)) throw new RangeError(`names ${name} twice`);
+    if (places.has(name)) throw new RangeError(`lists ${name} twice`);
     const where = rule(() => dialAddress(place), `the address of ${name}`);
     const other = [...places].find(([, taken]) => taken === where);
     if (other !== undefined) throw new RangeError(`gives ${other[0]} and ${name} the same address, ${where}`);
@@ -280,7 +279,7 @@ function inUnits(amount: number, units: Readonly<Record<string, number>>): strin
 /** Accepts the reason for skipping a command. */
 export const skipReason: Check<string> = (value) => {
   if (typeof value === 'string' && isSkipReason(value)) return value;
-  throw new RangeError(`must be a text of 1 to ${MAX_SKIP_REASON_BYTES} bytes`);
+  throw new RangeError(`must be a string of 1 to ${MAX_SKIP_REASON_BYTES} bytes`);
 };
 
 export const port = wholeNumber(1, MAX_PORT);
@@ -289,7 +288,7 @@ export const port = wholeNumber(1, MAX_PORT);
 export const voters: Check<number> = (value) => {
   const number = wholeNumber(1, MAX_VOTERS)(value);
   if (number % 2 === 0)
-    throw new RangeError(`must be odd: ${number} voters bear no more failures than ${number - 1}`);
+    throw new RangeError(`must be odd: ${number} voters tolerate no more failures than ${number - 1}`);
   return number;
 };
 
@@ -297,7 +296,9 @@ function splitPeers(value: string): [string, string][] {
   return value.split(',').map((part) => {
     const at = part.indexOf('=');
     if (at < 0) {
-      throw new RangeError(`must be ID=HOST:PORT, parted by commas, and ${JSON.stringify(part)} is not`);
+      throw new RangeError(
+        `must be a comma-separated list of ID=HOST:PORT, but contains ${JSON.stringify(part)}`,
+      );
     }
     return [part.slice(0, at).trim(), part.slice(at + 1).trim()];
   });
@@ -305,7 +306,9 @@ function splitPeers(value: string): [string, string][] {
 
 function objectPeers(value: unknown): [string, string][] {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw new RangeError('must be ID=HOST:PORT, parted by commas, or an object of ids and addresses');
+    throw new RangeError(
+      'must be a comma-separated list of ID=HOST:PORT, or an object that maps ids to addresses',
+    );
   }
   return Object.entries(value as Record<string, unknown>).map(([id, place]) => [
     id.trim(),

@@ -14,14 +14,18 @@ export function readConfig(file: string): Record<string, unknown> {
     content = decodeText(readFileSync(file));
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code ?? String(error);
-    throw new UsageError('--config', file, `cannot be read (${reason}); name a readable JSON file`);
+    throw new UsageError(
+      '--config',
+      file,
+      `cannot be read (${reason}); give the path of a readable JSON file`,
+    );
   }
-  if (content.length > MAX_BYTES) throw new UsageError('--config', file, 'is longer than 1 MiB');
+  if (content.length > MAX_BYTES) throw new UsageError('--config', file, 'is larger than 1 MiB');
   let value: unknown;
   try {
     value = JSON.parse(content);
   } catch (error) {
-    throw new UsageError('--config', file, `is not JSON: ${whyNot(content, error as Error)}`);
+    throw new UsageError('--config', file, `is not valid JSON: ${whyNot(content, error as Error)}`);
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new UsageError('--config', file, 'must be a JSON object, such as {"id": "n1"}');
@@ -31,10 +35,10 @@ export function readConfig(file: string): Record<string, unknown> {
 
 /** Common mistakes in JSON, matched outside of string literals. */
 const HABITS: readonly (readonly [RegExp, string])[] = [
-  [/\/\/|\/\*|^[ \t]*#/m, 'JSON has no comments'],
-  [/,\s*[}\]]/, 'there is no comma before a closing bracket'],
-  [/['\u2018-\u201f]/, 'names and texts are in straight double quotes'],
-  [/[{,]\s*[A-Za-z_]/, 'names are in double quotes'],
+  [/\/\/|\/\*|^[ \t]*#/m, 'JSON does not allow comments'],
+  [/,\s*[}\]]/, 'JSON does not allow trailing commas'],
+  [/['\u2018-\u201f]/, 'keys and strings need straight double quotes'],
+  [/[{,]\s*[A-Za-z_]/, 'keys need double quotes'],
 ];
 
 function whyNot(content: string, error: Error): string {

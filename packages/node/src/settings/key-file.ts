@@ -32,13 +32,14 @@ export function readKeyFile(file: string): GroupKeys {
   try {
     const stat = statSync(file);
     if (!stat.isFile()) throw new UsageError('--key-file', file, 'is not a file');
-    if (stat.size > MAX_FILE_BYTES) throw new UsageError('--key-file', file, 'is longer than 64 KiB');
+    if (stat.size > MAX_FILE_BYTES) throw new UsageError('--key-file', file, 'is larger than 64 KiB');
     exposed = isExposed(stat);
     content = readFileSync(file, 'latin1');
   } catch (error) {
     if (error instanceof UsageError) throw error;
     const reason = (error as NodeJS.ErrnoException).code ?? String(error);
-    const advice = 'make one with: openssl rand -hex 32 > FILE, and give all members the same';
+    const advice =
+      'generate one with: node -p "crypto.randomBytes(32).toString(\'hex\')" > FILE, and copy it to all members';
     throw new UsageError('--key-file', file, `cannot be read (${reason}); ${advice}`);
   }
   // Never re-encode the bytes, because a group may have been bootstrapped with them.
@@ -47,16 +48,18 @@ export function readKeyFile(file: string): GroupKeys {
   const lines = linesOf(content);
   const { secrets: texts, comments } = secretLines(lines);
   if (texts.length === 0)
-    throw new UsageError('--key-file', file, 'holds no key: a line of 16 bytes or more');
-  if (texts.length > MAX_KEYS) throw new UsageError('--key-file', file, `holds more than ${MAX_KEYS} keys`);
+    throw new UsageError('--key-file', file, 'contains no key: expected a line of 16 bytes or more');
+  if (texts.length > MAX_KEYS)
+    throw new UsageError('--key-file', file, `contains more than ${MAX_KEYS} keys`);
   for (const text of texts) {
     if (text.length < MIN_KEY_BYTES || text.length > MAX_KEY_BYTES) {
       if (encoding !== 'utf-8') throw new UsageError('--key-file', file, `is ${NAMES[encoding]}: ${SAVE}`);
-      const rule = `must have ${MIN_KEY_BYTES} to ${MAX_KEY_BYTES} bytes, and has ${text.length}`;
-      throw new UsageError('--key-file', file, `the key in line ${lines.indexOf(text) + 1} ${rule}`);
+      const rule = `must have ${MIN_KEY_BYTES} to ${MAX_KEY_BYTES} bytes, but has ${text.length}`;
+      throw new UsageError('--key-file', file, `the key on line ${lines.indexOf(text) + 1} ${rule}`);
     }
   }
-  if (new Set(texts).size < texts.length) throw new UsageError('--key-file', file, 'holds a key twice');
+  if (new Set(texts).size < texts.length)
+    throw new UsageError('--key-file', file, 'contains a duplicate key');
   const doubt = doubtOf(texts, encoding);
   const keys = withUnescaped(texts).slice(0, MAX_KEYS).map(bytesOf);
   return { keys, comments: comments.map(bytesOf), exposed, doubt };
@@ -70,11 +73,7 @@ export function readKeyFile(file: string): GroupKeys {
 export function keysIn(key: string | Uint8Array): GroupKeys {
   const whole = typeof key === 'string' ? new TextEncoder().encode(key.trim()) : key;
   if (whole.length < MIN_KEY_BYTES) {
-    throw new UsageError(
-      'key',
-      undefined,
-      `has ${whole.length} bytes, and must have ${MIN_KEY_BYTES} or more`,
-    );
+    throw new UsageError('key', undefined, `has ${whole.length} bytes, but needs at least ${MIN_KEY_BYTES}`);
   }
   const text = Buffer.from(whole).toString('latin1');
   const { secrets, comments } = secretLines(linesOf(text));
@@ -123,17 +122,17 @@ const SAVE = 'save it as plain ASCII, or UTF-8 without a byte order mark';
 function doubtOf(texts: readonly string[], encoding: TextEncoding): string | null {
   if (texts.some((text) => text.startsWith('-----BEGIN')))
     return (
-      'the key file is in PEM: each of its lines is a key, and everybody knows the first one. Have the group accept another key, ' +
-      'made with `openssl rand -hex 32`, and then no more this one'
+      'the key file is in PEM format: each line counts as a key, and the first line is public knowledge. ' +
+      'Rotate to a random key, as docs/security.md describes'
     );
   const isPlain = texts.every((text) => /^[ -~]+$/.test(text));
   if (isPlain) return commentAsKey(texts);
   const other = texts.some((text) => text.includes('\r'))
-    ? 'has line ends of CR alone, which part no keys'
-    : 'has characters other than those of ASCII';
+    ? 'has CR line endings, which do not separate keys'
+    : 'has non-ASCII characters';
   const what = encoding === 'utf-8' ? other : `is ${NAMES[encoding]}`;
   return (
-    `the key file ${what}, and all its bytes count: a file that looks the same and is saved otherwise is the key of another ` +
-    `group. Give all members this very file; for a new group, ${SAVE}`
+    `the key file ${what}, and every byte is part of the key: the same text saved differently is a different ` +
+    `key. Copy this exact file to all members; for a new group, ${SAVE}`
   );
 }

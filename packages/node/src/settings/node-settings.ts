@@ -29,8 +29,8 @@ export function nodeSettings(flags: Flags, environment: Environment = process.en
         ? common.resp
         : source.require('resp', 'set the address for Redis clients, such as 127.0.0.1:7001'),
     http: source.require('http', 'set the address for HTTP, such as 127.0.0.1:8001'),
-    data: source.require('data', 'name the directory of this node'),
-    keyFile: source.require('keyFile', "name the file with the group's key"),
+    data: source.require('data', 'set the data directory of this node'),
+    keyFile: source.require('keyFile', 'give the path of the file with the group key'),
   };
   checkMembership(settings, source);
   checkPorts(settings, source);
@@ -83,7 +83,7 @@ export function commonSettings(source: SettingsSource) {
     throw source.error(
       name,
       source.raw(name),
-      `asks for TLS, which needs ${settingName(source, 'tlsCertFile')}`,
+      `requires TLS, which needs ${settingName(source, 'tlsCertFile')}`,
     );
   }
   checkTiming(settings.timing, source);
@@ -102,12 +102,12 @@ function checkMembership(settings: ProcessSettings, source: SettingsSource): voi
   // A node with a cluster id can wait for the members to dial it.
   if (!hasPeers && join.length === 0 && !bootstrap && cluster === null) {
     const rule =
-      'is missing: name the members of a new group, as in n1=127.0.0.1:9001,n2=127.0.0.1:9002, or a member of the ' +
-      'group to join with --join, or found a group of one with --bootstrap';
+      'is missing: list the members of a new group, as in n1=127.0.0.1:9001,n2=127.0.0.1:9002, or join a group ' +
+      'with --join, or create a single-node group with --bootstrap';
     throw source.error('peers', undefined, rule);
   }
   if (bootstrap && join.length > 0) {
-    const rule = 'cannot be given with --bootstrap: a node either founds a group or joins one';
+    const rule = 'cannot be given with --bootstrap: a node either creates a group or joins one';
     throw source.error('join', join.join(','), rule);
   }
   if (bootstrap && preference === 'observer') {
@@ -119,10 +119,10 @@ function checkMembership(settings: ProcessSettings, source: SettingsSource): voi
   }
   const tuned = AUTOPILOT.find((key) => autopilot[key] !== undefined);
   if (policy === 'none' && tuned !== undefined) {
-    throw source.error('policy', policy, `leaves nothing to ${source.where(tuned)}; give only one of them`);
+    throw source.error('policy', policy, `makes ${source.where(tuned)} ineffective; give only one of them`);
   }
   if (hasPeers && peers[id] === undefined && join.length === 0) {
-    const rule = `does not name this node, ${id}; add ${id}=${listen}, the address others reach it at`;
+    const rule = `does not list this node, ${id}; add ${id}=${listen}, with the address at which peers reach it`;
     throw source.error('peers', Object.keys(peers).join(','), rule);
   }
 }
@@ -134,7 +134,7 @@ function checkPorts(settings: ProcessSettings, source: SettingsSource): void {
     if (address === null) continue;
     const other = taken.get(address);
     if (other !== undefined && !address.endsWith(':0')) {
-      throw source.error(key, address, `is the address of ${other} too; choose another port`);
+      throw source.error(key, address, `is also the address of ${other}; choose another port`);
     }
     taken.set(address, settingName(source, key));
   }

@@ -10,7 +10,7 @@ const PASSWORD_VARIABLE = SETTINGS.password.variable;
 const MAX_PASSWORDS = 8;
 /** The maximum length in UTF-8. It fits in an HTTP header, and in a command of a Redis client that is not yet authenticated. */
 const MAX_BYTES = 4_096;
-const ADVICE = 'write a password into it, as a line of its own';
+const ADVICE = 'put a password in it, on a line of its own';
 
 /**
  * Returns the passwords in texts that have one on each line. Each text has its own comments, so an element of an array may start with `#`.
@@ -23,9 +23,13 @@ export function passwordsIn(
   texts: string | readonly string[],
 ): readonly string[] {
   const passwords = [texts].flat().flatMap((text) => secretLines(text.split(/[\r\n]/)).secrets);
-  if (passwords.length === 0) throw new UsageError(where, file, `holds no password: ${ADVICE}`);
+  if (passwords.length === 0) throw new UsageError(where, file, `contains no password: ${ADVICE}`);
   if (passwords.length > MAX_PASSWORDS) {
-    throw new UsageError(where, file, `holds more than ${MAX_PASSWORDS} passwords: one a line is accepted`);
+    throw new UsageError(
+      where,
+      file,
+      `contains more than ${MAX_PASSWORDS} passwords: each line counts as one`,
+    );
   }
   for (const [i, password] of passwords.entries()) {
     const problem = problemOf(password);
@@ -37,9 +41,9 @@ export function passwordsIn(
 /** Returns why a password is unusable or probably unintended; null if it is fine. */
 function problemOf(password: string): string | null {
   const bytes = Buffer.byteLength(password);
-  if (bytes > MAX_BYTES) return `must have at most ${MAX_BYTES} bytes, and has ${bytes}`;
-  if (password.includes('\ufffd')) return 'holds characters that are not UTF-8: save it as UTF-8';
-  if (/\p{Cc}/u.test(password)) return 'holds a control character: write one that can be typed';
+  if (bytes > MAX_BYTES) return `must have at most ${MAX_BYTES} bytes, but has ${bytes}`;
+  if (password.includes('\ufffd')) return 'is not valid UTF-8: save the file as UTF-8';
+  if (/\p{Cc}/u.test(password)) return 'contains a control character: use printable characters only';
   return null;
 }
 

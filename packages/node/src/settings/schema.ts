@@ -149,7 +149,7 @@ export const SETTINGS = {
     secret: true,
     type: { check: checks.textOrBytes, ts: 'string | Uint8Array | undefined' },
     help:
-      'The group key, 16 bytes or more and the same for all members; `openssl rand -hex 32` generates one. The content of a key file ' +
+      'The group key: a random secret of 16 bytes or more, the same for all members. The content of a key file ' +
       'works too, with several keys and comments.',
   },
   cluster: {

@@ -167,5 +167,5 @@ function unknownKey(where: string, key: string, known: readonly string[]): Usage
   const letters = (word: string): string => word.replaceAll(/[^A-Za-z0-9]/g, '').toLowerCase();
   const meant = known.find((word) => letters(word) === letters(key));
   const advice = meant === undefined ? '' : `write it as "${meant}"; `;
-  return new UsageError(where, undefined, `is not known; ${advice}known are ${known.join(', ')}`);
+  return new UsageError(where, undefined, `is unknown; ${advice}expected one of ${known.join(', ')}`);
 }

@@ -6,26 +6,26 @@
 /** Describes an evident typing mistake in a word or path; null if there is none. */
 export function mistypedIn(text: string): string | null {
   if (/[\r\n]$/.test(text))
-    return 'it ends with a line end: save the script or file that it comes from with LF, not CR LF';
-  if (/^[\u2010-\u2015\u2212]/.test(text)) return 'it begins with a long dash: flags begin with --';
-  if (/^["'\u2018-\u201f].*["'\u2018-\u201f]$/.test(text))
-    return 'its quotation marks are taken as a part of it';
-  if (text.includes('\ufffd')) return 'a character of it is lost: save the file that it comes from as UTF-8';
+    return 'it ends with a line break: save the script or file that it comes from with LF line endings, not CRLF';
+  if (/^[\u2010-\u2015\u2212]/.test(text)) return 'it starts with a typographic dash: flags start with --';
+  if (/^["'\u2018-\u201f].*["'\u2018-\u201f]$/.test(text)) return 'it includes literal quotation marks';
+  if (text.includes('\ufffd'))
+    return 'it contains an invalid character: save the file that it comes from as UTF-8';
   return null;
 }
 
 /** Like `mistypedIn`, and also detects surrounding whitespace and invisible characters. */
 export function unseenIn(word: string): string | null {
   const hasBlank = /^\s|\s$|[\u00a0\u200b-\u200f\u2060\ufeff]/.test(word);
-  return mistypedIn(word) ?? (hasBlank ? 'there is a blank in it, or a character that nobody sees' : null);
+  return mistypedIn(word) ?? (hasBlank ? 'it contains whitespace or an invisible character' : null);
 }
 
 /** Describes a `~` or variable that was not expanded, as happens in a config file or inside a word; null if there is none. */
 export function unreplacedIn(path: string): string | null {
   if (/^~[^/]*(\/|$)/.test(path))
-    return 'a shell replaces ~ only at the beginning of a word: write the whole path, or a blank instead of the = before it';
+    return 'a shell expands ~ only at the start of a word: use the full path, or a space instead of the = before it';
   if (/\$[({]?[A-Za-z_]|%[A-Za-z_]+%/.test(path))
-    return 'variables are not replaced in it: write the whole path';
+    return 'variables in it are not expanded: use the full path';
   return null;
 }
 

@@ -78,7 +78,7 @@ describe('the audit of a node', () => {
     timers.shift()?.();
     await expect.poll(() => timers.length).toBe(1);
     expect(said.filter(([level]) => level === 'warn')).toEqual([
-      ['warn', expect.stringContaining('cannot be written (EISDIR)'), { code: 'EISDIR' }],
+      ['warn', expect.stringContaining('(EISDIR); the write will be retried'), { code: 'EISDIR' }],
     ]);
     expect(audit.entries).toHaveLength(1);
     rmdirSync(inTheWay);

@@ -46,10 +46,10 @@ it('has no servers, and serves whoever reaches those that it is to have', () => 
 });
 
 it.each([
-  [{ key: undefined }, 'key: is missing: make one with `openssl rand -hex 32`'],
-  [{ key: 'short\n' }, 'key: has 5 bytes, and must have 16 or more'],
+  [{ key: undefined }, 'key: is missing: generate one with node -p'],
+  [{ key: 'short\n' }, 'key: has 5 bytes, but needs at least 16'],
   [{ listen: 'host' }, 'listen "host": must be HOST:PORT'],
-  [{ listen: 0 as never }, 'listen 0: must name a port from 1 to 65535'],
+  [{ listen: 0 as never }, 'listen 0: must have a port from 1 to 65535'],
   [{ listen: undefined as never }, 'listen: is missing'],
   [{ peers: { b: '10.0.0.2:9001' } as never }, 'must be HOST:PORT'],
   // It would found a group of its own.
@@ -57,18 +57,18 @@ it.each([
   [{ tls: { certfile: 'a', keyFile: 'b' } as never }, 'tls: certfile is no option; did you mean certFile?'],
   [{ listen: '0.0.0.0:9001' }, 'set advertise'],
   [{ peers: ['redis://b:1'] }, 'peers ["redis://b:1"]: must be HOST:PORT'],
-  [{ id: 'a', peers: ['b:1'] }, 'leave it out, or join a group'],
+  [{ id: 'a', peers: ['b:1'] }, 'omit it, or join a group'],
   [{ redis: true as never }, 'redis true: must be HOST:PORT'],
   [{ redis: 'redis://default:hunter2@a:1' }, 'redis "redis://***@a:1": must not contain a password'],
-  [{ http: 'https://a:1' }, 'asks for TLS, which needs tls.certFile'],
+  [{ http: 'https://a:1' }, 'requires TLS, which needs tls.certFile'],
   [{ http: '127.0.0.1:80800' }, 'http "127.0.0.1:80800": must be HOST:PORT'],
   // As of an environment variable that is not set.
   [{ password: undefined }, 'password: is empty or undefined: omit the option'],
   [{ password: '' }, 'password: is empty'],
   [{ password: null as never }, 'password: is empty'],
   [{ password: 123456 as never }, 'password: must be a string or an array of strings'],
-  [{ passwordFile: 0 as never }, 'passwordFile 0: must be a text'],
-  [{ adminToken: 1234 as never }, 'adminToken: must be a text'],
+  [{ passwordFile: 0 as never }, 'passwordFile 0: must be a non-empty string'],
+  [{ adminToken: 1234 as never }, 'adminToken: must be a non-empty string'],
   [{ key: 1234 as never }, 'key: must be a string or a Uint8Array'],
   [{ key: null as never }, 'key: is missing'],
   [{ data: null as never }, 'data: is missing'],
@@ -87,7 +87,7 @@ it.each([
   [{ limits: { maxPending: 0 } }, 'limits.maxPending 0: must be a whole number'],
   [{ cluster: 'prod' }, 'cluster "prod": must be 32 hex digits'],
   [{ password: 'p', passwordFile: 'f' }, 'give only one of them'],
-  [{ adminToken: 'short' }, 'adminToken: must hold a token of 16 to 1024'],
+  [{ adminToken: 'short' }, 'adminToken: must contain a token of 16 to 1024'],
   [{ maxMemoryBytes: 512 }, 'maxMemoryBytes 512: must be a size from 32MiB'],
 ])('says what is wrong with %j', (wrong, message) => {
   const options = { ...common, ...wrong };

@@ -21,7 +21,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
   Cluster: [
     {
       title: 'Leader',
-      says: 'The node that leads. If there is none, nothing can be written.',
+      says: 'The current leader. Without one, writes fail.',
       unit: 'none',
       queries: [['smalti_node_leading == 1', '{{node}}']],
       width: 6,
@@ -29,15 +29,15 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Nodes online',
-      says: 'Nodes that lead, or follow a leader and have what that has.',
+      says: 'The leader, and the followers that have caught up with it.',
       unit: 'none',
       queries: [['sum(smalti_node_online)', 'online']],
       width: 6,
       stat: 'values',
     },
     {
-      title: 'Nodes in trouble',
-      says: 'Nodes that do less than they should; their /status says why.',
+      title: 'Degraded nodes',
+      says: 'Nodes that report a problem; their /status gives the reason.',
       unit: 'none',
       queries: [['sum(smalti_node_trouble)', 'in trouble']],
       width: 6,
@@ -45,7 +45,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Elections',
-      says: 'The term rises with each election.',
+      says: 'The Raft term increases with each election.',
       unit: 'none',
       queries: [['max(smalti_term)', 'term']],
       width: 6,
@@ -54,13 +54,13 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
   'Commands and reads': [
     {
       title: 'Commands',
-      says: 'Commands a second, by what became of them.',
+      says: 'Commands per second, by outcome.',
       unit: 'ops',
       queries: [[rate('smalti_commands_total', 'outcome'), '{{outcome}}']],
     },
     {
-      title: 'Commands: how long they take',
-      says: 'From the call until the command was applied on the node that was asked.',
+      title: 'Command latency',
+      says: 'From the call until the command was applied on the node that received it.',
       unit: 's',
       queries: [
         [quantile(0.5, 'smalti_command_duration_seconds'), '{{node}} half'],
@@ -68,8 +68,8 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       ],
     },
     {
-      title: 'Strong reads: how long they take',
-      says: 'From the call to the answer.',
+      title: 'Linearizable read latency',
+      says: 'From the call to its result.',
       unit: 's',
       queries: [
         [quantile(0.5, 'smalti_read_duration_seconds'), '{{node}} half'],
@@ -78,27 +78,27 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Errors',
-      says: 'Commands and reads a second that were not carried out, by the code of their error.',
+      says: 'Failed commands and reads per second, by error code.',
       unit: 'ops',
       queries: [[rate('smalti_errors_total', 'code'), '{{code}}']],
     },
     {
-      title: 'Waiting commands',
-      says: 'The part of the bound that is in use. At 100 % commands are refused with OVERLOADED.',
+      title: 'Commands in flight',
+      says: 'The share of the limit in use. At 100 %, commands fail with OVERLOADED.',
       unit: 'percentunit',
       queries: [['smalti_pending_size_bytes / smalti_pending_limit_bytes', '{{node}}']],
     },
     {
-      title: 'Members behind the leader',
-      says: 'Entries that are not known to be on the disk of a member.',
+      title: 'Replication lag',
+      says: 'Entries not yet known to be durable on a member.',
       unit: 'short',
       queries: [['smalti_member_lag', '{{member}}']],
     },
   ],
   'Disk and memory': [
     {
-      title: 'Disk: how long a sync takes',
-      says: 'Each write waits for it on a majority of the nodes.',
+      title: 'Disk sync latency',
+      says: 'Each write waits for an fsync on a majority of the nodes.',
       unit: 's',
       queries: [
         [quantile(0.5, 'smalti_disk_sync_duration_seconds'), '{{node}} half'],
@@ -107,7 +107,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Written to disk',
-      says: 'Into the log, and for checkpoints.',
+      says: 'Bytes written for the log and for checkpoints.',
       unit: 'Bps',
       queries: [
         [rate('smalti_disk_written_bytes_total', 'node'), '{{node}} log'],
@@ -116,7 +116,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Size of log and checkpoint',
-      says: 'The log is cut behind the newest checkpoint.',
+      says: 'Checkpoints allow the log to be compacted.',
       unit: 'bytes',
       queries: [
         ['smalti_log_size_bytes', '{{node}} log'],
@@ -125,19 +125,19 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Memory',
-      says: 'The part of the limit that is in use. At 100 % writes that need more are refused.',
+      says: 'The share of the limit in use. At 100 %, writes that grow the state are refused.',
       unit: 'percentunit',
       queries: [['smalti_memory_used_bytes / smalti_memory_limit_bytes', '{{node}}']],
     },
     {
       title: 'Age of the newest checkpoint',
-      says: 'One is due after an hour, or after 64 MiB of log, unless nodes are told otherwise.',
+      says: 'By default, a checkpoint is due after an hour or after 64 MiB of log.',
       unit: 's',
       queries: [['smalti_checkpoint_age_seconds', '{{node}}']],
     },
     {
       title: 'Catching up',
-      says: 'What nodes fetch from the others that they have missed.',
+      says: 'Data that nodes fetch from their peers to catch up.',
       unit: 'Bps',
       queries: [[rate('smalti_catchup_received_bytes_total', 'node'), '{{node}}']],
     },
@@ -145,25 +145,25 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
   'Clients and processes': [
     {
       title: 'Connections',
-      says: 'Open connections of clients.',
+      says: 'Open client connections.',
       unit: 'short',
       queries: [['smalti_server_connections', '{{node}} {{protocol}}']],
     },
     {
       title: 'Requests',
-      says: 'Commands of the Redis protocol and requests of HTTP a second.',
+      says: 'Redis commands and HTTP requests per second.',
       unit: 'reqps',
       queries: [[rate('smalti_server_requests_total', 'node, protocol'), '{{node}} {{protocol}}']],
     },
     {
       title: 'Processor',
-      says: 'The part of one core that a process uses.',
+      says: 'The share of one core that a process uses.',
       unit: 'percentunit',
       queries: [[rate('smalti_process_cpu_seconds_total', 'node'), '{{node}}']],
     },
     {
       title: 'Event loop',
-      says: 'How late work of the process begins, for one in a hundred.',
+      says: 'The 99th percentile of event loop delay.',
       unit: 's',
       queries: [['smalti_process_eventloop_delay_seconds', '{{node}}']],
     },

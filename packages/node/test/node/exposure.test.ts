@@ -9,10 +9,10 @@ describe('ports without a password', () => {
   it('that other machines may reach are told, with what to do', () => {
     const ports = [port('--resp', '0.0.0.0'), port('--http', '::')];
     expect(exposureOf(ports, open)).toMatch(
-      /^whoever can reach --resp 0.0.0.0:1 or --http :::1 can read and change all data: .*--password-file/,
+      /^anyone who can reach --resp 0.0.0.0:1 or --http :::1 can read and change all data: .*--password-file/,
     );
     expect(exposureOf([port('--resp', '10.0.0.1'), port('--http', '127.0.0.1')], open)).toMatch(
-      /^whoever can reach --resp 10.0.0.1:1 can/,
+      /^anyone who can reach --resp 10.0.0.1:1 can/,
     );
   });
 

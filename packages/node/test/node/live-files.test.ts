@@ -46,7 +46,7 @@ describe('a file that changes', () => {
     await files.look(false);
     await files.look(false);
     expect(taken).toEqual(['first', 'second']);
-    expect(said).toEqual([`read again what has changed {"files":["${file}"]}`]);
+    expect(said).toEqual([`reloaded the changed files {"files":["${file}"]}`]);
   });
 
   it('is taken at once when somebody says that it is whole', async () => {
@@ -85,9 +85,11 @@ describe('a file that changes', () => {
     await files.look(true);
     expect(taken).toEqual(['first', 'third']);
     expect(said).toEqual([
-      expect.stringMatching(/^what was read before stays in force.*wrong is wrong/),
-      expect.stringMatching(/^what was read before stays in force.*cannot be read \(ENOENT\)/),
-      expect.stringMatching(/^read again/),
+      expect.stringMatching(/^the changed files are invalid; keeping the previous contents.*wrong is wrong/),
+      expect.stringMatching(
+        /^the changed files are invalid; keeping the previous contents.*cannot be read \(ENOENT\)/,
+      ),
+      expect.stringMatching(/^reloaded/),
     ]);
   });
 
@@ -96,7 +98,7 @@ describe('a file that changes', () => {
     writeFileSync(file, 'wrong');
     await expect(add()).rejects.toThrow('wrong is wrong');
     writeFileSync(file, Buffer.alloc(1024 * 1024 + 1));
-    await expect(add()).rejects.toThrow(/--file ".*": is longer than 1 MiB/);
+    await expect(add()).rejects.toThrow(/--file ".*": is larger than 1 MiB/);
     rmSync(file);
     await expect(add()).rejects.toThrow(/--file ".*": cannot be read \(ENOENT\)/);
     expect(files.isEmpty).toBe(true);

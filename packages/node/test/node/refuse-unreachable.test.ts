@@ -64,10 +64,12 @@ describe('a node that is to join', () => {
   ])('is told that it would join nobody but itself: %j', async (changes) => {
     await expect(itself(changes)).rejects.toMatchObject({
       code: 'BAD_OPTION',
-      message: expect.stringMatching(/^--join .*names this node itself: give the address of another member/),
+      message: expect.stringMatching(
+        /^--join .*is this node's own address: give the address of another member/,
+      ),
     });
     writeFileSync(join(data, 'identity'), '');
-    expect(await itself(changes)).toEqual([expect.stringContaining('names this node itself')]);
+    expect(await itself(changes)).toEqual([expect.stringContaining('own address')]);
   });
 
   it('may name itself among others, or somebody at another port', async () => {

@@ -27,7 +27,7 @@ it('waits for room, and says so once', async () => {
   const { waits, warnings, outcome } = tried(['STORAGE_FULL', 'STORAGE_FULL', 'STORAGE_FULL']);
   expect(await outcome).toBe('done');
   expect(waits).toEqual([1_000, 1_000, 1_000]);
-  expect(warnings).toEqual([expect.stringContaining('waits for room')]);
+  expect(warnings).toEqual([expect.stringContaining('waiting for free disk space')]);
 });
 
 it('waits for nothing else', async () => {

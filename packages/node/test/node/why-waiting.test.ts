@@ -17,8 +17,8 @@ function status(changes: object): GroupStatus {
 
 describe('why a node is not online', () => {
   it.each([
-    ['its log is not open', null, 'it opens its log'],
-    ['nobody leads', status({}), 'it hears no leader'],
+    ['its log is not open', null, 'it is opening its log'],
+    ['nobody leads', status({}), 'it cannot reach a leader'],
     ['it has trouble', status({ trouble: 'the disk is full' }), 'the disk is full'],
     [
       'somebody was refused',
@@ -33,7 +33,7 @@ describe('why a node is not online', () => {
     [
       'somebody was refused, and let in later',
       status({ refusals: [refused], bonds: [{ id: 'n2', address: '127.0.0.1:9002' }] }),
-      'it hears no leader',
+      'it cannot reach a leader',
     ],
     [
       'it has much to apply',
@@ -43,7 +43,7 @@ describe('why a node is not online', () => {
     [
       'its leader has committed nothing yet',
       status({ leader: 'n2', applied: { index: 9 }, committed: { index: 9 } }),
-      'it has applied 9 of 9 entries, and waits for more',
+      'it has applied 9 of 9 entries, and is waiting for more',
     ],
     [
       'it has a leader, and no room for what that sends',

@@ -29,7 +29,7 @@ describe('recent events', () => {
     happens({ type: 'disk', full: true });
     happens({ type: 'checkpoint', stage: 'agreed', marker: cursor(3, 12_345), root: 'ab' as never });
     expect(events.told.map(({ tone, text }) => `${tone}: ${text}`)).toEqual([
-      'good: n2 leads, in term 3',
+      'good: n2 became leader in term 3',
       'bad: n1 is offline',
       'bad: the disk of n1 is full',
       'plain: a checkpoint was taken at entry 12,345',
@@ -49,10 +49,7 @@ describe('recent events', () => {
     happens({ type: 'bonded', ...peer, address: '' });
     happens({ type: 'unbonded', ...peer, code: 'LINK_LOST', reason: 'gone' });
     happens({ type: 'bonded', ...peer, address: '' });
-    expect(events.told.map(({ text }) => text)).toEqual([
-      'n2 cannot be reached any more',
-      'n2 can be reached',
-    ]);
+    expect(events.told.map(({ text }) => text)).toEqual(['n2 is unreachable', 'n2 is reachable']);
   });
 
   it('say for how long somebody has led', () => {

@@ -18,14 +18,18 @@ describe('the certificate of a node', () => {
   });
 
   it.each([
-    ['', FIRST.key, /^--tls-cert-file "c": holds no certificate in PEM/],
-    [FIRST.key, FIRST.key, /^--tls-cert-file "c": holds no certificate in PEM/],
-    [FIRST.cert.slice(0, 300), FIRST.key, /^--tls-cert-file "c": holds no certificate/],
-    [`${FIRST.cert}${SECOND.cert.slice(0, 300)}`, FIRST.key, /"c": cannot be used .*is it whole/],
-    [FIRST.cert, '', /^--tls-key-file "k": holds no private key in PEM/],
-    [FIRST.cert, FIRST.key.slice(0, 100), /"k": holds no private key in PEM/],
-    [FIRST.cert, SECOND.key, /"k": is not the key of the first certificate in c/],
-    [`${SECOND.cert}${FIRST.cert}`, FIRST.key, /"k": is not the key of the first certificate in c/],
+    ['', FIRST.key, /^--tls-cert-file "c": contains no PEM certificate/],
+    [FIRST.key, FIRST.key, /^--tls-cert-file "c": contains no PEM certificate/],
+    [FIRST.cert.slice(0, 300), FIRST.key, /^--tls-cert-file "c": contains no PEM certificate/],
+    [
+      `${FIRST.cert}${SECOND.cert.slice(0, 300)}`,
+      FIRST.key,
+      /"c": is invalid .*check that the file is complete/,
+    ],
+    [FIRST.cert, '', /^--tls-key-file "k": contains no unencrypted PEM private key/],
+    [FIRST.cert, FIRST.key.slice(0, 100), /"k": contains no unencrypted PEM private key/],
+    [FIRST.cert, SECOND.key, /"k": does not match the first certificate in c/],
+    [`${SECOND.cert}${FIRST.cert}`, FIRST.key, /"k": does not match the first certificate in c/],
   ])('is refused if it is half written or another: %#', (cert, key, rule) => {
     expect(() => certificateOf(files, Buffer.from(cert), Buffer.from(key))).toThrow(rule);
   });
@@ -55,7 +59,7 @@ describe('a command that asks over TLS', () => {
       /^--tls-ca-file ".*ca": cannot be read \(ENOENT\)/,
     );
     writeFileSync(file, 'x');
-    expect(() => clientTls({ 'tls-ca-file': file })).toThrow(/holds no certificate in PEM/);
+    expect(() => clientTls({ 'tls-ca-file': file })).toThrow(/contains no PEM certificate/);
     writeFileSync(file, FIRST.cert);
     expect(clientTls({ 'tls-ca-file': file })).toEqual({ ca: FIRST.cert });
   });

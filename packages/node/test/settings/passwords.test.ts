@@ -21,12 +21,12 @@ describe('a password in a file', () => {
   });
 
   it.each([
-    ['', /--password-file "p": holds no password: write a password into it/],
-    ['\r\n \n', /holds no password/],
-    ['a\n'.repeat(9), /holds more than 8 passwords/],
-    ['a\npa\tss', /password 2 holds a control character/],
-    [Buffer.from('p\u00e4ss', 'latin1'), /password 1 holds characters that are not UTF-8: save it as UTF-8/],
-    ['é'.repeat(2_049), /password 1 must have at most 4096 bytes, and has 4098/],
+    ['', /--password-file "p": contains no password: put a password in it/],
+    ['\r\n \n', /contains no password/],
+    ['a\n'.repeat(9), /contains more than 8 passwords/],
+    ['a\npa\tss', /password 2 contains a control character/],
+    [Buffer.from('p\u00e4ss', 'latin1'), /password 1 is not valid UTF-8: save the file as UTF-8/],
+    ['é'.repeat(2_049), /password 1 must have at most 4096 bytes, but has 4098/],
   ])('that nobody could give is refused: %j', (content, rule) => {
     expect(() => passwordsOf('p', Buffer.from(content as string))).toThrow(rule);
   });
@@ -44,7 +44,7 @@ describe('a password in the environment', () => {
 
   it('that is blank is a mistake, and not the wish for none', () => {
     expect(() => passwordsOfEnvironment({ SMALTI_PASSWORD: ' ' })).toThrow(
-      /^SMALTI_PASSWORD: holds no password/,
+      /^SMALTI_PASSWORD: contains no password/,
     );
   });
 });

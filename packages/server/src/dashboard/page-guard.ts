@@ -9,7 +9,12 @@ import { mayMeanAnything } from '../http/refuse-pages.ts';
 export const ownPageOnly: MiddlewareHandler<HttpEnv> = async ({ req }, next) => {
   const site = req.header('sec-fetch-site') ?? 'none';
   if (site !== 'same-origin' && site !== 'none') {
-    throw new HttpError(403, 'FOREIGN_PAGE', 'only the page of this node is answered here', 'not-applied');
+    throw new HttpError(
+      403,
+      'FOREIGN_PAGE',
+      "this route serves only this node's own dashboard",
+      'not-applied',
+    );
   }
   await next();
 };
@@ -26,8 +31,8 @@ export function knownReaderOnly(access: Access, token: string | null): Middlewar
     throw new HttpError(
       403,
       'FOREIGN_PAGE',
-      'this node has no password, and is asked by a name that anybody may have given it: open the page by the address of the ' +
-        'node, such as 127.0.0.1, or give it the token of the operator',
+      'this node has no password, and the request uses an untrusted host name: open the dashboard by the ' +
+        "node's IP address, such as 127.0.0.1, or enter the admin token",
     );
   };
 }

@@ -47,7 +47,7 @@ export function pageRoutes(service: NodeService, access: Access, token: string |
 
   app.get('/page/cluster', async (context) => {
     const view = service.overview?.look() ?? null;
-    if (view === null) throw new HttpError(503, 'NOT_READY', 'this node is opening its log, or stops');
+    if (view === null) throw new HttpError(503, 'NOT_READY', 'this node is starting or shutting down');
     return json(context, await view);
   });
 
@@ -98,7 +98,7 @@ function addKeyRoutes(app: Hono<HttpEnv>, service: KvService, access: Access, to
     // The key is a query parameter, because browsers resolve `..` in a path.
     const key = bytesOf(context, 'key') ?? '';
     const content = keyContent(service.machine, timeOf(service), key, bytesOf(context, 'from'));
-    if (content === null) throw new HttpError(404, 'KEY_NOT_FOUND', 'there is nothing at this key');
+    if (content === null) throw new HttpError(404, 'KEY_NOT_FOUND', 'key not found');
     const { value, size } = content;
     const etag = value?.length === size ? await etagOf(value) : undefined;
     return json(context, JSON.stringify({ ...content, etag }));
@@ -140,7 +140,7 @@ function rehearsalOf(context: Context<HttpEnv>, service: NodeService, token: str
   checkToken(context, token);
   const { rehearsal = null } = service;
   if (rehearsal !== null && rehearsal.view !== null) return rehearsal;
-  const why = 'only nodes that smalti start runs on one machine can be struck by a page';
+  const why = 'the dashboard can inject faults only into nodes that smalti start runs';
   throw new HttpError(409, 'BAD_REQUEST', why, 'not-applied');
 }
 
@@ -148,12 +148,12 @@ function rehearsalOf(context: Context<HttpEnv>, service: NodeService, token: str
 function refuseLast(rehearsal: KvRehearsal, node: string, misfortune: Misfortune): void {
   const nodes = rehearsal.view?.nodes ?? [];
   if (!nodes.some(({ id }) => id === node)) {
-    throw new HttpError(404, 'NOT_FOUND', `smalti start runs no node ${node}`, 'not-applied');
+    throw new HttpError(404, 'NOT_FOUND', `smalti start is not running a node ${node}`, 'not-applied');
   }
   const answers = ({ id, state }: (typeof nodes)[number]): boolean =>
     id !== node && (state === 'runs' || state === 'cut-off');
   if (misfortune === 'heal' || misfortune === 'cut-off' || nodes.some(answers)) return;
-  const why = `${node} is the last node that runs: heal another one first`;
+  const why = `${node} is the last running node: heal another one first`;
   throw new HttpError(409, 'BAD_REQUEST', why, 'not-applied');
 }
 

@@ -99,9 +99,9 @@ export function adminRoutes(service: NodeService, token: string | null, logger: 
     throw new HttpError(
       404,
       'NOT_FOUND',
-      `${context.req.method} ${context.req.path}: there are GET and POST /admin/members, DELETE /admin/members/{ids}, ` +
-        'POST /admin/members/{ids}/promote and /demote, POST /admin/transfer, POST /admin/skip/{index}, POST ' +
-        '/admin/checkpoint, and GET /admin/backup',
+      `${context.req.method} ${context.req.path}: no such route; use GET and POST /admin/members, DELETE ` +
+        '/admin/members/{ids}, POST /admin/members/{ids}/promote and /demote, POST /admin/transfer, POST ' +
+        '/admin/skip/{index}, POST /admin/checkpoint, or GET /admin/backup',
     );
   });
   return app;
@@ -124,7 +124,7 @@ async function change(
 /** Describes the client for the audit log. */
 function askerOf(context: Context<HttpEnv>): string {
   const { remoteAddress = 'somebody' } = context.env.incoming.socket;
-  return `${remoteAddress.replace(/^::ffff:/, '')}, with the token of the operator`;
+  return `${remoteAddress.replace(/^::ffff:/, '')}, with the admin token`;
 }
 
 /** Waits until this node knows the new leader, which can be after the transfer has returned. */
@@ -159,7 +159,7 @@ function nodesOf(context: Context<HttpEnv>): string[] {
     throw new HttpError(
       400,
       'BAD_REQUEST',
-      `names ${nodes.length} nodes: at most ${MAX_NODES} are one change`,
+      `lists ${nodes.length} nodes, but one change allows at most ${MAX_NODES}`,
     );
   }
   return nodes;
@@ -172,7 +172,7 @@ function isCalled({ id, incarnation }: Pick<GroupStatus, 'id' | 'incarnation'>, 
 function groupOf(service: NodeService): AnyGroup {
   const { group } = service;
   if (group === null) {
-    throw new HttpError(503, 'NOT_READY', 'this node is opening its log, or stops', 'not-applied');
+    throw new HttpError(503, 'NOT_READY', 'this node is starting or shutting down', 'not-applied');
   }
   return group;
 }

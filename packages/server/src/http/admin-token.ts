@@ -9,18 +9,17 @@ export function checkToken(context: Context<HttpEnv>, token: string | null): voi
     throw new HttpError(
       403,
       'ADMIN_DISABLED',
-      'this node was started without a token, so that nobody can administer the group through it: start it with ' +
-        '--admin-token-file, or with the token in SMALTI_TOKEN, or ask another node',
+      'the admin API is disabled because this node has no admin token: start it with --admin-token-file or SMALTI_TOKEN, or use another node',
       'not-applied',
     );
   }
   if (hasToken(context, token)) return;
   context.header('www-authenticate', 'Bearer');
-  const why = tokenIn(context) === null ? 'was not given' : 'is another';
+  const why = tokenIn(context) === null ? 'is missing' : 'is wrong';
   throw new HttpError(
     401,
     'UNAUTHORIZED',
-    `the token of this node ${why}: send it as "authorization: Bearer TOKEN", which smalti does with --token-file`,
+    `the admin token ${why}: send it as "authorization: Bearer TOKEN", or pass --token-file to smalti`,
     'not-applied',
   );
 }

@@ -11,15 +11,14 @@ export function auditRoute(service: NodeService, token: string | null): Hono<Htt
   app.get('/audit', (context) => {
     checkToken(context, token);
     const { audit = null, node } = service;
-    if (audit === null)
-      throw new HttpError(503, 'NOT_READY', 'this node is opening its log, or keeps no audit');
+    if (audit === null) throw new HttpError(503, 'NOT_READY', 'this node is starting, or has no audit log');
     context.header('cache-control', 'no-store');
     return context.json({ id: node.id, entries: audit.entries });
   });
 
   app.all('/audit', (context) => {
     context.header('allow', 'GET, HEAD');
-    throw new HttpError(405, 'METHOD_NOT_ALLOWED', '/audit can only be read, with GET');
+    throw new HttpError(405, 'METHOD_NOT_ALLOWED', '/audit supports only GET');
   });
   return app;
 }

@@ -46,7 +46,7 @@ export async function backup(
   }
   const manifest = newest();
   if (manifest === undefined) {
-    const text = 'this node has no agreed checkpoint yet: omit fresh=false, or ask another node';
+    const text = 'this node has no agreed checkpoint yet: omit fresh=false, or try another node';
     throw new HttpError(404, 'NO_CHECKPOINT', text);
   }
   const ageMs = stale ? await ageOf(manifest, checkpoints, service) : null;
@@ -55,7 +55,7 @@ export async function backup(
     throw new HttpError(
       503,
       'OVERLOADED',
-      `${before} backups are being read from this node: wait, or ask another`,
+      `this node is already serving ${before} backups: wait, or try another node`,
       'none',
       1_000,
     );
@@ -71,7 +71,7 @@ export async function backup(
   context.header('smalti-bytes', String(manifest.bytes));
   return context.body(
     archive(checkpoints, manifest, (error) => {
-      logger.error('a backup was broken off', { index: manifest.anchor.index, error });
+      logger.error('a backup was interrupted', { index: manifest.anchor.index, error });
       // The headers are already sent, so breaking the connection is the only way to signal that the backup is incomplete.
       context.env.outgoing.destroy();
     }),
@@ -85,7 +85,7 @@ async function ageOf(manifest: Manifest, { store }: KvCheckpoints, service: Node
     throw new HttpError(
       404,
       'NO_CHECKPOINT',
-      'the newest checkpoint of this node cannot be read: ask another node',
+      'the newest checkpoint of this node cannot be read: try another node',
     );
   }
   // Group time stands still without a leader.
@@ -106,7 +106,7 @@ export async function takeCheckpoint(
 
 function none(service: NodeService): HttpError {
   if (service.group === null)
-    return new HttpError(503, 'NOT_READY', 'this node is opening its log, or stops');
+    return new HttpError(503, 'NOT_READY', 'this node is starting or shutting down');
   if (!isSnapshotStateMachine(service.machine)) {
     const text = `the state machine ${service.machine.descriptor.name} has no snapshots, which checkpoints and backups need: implement SnapshotStateMachine, or use defineMachine`;
     return new HttpError(404, 'NO_CHECKPOINT', text);
@@ -114,7 +114,7 @@ function none(service: NodeService): HttpError {
   return new HttpError(
     404,
     'NO_CHECKPOINT',
-    'this node keeps no checkpoints, so it has no backup: ask another',
+    'this node keeps no checkpoints, so it cannot serve a backup: try another node',
   );
 }
 
@@ -159,7 +159,7 @@ function archive(
         if (ended) return;
         stalled = clock.setTimer(STALL_MS, () => {
           end();
-          failed(new Error(`nobody took a piece of it for ${STALL_MS} ms`));
+          failed(new Error(`the client read nothing for ${STALL_MS} ms`));
         });
       },
       cancel: end,

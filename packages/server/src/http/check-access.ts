@@ -24,12 +24,12 @@ export function checkAccess(access: Access, adminToken: string | null): Middlewa
     if (given !== null && (access.isPassword(given) || isToken(given, adminToken))) return await next();
     if (!access.needsPassword) throw keptOut();
     context.header('www-authenticate', challengeTo(authorization));
-    const why = given === null ? 'was not given' : 'is another';
+    const why = given === null ? 'is missing' : 'is wrong';
     throw new HttpError(
       401,
       'UNAUTHORIZED',
-      `the password of this node ${why}: send it as "authorization: Bearer PASSWORD", or as that of the user default, as ` +
-        'curl does with --user default:PASSWORD, and smalti with --password-file; the token of the operator lets in, too',
+      `the password ${why}: send it as "authorization: Bearer PASSWORD", or use curl --user default:PASSWORD, ` +
+        'or pass --password-file to smalti; the admin token is accepted too',
       'not-applied',
     );
   };
@@ -57,8 +57,8 @@ function keptOut(): HttpError {
   return new HttpError(
     403,
     'PROTECTED_MODE',
-    'this node runs in protected mode, and has no password: it serves clients of its own machine alone. Start it with ' +
-      '--password-file, or without --protected-mode to serve everybody who can reach it',
+    'this node runs in protected mode without a password, so it serves only local clients. Start it with ' +
+      '--password-file, or without --protected-mode to serve anyone who can reach it',
     'not-applied',
   );
 }

@@ -34,6 +34,6 @@ export class ConnectionLimit {
 }
 
 function tooMany(): string {
-  const message = 'this node has as many connections as it can: close some, or ask another';
+  const message = 'too many connections: close some, or try another node';
   return rawAnswer(new HttpError(503, 'OVERLOADED', message, 'not-applied'));
 }

@@ -62,7 +62,10 @@ export class Digests {
     const known = this.#known.get(index);
     if (known !== undefined) return known;
     if (this.#sought.size >= MAX_SOUGHT && !this.#sought.has(index)) {
-      throw new SmaltiError('OVERLOADED', `${MAX_SOUGHT} other indices are waited for already`);
+      throw new SmaltiError(
+        'OVERLOADED',
+        `too many digest requests: ${MAX_SOUGHT} other indices are already pending`,
+      );
     }
     const until = performance.now() + timeoutMs;
     const sought = this.#seek(index);
@@ -71,7 +74,11 @@ export class Digests {
       // The first caller starts the computation for all. After that, the machine may move past the index.
       const begin = () => ({ work: this.#begin(index) });
       const work = sought.work ?? (await group.at(index, begin, { timeoutMs })).work;
-      return await within(work, until, `the digest at ${index} was not worked out within ${timeoutMs} ms`);
+      return await within(
+        work,
+        until,
+        `timed out after ${timeoutMs} ms waiting for the digest at index ${index}`,
+      );
     } finally {
       sought.callers -= 1;
       this.#leave(index, sought);

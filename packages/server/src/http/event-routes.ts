@@ -14,7 +14,7 @@ export function eventRoutes(service: NodeService): Hono<HttpEnv> {
 
   app.get('/events', noHead, (context) => {
     const { group } = service;
-    if (group === null) throw new HttpError(503, 'NOT_READY', 'this node is opening its log, or stops');
+    if (group === null) throw new HttpError(503, 'NOT_READY', 'this node is starting or shutting down');
     const asStream = (context.req.header('accept') ?? '').includes(SSE);
     context.header('content-type', asStream ? SSE : 'application/x-ndjson');
     context.header('cache-control', 'no-store');
@@ -23,7 +23,7 @@ export function eventRoutes(service: NodeService): Hono<HttpEnv> {
 
   app.all('/events', (context) => {
     context.header('allow', 'GET');
-    throw new HttpError(405, 'METHOD_NOT_ALLOWED', '/events can only be read, with GET');
+    throw new HttpError(405, 'METHOD_NOT_ALLOWED', '/events supports only GET');
   });
   return app;
 }

@@ -8,9 +8,9 @@ export interface HttpErrorWords {
 
 /** The error codes that only the HTTP API uses. The others are in `ERROR_CATALOGUE` of `@smalti/core/errors`. */
 export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorWords>> = {
-  KEY_NOT_FOUND: { meaning: 'There is no value at this key.', advice: '' },
+  KEY_NOT_FOUND: { meaning: 'The key does not exist.', advice: '' },
   WRONG_TYPE: {
-    meaning: 'There is a collection at this key, which has no single value.',
+    meaning: 'The key holds a collection, not a single value.',
     advice: 'Read it over the Redis protocol, or with a collection of `smalti`.',
   },
   PRECONDITION_FAILED: {
@@ -18,57 +18,56 @@ export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorWords
     advice: 'Read the key again, and retry with its current ETag.',
   },
   BAD_KEY: {
-    meaning: 'The percent-encoding of the key is damaged.',
+    meaning: 'The percent-encoding of the key is invalid.',
     advice: 'Write a percent sign as `%25`.',
   },
   BAD_REQUEST: {
-    meaning: 'A parameter, a header or the request itself is not what it should be. The message says which.',
-    advice: 'Correct it.',
+    meaning: 'A parameter, a header or the request itself is invalid. The message has the details.',
+    advice: 'Correct the request.',
   },
   BODY_TOO_LARGE: {
     meaning: 'The value is longer than `maxCommandBytes`.',
     advice: 'Split it, or raise the limit on all nodes.',
   },
   NOT_FOUND: {
-    meaning: 'There is nothing at this path.',
-    advice: 'The message has the paths that there are.',
+    meaning: 'No route has this path.',
+    advice: 'The message lists the valid paths.',
   },
   METHOD_NOT_ALLOWED: {
-    meaning: 'The path exists, for other methods.',
-    advice: 'The header `allow` names them.',
+    meaning: 'The path does not support this method.',
+    advice: 'The `allow` header lists the supported methods.',
   },
   NOT_READY: {
-    meaning: 'The node is opening its log, is stopping, or knows no leader.',
-    advice: 'Ask again, or ask another node.',
+    meaning: 'The node is starting, is shutting down, or has no leader.',
+    advice: 'Retry, or try another node.',
   },
   UNAUTHORIZED: {
-    meaning: 'The password or the operator’s token was not given, or is another.',
+    meaning: 'The password or admin token is missing or wrong.',
     advice:
-      'Send it as `authorization: Bearer …`. The command `smalti` takes `--password-file` and `--token-file`.',
+      'Send it as `authorization: Bearer …`. The `smalti` command takes `--password-file` and `--token-file`.',
   },
   FOREIGN_PAGE: {
-    meaning:
-      'A page in a browser would change something, under a name that anybody could have given to the node.',
-    advice: 'Send the operator’s token, or put a proxy with a name of its own before the nodes.',
+    meaning: 'A browser request from an untrusted origin or host name tried to change something.',
+    advice: 'Send the admin token, or put the nodes behind a proxy with its own host name.',
   },
   TLS_REQUIRED: {
-    meaning: 'The port takes connections with TLS alone.',
+    meaning: 'The port accepts only TLS connections.',
     advice: 'Use `https://`, or `--tls`.',
   },
   PROTECTED_MODE: {
-    meaning: 'The node has no password, and serves only clients of its own machine.',
+    meaning: 'The node has no password, and serves only local clients.',
     advice: 'Start it with `--password-file`, or without `--protected-mode`.',
   },
   ADMIN_DISABLED: {
-    meaning: 'The node was started without an operator’s token, so nothing can be changed through it.',
-    advice: 'Start it with `--admin-token-file`, or ask another node.',
+    meaning: 'The node was started without an admin token, so its admin API is disabled.',
+    advice: 'Start it with `--admin-token-file`, or try another node.',
   },
   NO_CHECKPOINT: {
-    meaning: 'The node has no checkpoint that the group agreed on, or keeps none.',
-    advice: 'Omit `fresh=false`, or ask another node.',
+    meaning: 'The node has no agreed checkpoint, or does not keep checkpoints.',
+    advice: 'Omit `fresh=false`, or try another node.',
   },
   OUT_OF_MEMORY: {
-    meaning: 'A voter has no memory left for a larger state.',
+    meaning: 'A voter is out of memory, so the state cannot grow.',
     advice:
       'Delete keys, let workers drain the queues, or give all nodes more memory. The message names the node.',
   },

@@ -73,18 +73,18 @@ const PATHS = [...new Set(HTTP_ROUTES.map(({ path }) => path))].filter((path) =>
 
 /** Returns the error for an unknown path. */
 export function noSuchPath(): HttpError {
-  return new HttpError(404, 'NOT_FOUND', `there are ${PATHS}, and at / a page for browsers`);
+  return new HttpError(404, 'NOT_FOUND', `not found; the valid paths are ${PATHS}, and / for the dashboard`);
 }
 
 /** Returns the error for a request to `/` that does not accept HTML. */
 export function pageForBrowsers(): HttpError {
-  const text = `the page here is for browsers, which accept text/html; for programs there are ${PATHS}`;
+  const text = `the dashboard is served only to requests that accept text/html; the paths for programs are ${PATHS}`;
   return new HttpError(404, 'NOT_FOUND', text);
 }
 
 /** Returns the error for a request that its client aborted before it was complete. */
 export function gone(): HttpError {
-  return new HttpError(400, 'BAD_REQUEST', 'the request was given up by its sender');
+  return new HttpError(400, 'BAD_REQUEST', 'the client aborted the request');
 }
 
 /** Converts any error of a request to the error that its client gets. */
@@ -96,7 +96,7 @@ export function toHttpError(error: unknown): HttpError {
     const reason = typeof details.reason === 'string' ? details.reason : null;
     return new HttpError(STATUS.get(code) ?? 503, code, message, outcome, retryAfterMs, reason);
   }
-  return new HttpError(500, 'INTERNAL', 'this server has a bug; its log tells more');
+  return new HttpError(500, 'INTERNAL', "internal server error; see the node's log");
 }
 
 /** `{code, message, outcome?, retryAfterMs?, reason?}`. */

@@ -72,11 +72,7 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
 
   app.all(`${PREFIX}*`, (context) => {
     context.header('allow', 'GET, HEAD, PUT, DELETE');
-    throw new HttpError(
-      405,
-      'METHOD_NOT_ALLOWED',
-      'a key can be read with GET, set with PUT, removed with DELETE',
-    );
+    throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'a key supports GET, PUT and DELETE');
   });
   return app;
 }
@@ -164,10 +160,14 @@ function consistencyOf(context: Context<HttpEnv>): Consistency {
   const named = context.req.query('consistency');
   if (maxAge !== undefined) {
     if (named !== undefined) {
-      throw new HttpError(400, 'BAD_REQUEST', 'maxAge and consistency: give one of them, not both');
+      throw new HttpError(
+        400,
+        'BAD_REQUEST',
+        'maxAge and consistency cannot be combined: give only one of them',
+      );
     }
     return {
-      maxAgeMs: wholeNumber('maxAge', maxAge, MAX_AGE_MS, 'the milliseconds that an answer may be old'),
+      maxAgeMs: wholeNumber('maxAge', maxAge, MAX_AGE_MS, 'the maximum staleness in milliseconds'),
     };
   }
   const text = named ?? 'strong';
@@ -181,23 +181,19 @@ export async function openGroup(service: KvService): Promise<KvGroup> {
   if (service.group === null) await service.opened();
   const { group } = service;
   if (group === null) {
-    throw new HttpError(503, 'NOT_READY', 'this node is opening its log, or stops', 'not-applied');
+    throw new HttpError(503, 'NOT_READY', 'this node is starting or shutting down', 'not-applied');
   }
   return group;
 }
 
 function notFound(): HttpError {
-  return new HttpError(404, 'KEY_NOT_FOUND', 'there is no value at this key');
+  return new HttpError(404, 'KEY_NOT_FOUND', 'key not found');
 }
 
 function wrongType(): HttpError {
-  return new HttpError(
-    409,
-    'WRONG_TYPE',
-    'there is a collection at this key: read it over the Redis protocol',
-  );
+  return new HttpError(409, 'WRONG_TYPE', 'the key holds a collection: read it over the Redis protocol');
 }
 
 function unexpected(result: KvResult): Error {
-  return new Error(`the machine answered with ${result.kind}`);
+  return new Error(`unexpected result from the state machine: ${result.kind}`);
 }

@@ -12,7 +12,7 @@ export function metricsRoute(service: NodeService): Hono<HttpEnv> {
 
   app.get('/metrics', async (context) => {
     const { metrics = null } = service;
-    if (metrics === null) throw new HttpError(404, 'NOT_FOUND', 'nothing is measured here');
+    if (metrics === null) throw new HttpError(404, 'NOT_FOUND', 'this node does not collect metrics');
     const text = await metrics.text();
     context.header('cache-control', 'no-store');
     context.header('content-type', TEXT);
@@ -21,7 +21,7 @@ export function metricsRoute(service: NodeService): Hono<HttpEnv> {
 
   app.all('/metrics', (context) => {
     context.header('allow', 'GET, HEAD');
-    throw new HttpError(405, 'METHOD_NOT_ALLOWED', '/metrics can only be read, with GET');
+    throw new HttpError(405, 'METHOD_NOT_ALLOWED', '/metrics supports only GET');
   });
   return app;
 }

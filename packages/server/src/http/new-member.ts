@@ -30,8 +30,8 @@ export async function readNewMember(context: Context<HttpEnv>, status: GroupStat
     const why =
       incarnations.length > 1
         ? `${status.id} knows several incarnations of it (${incarnations.join(', ')})`
-        : `${status.id} neither knows it as a member nor is bonded to it`;
-    throw bad(`cannot tell which ${id} is meant: ${why}; give its incarnation, which its /status tells`);
+        : `it is not a member and is not connected to ${status.id}`;
+    throw bad(`cannot identify ${id}: ${why}; give the incarnation from its /status`);
   }
   const member = status.members.find((each) => each.id === id && each.incarnation === incarnation);
   const address = wanted.address ?? known.find((each) => each.address !== '')?.address ?? '';
@@ -39,11 +39,12 @@ export async function readNewMember(context: Context<HttpEnv>, status: GroupStat
   try {
     const found = PREFERENCES.find((each) => each === preference);
     if (found === undefined) throw new RangeError(`preference must be one of ${PREFERENCES.join(', ')}`);
-    if (address === '') throw new RangeError('address is missing: say where the other nodes reach it');
+    if (address === '')
+      throw new RangeError('address is missing: give the address at which the other nodes can reach it');
     if (address.length > 256) throw new RangeError('address must have at most 256 characters');
     const others = status.members.flatMap((each) => (each.id === id ? [] : [each.address]));
     const why = wanted.address === undefined ? null : unreachable(address, others);
-    if (why !== null) throw new RangeError(`${why}: name the address at which they reach ${id}`);
+    if (why !== null) throw new RangeError(`${why}: give an address at which they can reach ${id}`);
     return { id: toPeerId(id), incarnation: toIncarnation(incarnation), address, preference: found };
   } catch (error) {
     throw bad((error as Error).message);
@@ -62,8 +63,8 @@ function parse(text: string): Wanted {
   }
   for (const [name, each] of Object.entries(value)) {
     if (!FIELDS.includes(name))
-      throw bad(`${JSON.stringify(name.slice(0, 40))} is not known; known are ${FIELDS.join(', ')}`);
-    if (typeof each !== 'string') throw bad(`${name} must be a text`);
+      throw bad(`unknown field ${JSON.stringify(name.slice(0, 40))}; expected one of ${FIELDS.join(', ')}`);
+    if (typeof each !== 'string') throw bad(`${name} must be a string`);
   }
   return value as Wanted;
 }

@@ -11,5 +11,5 @@ import type { HttpEnv } from './raw-path.ts';
 export async function noHead(context: Context<HttpEnv>, next: Next): Promise<void> {
   if (context.req.method !== 'HEAD') return next();
   context.header('allow', 'GET');
-  throw new HttpError(405, 'METHOD_NOT_ALLOWED', `${context.req.path} can only be read, with GET`);
+  throw new HttpError(405, 'METHOD_NOT_ALLOWED', `${context.req.path} supports only GET`);
 }

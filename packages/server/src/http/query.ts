@@ -25,5 +25,5 @@ export function timeoutOf(
   name = 'timeout',
 ): number {
   const text = context.req.query(name);
-  return text === undefined ? defaultMs : wholeNumber(name, text, maxMs, 'the milliseconds to wait');
+  return text === undefined ? defaultMs : wholeNumber(name, text, maxMs, 'the timeout in milliseconds');
 }

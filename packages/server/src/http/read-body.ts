@@ -34,5 +34,10 @@ function endless(context: Context<HttpEnv>, maxBytes: number): HttpError {
 }
 
 function tooLarge(maxBytes: number): HttpError {
-  return new HttpError(413, 'BODY_TOO_LARGE', `a value may have ${maxBytes} bytes at most`, 'not-applied');
+  return new HttpError(
+    413,
+    'BODY_TOO_LARGE',
+    `the value is too large: the limit is ${maxBytes} bytes`,
+    'not-applied',
+  );
 }

@@ -5,8 +5,8 @@ import { rawAnswer } from './raw-answer.ts';
 
 /** The status and message for Node's parser errors, by error code. */
 const REFUSALS: ReadonlyMap<string, readonly [ContentfulStatusCode, string]> = new Map([
-  ['HPE_HEADER_OVERFLOW', [431, 'the path and the headers are too long: 64 KiB at most, together']],
-  ['ERR_HTTP_REQUEST_TIMEOUT', [408, 'the request did not come whole in time']],
+  ['HPE_HEADER_OVERFLOW', [431, 'the path and headers exceed the limit of 64 KiB']],
+  ['ERR_HTTP_REQUEST_TIMEOUT', [408, 'timed out waiting for the complete request']],
 ]);
 
 /** Responds to requests that Node.js rejects itself with the same JSON errors as to all others. */
@@ -21,7 +21,7 @@ export function refuseMalformed(server: Server): void {
     socket.end(rawAnswer(new HttpError(status, 'BAD_REQUEST', message)), () => socket.destroy());
   });
   server.on('checkExpectation', (_, response) => {
-    const error = new HttpError(417, 'BAD_REQUEST', 'only "expect: 100-continue" is understood');
+    const error = new HttpError(417, 'BAD_REQUEST', 'only "expect: 100-continue" is supported');
     response.writeHead(error.status, { 'content-type': 'application/json', connection: 'close' });
     response.end(JSON.stringify(errorBody(error)));
   });
@@ -30,7 +30,7 @@ export function refuseMalformed(server: Server): void {
 /** Returns the response to a request whose headers were parsed, but whose target is invalid. */
 export function malformed(error: unknown): Response {
   const why = error instanceof Error ? error.message : String(error);
-  const refusal = new HttpError(400, 'BAD_REQUEST', `the request cannot be understood: ${why}`);
+  const refusal = new HttpError(400, 'BAD_REQUEST', `malformed request: ${why}`);
   return Response.json(errorBody(refusal), { status: refusal.status });
 }
 

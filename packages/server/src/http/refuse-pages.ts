@@ -24,7 +24,7 @@ export function refusePages(token: string | null): MiddlewareHandler<HttpEnv> {
       throw new HttpError(
         403,
         'FOREIGN_PAGE',
-        `a page of ${origin} may change nothing here without the token of the operator: it may come from elsewhere`,
+        `a cross-origin request from ${origin} needs the admin token to change anything`,
         'not-applied',
       );
     }

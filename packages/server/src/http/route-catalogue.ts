@@ -13,14 +13,16 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     method: 'GET',
     path: '/',
     needs: 'password',
-    answer: 'The page of the node, to a browser. Others get 404 with the paths that there are.',
+    answer: 'The dashboard, for browsers. Other clients get 404 with a list of the valid paths.',
   },
   {
     method: 'GET',
     path: '/kv/{key}',
     needs: 'password',
     answer:
-      '200 with the value and its [ETag](#conditional-requests), 404 `KEY_NOT_FOUND`, or 409 `WRONG_TYPE` for a collection. The value is the newest that was acknowledged anywhere. With `?consistency=weak` it is what this node has, with `?maxAge=MS` the same if that is known to be no older.',
+      '200 with the value and its [ETag](#conditional-requests), 404 `KEY_NOT_FOUND`, or 409 `WRONG_TYPE` ' +
+      "for a collection. Reads are linearizable. `?consistency=weak` reads this node's possibly stale state, " +
+      'and `?maxAge=MS` does so if that state is known to be at most `MS` old.',
   },
   {
     method: 'PUT',
@@ -38,7 +40,7 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     method: 'POST',
     path: '/sessions',
     needs: 'password',
-    answer: '201 with the name of a new client session, for writes that count once.',
+    answer: '201 with the name of a new client session, for exactly-once writes.',
   },
   {
     method: 'GET',
@@ -51,14 +53,19 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     path: '/readyz',
     needs: 'nothing',
     answer:
-      '200 while the node leads or follows a leader, once it has applied what was committed before; else 503. Also 200 with `"status":"waiting"` while a new group waits for nodes that do not answer at all.',
+      '200 while the node is the leader or follows one, and has applied the entries committed before that; ' +
+      'otherwise 503. Also 200 with `"status":"waiting"` while a new group waits for nodes that do not ' +
+      'respond at all.',
   },
   {
     method: 'GET',
     path: '/status',
     needs: 'password',
     answer:
-      'The status of the node, with a digest of its state, for which a large state is looked through: `?digest=none` leaves that out, for those who ask often. `?digest=INDEX` waits for that index, up to `&timeout=MS`, and has a digest of the state there, which is the same on all nodes; 410 `INDEX_PASSED` comes too late.',
+      'The status of the node, with a digest of its state. The digest scans the whole state, so pass ' +
+      '`?digest=none` when polling. `?digest=INDEX` waits up to `&timeout=MS` for that index and returns ' +
+      'the digest there, which is the same on all nodes, or 410 `INDEX_PASSED` if the node is already past ' +
+      'it.',
   },
   {
     method: 'GET',
@@ -71,65 +78,69 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     path: '/events',
     needs: 'password',
     answer:
-      'What happens on the node from now on: a JSON object a line, or an event stream if the request accepts `text/event-stream`.',
+      "The node's events from now on: one JSON object per line, or server-sent events if the request accepts `text/event-stream`.",
   },
   {
     method: 'GET',
     path: '/audit',
     needs: 'token',
     answer:
-      'Who has changed the members or the leader, skipped, restored or recovered through this node: `entries`, the newest last, with `time`, `node`, `order`, `detail`, `by` and `outcome`.',
+      'The audit log of membership changes, leadership transfers, skips, restores and recoveries made through ' +
+      'this node: `entries`, oldest first, with `time`, `node`, `order`, `detail`, `by` and ' +
+      '`outcome`.',
   },
   {
     method: 'GET',
     path: '/admin/members',
     needs: 'password',
     answer:
-      'The members, as this node knows them. Whether each is `heard`, since when (`heardMs`), and what is on its disk (`match`, `lag`) is what the leader says, whichever node is asked, or what this node knows itself if the leader does not answer.',
+      'The members known to this node. Reachability (`heard`, `heardMs`) and replication progress ' +
+      '(`match`, `lag`) come from the leader, or from this node if the leader does not respond.',
   },
   {
     method: 'POST',
     path: '/admin/members',
     needs: 'token',
     answer:
-      'Adds a node as a learner: `{"id", "incarnation"?, "address"?, "preference"?}`. What is left out is what this node knows.',
+      'Adds a node as a learner: `{"id", "incarnation"?, "address"?, "preference"?}`. Omitted fields default ' +
+      'to what this node knows about it.',
   },
   {
     method: 'DELETE',
     path: '/admin/members/{ids}',
     needs: 'token',
     answer:
-      'Removes one member, or several with commas between them as one change. `strangers` are names that this node did not know as members.',
+      'Removes one member, or several comma-separated members in one change. `strangers` lists the given names that were not members.',
   },
   {
     method: 'POST',
     path: '/admin/members/{ids}/promote',
     needs: 'token',
-    answer: 'Makes learners voters.',
+    answer: 'Promotes learners to voters.',
   },
   {
     method: 'POST',
     path: '/admin/members/{ids}/demote',
     needs: 'token',
-    answer: 'Makes voters learners.',
+    answer: 'Demotes voters to learners.',
   },
   {
     method: 'POST',
     path: '/admin/transfer',
     needs: 'token',
-    answer: 'Hands leadership over: to `?to=ID`, or to the voter that is best prepared.',
+    answer: 'Transfers leadership to `?to=ID`, or to the most up-to-date voter.',
   },
   {
     method: 'POST',
     path: '/admin/skip/{index}',
     needs: 'token',
-    answer: 'Has no node apply the command in that entry. The body is `{"reason"}`.',
+    answer: 'Makes all nodes skip the command in that entry. The body is `{"reason"}`.',
   },
   {
     method: 'POST',
     path: '/admin/checkpoint',
     needs: 'token',
-    answer: 'Has the group take a checkpoint now. `checkpoint` has its `marker` and its `bytes`.',
+    answer: 'Takes a checkpoint now. The response has `checkpoint`, with its `marker` and `bytes`.',
   },
   {
     method: 'GET',

@@ -17,7 +17,7 @@ export function secureServer(
 ): TlsAcceptor {
   // The first listener is Node's own HTTP handler. It must get the decrypted socket instead of the raw one.
   const [speak] = server.listeners('connection') as ((this: Server, socket: Socket) => void)[];
-  if (speak === undefined) throw new Error('this server does not listen to connections');
+  if (speak === undefined) throw new Error('this server is not listening');
   server.off('connection', speak);
   const acceptor = new TlsAcceptor(tls, {
     serve: (socket) => speak.call(server, socket),
@@ -31,6 +31,6 @@ export function secureServer(
 
 function needsTls(): string {
   const message =
-    'this port takes connections with TLS alone: use a URL that begins with https://, or smalti with --tls or --tls-ca-file';
+    'this port accepts only TLS connections: use an https:// URL, or pass --tls or --tls-ca-file to smalti';
   return rawAnswer(new HttpError(400, 'TLS_REQUIRED', message, 'not-applied'));
 }

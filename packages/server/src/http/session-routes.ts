@@ -13,7 +13,7 @@ export function sessionRoutes(service: KvService): Hono<HttpEnv> {
   });
   app.all('/sessions', (context) => {
     context.header('allow', 'POST');
-    throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'a client session is opened with POST');
+    throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'use POST to open a client session');
   });
   return app;
 }

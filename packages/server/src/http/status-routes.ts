@@ -27,7 +27,7 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
     const why = service.awaitedPeers;
     if (why) return context.json({ status: 'waiting', why });
     if (!service.online) {
-      throw new HttpError(503, 'NOT_READY', 'this node knows no leader, or has not caught up yet');
+      throw new HttpError(503, 'NOT_READY', 'this node has no leader, or has not caught up yet');
     }
     return context.json({ status: 'ready' });
   };
@@ -46,7 +46,7 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
     } else {
       const index = wholeNumber('digest', wanted, Number.MAX_SAFE_INTEGER, 'the index of a log entry');
       const timeout = context.req.query('timeout');
-      const what = 'the milliseconds to wait';
+      const what = 'the timeout in milliseconds';
       const timeoutMs =
         timeout === undefined ? DEFAULT_WAIT_MS : wholeNumber('timeout', timeout, MAX_WAIT_MS, what);
       digest = await digests.at(group, index, timeoutMs);
@@ -57,7 +57,7 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
   for (const path of ['/healthz', '/readyz', '/status']) {
     app.all(path, (context) => {
       context.header('allow', 'GET, HEAD');
-      throw new HttpError(405, 'METHOD_NOT_ALLOWED', `${path} can only be read, with GET`);
+      throw new HttpError(405, 'METHOD_NOT_ALLOWED', `${path} supports only GET`);
     });
   }
   return app;
@@ -115,5 +115,5 @@ function statusOf(service: NodeService, digest: Digest | null): NodeFacts & Reco
 }
 
 function notReady(): HttpError {
-  return new HttpError(503, 'NOT_READY', 'this node is opening its log, or stops');
+  return new HttpError(503, 'NOT_READY', 'this node is starting or shutting down');
 }

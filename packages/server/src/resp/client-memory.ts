@@ -61,8 +61,7 @@ export class ClientMemory {
     if (this.#now() - this.#saidAt < SAY_EVERY_MS) return;
     this.#saidAt = this.#now();
     this.#logger.warn(
-      'connections of clients are ended: together they hold more than maxClientBytes in requests that are not answered, ' +
-        'transactions and replies that are not read',
+      'closing client connections: their pending requests, transactions and unread replies together exceed maxClientBytes',
       { limit: this.#limit, client, held, ended: this.#ended },
     );
   }

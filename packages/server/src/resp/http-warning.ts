@@ -18,8 +18,7 @@ export class HttpWarning {
     if (now < this.#quietUntil) return;
     this.#quietUntil = now + QUIET_MS;
     this.#logger.warn(
-      'an HTTP request came to the port of the Redis protocol, and its connection was ended: a page in a browser may be ' +
-        'trying to send commands to this node',
+      'closed a connection that sent an HTTP request to the Redis port: a web page may be trying to send commands to this node',
       { client },
     );
   }

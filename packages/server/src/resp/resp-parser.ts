@@ -138,7 +138,7 @@ export class RespParser {
   /** Parses an inline command. Returns an empty array for a blank line, or null if the line is incomplete. */
   #inline(): string[] | null {
     // A TLS handshake can contain lines that an attacker chose, in a session ticket from the attacker's server.
-    if (this.#buffer[this.#at] === TLS_HANDSHAKE) throw new ProtocolError('this port speaks no TLS');
+    if (this.#buffer[this.#at] === TLS_HANDSHAKE) throw new ProtocolError('this port does not use TLS');
     const line = this.#line();
     if (line === null) return null;
     const words = splitInline(line);

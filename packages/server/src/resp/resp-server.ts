@@ -27,12 +27,13 @@ const LEAVING_MS = 100;
 
 /** The reply to a remote client in protected mode, modelled on Redis's. */
 const PROTECTED = failure(
-  'DENIED this node runs in protected mode, because protected mode is enabled and no password is set: it serves clients ' +
-    'of its own machine alone. Start it with --password-file, or without --protected-mode to serve everybody who can reach it',
+  'DENIED this node runs in protected mode, because protected mode is enabled and no password is set: it ' +
+    'serves only local clients. Start it with --password-file, or without --protected-mode to serve anyone ' +
+    'who can reach it',
 );
 
 const NEEDS_TLS = failure(
-  'ERR this port takes connections with TLS alone: connect by a URL that begins with rediss://, or with redis-cli --tls',
+  'ERR this port accepts only TLS connections: use a rediss:// URL, or redis-cli --tls',
 );
 
 /** The Redis server of a node, for RESP2 and RESP3. */

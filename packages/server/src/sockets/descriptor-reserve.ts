@@ -46,8 +46,7 @@ export class DescriptorReserve {
     if (this.#now() - this.#saidAt < SAY_EVERY_MS) return;
     this.#saidAt = this.#now();
     this.#logger.warn(
-      'clients are refused: this process may have no more files and connections; raise its limit (ulimit -n), or ' +
-        'have fewer clients',
+      'refusing clients: this process is out of file descriptors; raise its limit (ulimit -n), or reduce the number of clients',
       { limit: this.#limit },
     );
   }

@@ -83,7 +83,7 @@ describe('smalti backup', () => {
     const { code, out, error } = await run();
     expect({ code, error }).toEqual({ code: 0, error: '' });
     expect(out).toContain(`${file}: backed up and verified\n  cluster ${OLD_CLUSTER}\n`);
-    expect(out).toContain('  index   42, of term 3\n  time    2023-11-14T22:13:20.000Z\n');
+    expect(out).toContain('  index   42, term 3\n  time    2023-11-14T22:13:20.000Z\n');
     expect(statSync(file).mode & 0o077).toBe(0);
     expect(existsSync(`${file}.part`)).toBe(false);
     expect(await verify()).toMatchObject({ code: 0, out: out.replace('backed up and verified', 'whole') });
@@ -108,7 +108,7 @@ describe('smalti backup', () => {
   it('never replaces a file unless it is told to', async () => {
     await checkpoints.keep(machineOf(3), 42);
     writeFileSync(file, 'mine');
-    await expect(run()).rejects.toMatchObject({ code: 'BAD_OPTION', message: /is there already.*--force/ });
+    await expect(run()).rejects.toMatchObject({ code: 'BAD_OPTION', message: /already exists.*--force/ });
     expect(readFileSync(file, 'utf8')).toBe('mine');
     expect((await run({ force: true })).code).toBe(0);
     expect((await verify()).code).toBe(0);
@@ -132,8 +132,8 @@ describe('smalti backup', () => {
   it('takes a checkpoint for every backup', async () => {
     let index = 6;
     checkpoints.taking = async () => void (await checkpoints.keep(machineOf(3), ++index));
-    expect((await run()).out).toContain('  index   7, of term 3\n');
-    expect((await run({ force: true })).out).toContain('  index   8, of term 3\n');
+    expect((await run()).out).toContain('  index   7, term 3\n');
+    expect((await run({ force: true })).out).toContain('  index   8, term 3\n');
   });
 
   it('prefers a node with a majority, and otherwise takes the newest checkpoint and states its age', async () => {
@@ -235,10 +235,10 @@ describe('smalti backup', () => {
 
   it('leaves nothing if it fails, and says why', async () => {
     const failures: [Partial<BackupSettings>, RegExp][] = [
-      [{}, /^smalti: NO_CHECKPOINT .*ask another/],
+      [{}, /^smalti: NO_CHECKPOINT .*try another/],
       [{ token: 'another-token-than-theirs' }, /^smalti: UNAUTHORIZED /],
       [{ http: [`127.0.0.1:${await freePort()}`] }, /^smalti: UNREACHABLE /],
-      [{ http: [await broken()] }, /^smalti: NO_ANSWER .*the backup ended after 5 bytes/],
+      [{ http: [await broken()] }, /^smalti: NO_ANSWER .*the backup was interrupted after 5 bytes/],
     ];
     for (const [changes, text] of failures) {
       const { code, out, error } = await run(changes);
@@ -275,7 +275,7 @@ describe('smalti verify', () => {
     rmSync(file);
     await expect(verify()).rejects.toMatchObject({
       code: 'STORAGE_ACCESS',
-      message: /ENOENT.*name a backup/,
+      message: /ENOENT.*give the path of a backup/,
     });
   });
 });

@@ -75,7 +75,7 @@ describe('smalti bench', () => {
     const { code, out, error } = await run({ json: false });
     expect(code).toBe(0);
     expect(error).toMatch(
-      /There are 1 keys, which stay as they are.* 250 keys under smalti-bench:.* removed in the end/,
+      /The 1 existing keys are not changed.* 250 keys under smalti-bench:.* deletes them at the end/,
     );
     expect(out).toMatch(
       /^WORK +CLIENTS +BYTES +PIPELINE +PER SECOND +P50 MS +P99 MS +NOT DONE\nwrites +3 +100 +1 +[\d,]+ /,
@@ -95,7 +95,7 @@ describe('smalti bench', () => {
   it('says how to have a group if there is none', async () => {
     const { code, error } = await run({ http: [`127.0.0.1:${await freePort()}`] });
     expect(code).toBe(1);
-    expect(error).toMatch(/^smalti: UNREACHABLE .* To have a group on this machine: smalti start\n$/);
+    expect(error).toMatch(/^smalti: UNREACHABLE .* To run a group on this machine: smalti start\n$/);
   });
 });
 

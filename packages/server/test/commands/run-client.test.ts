@@ -72,19 +72,19 @@ describe('what an operator sees', () => {
         `n1    leader   yes    normal      12       10.0.0.1:1   ${'ab'.repeat(16)}`,
         `n2    voter    yes    normal      12       10.0.0.1:2   ${'ab'.repeat(16)}`,
         `n10   learner  yes    normal      -        10.0.0.1:10  ${'ab'.repeat(16)}`,
-        '2 of 3 members vote, n1 leads, as n1 knows; committed 0',
+        '2 of 3 members vote, n1 is the leader, according to n1; committed 0',
         '',
       ].join('\n'),
     );
   });
 
   it.each([
-    [3, ['n3'], '2 of 3 voters are up (not n3): the loss of one more stops the group'],
-    [5, ['n5'], '4 of 5 voters are up (not n5): the group bears the loss of 1 more'],
+    [3, ['n3'], '2 of 3 voters are up (not n3): one more failure stops the group'],
+    [5, ['n5'], '4 of 5 voters are up (not n5): the group tolerates 1 more failure'],
     [
       3,
       ['n2', 'n3'],
-      'n1 hears 1 of 3 voters (not n2, n3): nothing can be written there until it hears 1 more',
+      'n1 can reach 1 of 3 voters (not n2, n3): writes through it fail until it reaches 1 more',
     ],
   ])('what comes of it that of %i voters %j are not heard', async (count, silent, line) => {
     group.says.members = Array.from({ length: count }, (_, i) => {
@@ -113,7 +113,7 @@ describe('what an operator sees', () => {
       { ...member, role: 'voter', incarnation: 'ab', address: '10.0.0.1:2' },
     ];
     const { out } = await run({ name: 'members' });
-    expect(out).toContain('n2 runs twice, at 10.0.0.1:2 and 10.0.0.9:2: ');
+    expect(out).toContain('two nodes have the id n2, at 10.0.0.1:2 and 10.0.0.9:2: ');
     expect(out).toContain('smalti remove n2@cd\n');
   });
 
@@ -186,11 +186,11 @@ describe('what is done', () => {
     const nowhere = `127.0.0.1:${await freePort()}`;
     const { code, out } = await run(REMOVE, { http: [nowhere, here], force: true, timeoutMs: 77 });
     expect(code).toBe(0);
-    expect(out).toMatch(/^n2: no member any more\nNODE /);
+    expect(out).toMatch(/^n2: removed\nNODE /);
     expect(group.asked).toEqual([
       [
         [{ type: 'remove', node: 'n2' }],
-        { force: true, timeoutMs: 77, by: '127.0.0.1, with the token of the operator' },
+        { force: true, timeoutMs: 77, by: '127.0.0.1, with the admin token' },
       ],
     ]);
   });
@@ -198,7 +198,7 @@ describe('what is done', () => {
   it('tells of a name that no member has, which may be a slip of the pen', async () => {
     const { code, out } = await run({ name: 'remove', nodes: ['n2', 'n22'] });
     expect(code).toBe(0);
-    const lines = ['n2: no member any more', 'n22: was no member before, as n1 knew; nothing was done'];
+    const lines = ['n2: removed', 'n22: not a member according to n1; nothing was changed'];
     expect(out.split('\n').slice(0, 2)).toEqual(lines);
   });
 
@@ -226,7 +226,7 @@ describe('what is done', () => {
     group.failures.push(no);
     const done = await run({ name: 'skip', index: 7, reason: 'ticket 17' }, { http: [here, here] });
     expect(done).toMatchObject({ code: 0, error: '' });
-    expect(done.out).toMatch(/^the command in entry 7 is skipped: start the nodes again whose state machine/);
+    expect(done.out).toMatch(/^the command in entry 7 is skipped: restart the nodes whose state machine/);
     expect(group.asked.map(([what, index]) => [what, index])).toEqual([
       ['skip', 7],
       ['skip', 7],
@@ -274,14 +274,16 @@ describe('what is done', () => {
       preference: null,
     });
     expect(code).toBe(2);
-    expect(error).toMatch(/give its incarnation/);
+    expect(error).toMatch(/give the incarnation/);
   });
 
   it('does not say that nothing happened when the answer is lost, and does not try elsewhere', async () => {
     const lost = await foreign('');
     const { code, error } = await run(REMOVE, { http: [lost, here] });
     expect(code).toBe(1);
-    expect(error).toMatch(/^smalti: NO_ANSWER .*it may be done, or may still be: look with smalti members/);
+    expect(error).toMatch(
+      /^smalti: NO_ANSWER .*may have been applied, or may still be: check with smalti members/,
+    );
     expect(group.asked).toEqual([]);
     const json = await run(REMOVE, { http: [lost], json: true });
     expect(JSON.parse(json.out)).toMatchObject({ code: 'NO_ANSWER', outcome: 'unknown' });
@@ -290,13 +292,13 @@ describe('what is done', () => {
   it.each([
     [
       '-ERR this port speaks the Redis protocol, and no HTTP: that is spoken at 127.0.0.1:8001\r\n',
-      'speaks the Redis protocol, and no HTTP; give --http 127.0.0.1:8001',
+      'this is a Redis port, not an HTTP port; use --http 127.0.0.1:8001',
     ],
     [
       '-NOAUTH Authentication required.\r\n',
-      'speaks the Redis protocol, and no HTTP; is that the address after --http?',
+      "this is a Redis port, not an HTTP port; use the node's --http address",
     ],
-    ['220 mail\r\n', 'speaks no HTTP; is that the address after --http?'],
+    ['220 mail\r\n', "this is not an HTTP port; use the node's --http address"],
   ])('notices that who answers there speaks no HTTP: %j', async (answer, why) => {
     const elsewhere = await foreign(answer);
     const { code, error } = await run({ name: 'status' }, { http: [elsewhere] });
@@ -307,6 +309,6 @@ describe('what is done', () => {
     const elsewhere = await foreign('HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n<html>');
     const { code, error } = await run({ name: 'members' }, { http: [elsewhere] });
     expect(code).toBe(1);
-    expect(error).toMatch(/what no node says; is that the address after --http\?\n$/);
+    expect(error).toMatch(/unexpected response with status \d+; use the node's --http address\n$/);
   });
 });

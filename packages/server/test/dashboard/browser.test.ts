@@ -56,21 +56,21 @@ const rehearsalOf = (...states: RehearsedNode['state'][]) => ({
 describe('what the page says of a cluster', () => {
   const goes = { outcome: null } as never;
   it.each([
-    ['All 3 nodes are well', viewOf([leader, member('n2'), member('n3')])],
-    ['The only node is well', viewOf([leader])],
-    ['n3 is missing, the others go on', viewOf([leader, member('n2'), member('n3', null)])],
-    ['n2 and n3 are missing, the others go on', viewOf([leader, member('n2', null), member('n3', null)])],
+    ['All 3 nodes are healthy', viewOf([leader, member('n2'), member('n3')])],
+    ['The only node is healthy', viewOf([leader])],
+    ['n3 is down; the cluster is still available', viewOf([leader, member('n2'), member('n3', null)])],
     [
-      'n3 catches up with the others',
-      viewOf([leader, member('n2'), member('n3', { online: false, catchUp: goes })]),
+      'n2 and n3 are down; the cluster is still available',
+      viewOf([leader, member('n2', null), member('n3', null)]),
     ],
-    ['Nobody leads', viewOf([member('n1'), member('n2'), member('n3', null)])],
+    ['n3 is catching up', viewOf([leader, member('n2'), member('n3', { online: false, catchUp: goes })])],
+    ['No leader', viewOf([member('n1'), member('n2'), member('n3', null)])],
     [
       'n1 is cut off from the others',
       viewOf([leader, member('n2')], { rehearsal: rehearsalOf('cut-off', 'runs') }),
     ],
     [
-      'n2 is missing, the others go on',
+      'n2 is down; the cluster is still available',
       viewOf([leader, member('n2')], { rehearsal: rehearsalOf('runs', 'paused') }),
     ],
   ])('%s', (title, view) => {
@@ -78,7 +78,7 @@ describe('what the page says of a cluster', () => {
   });
 
   it('tells for how long who has led, and what is missing for somebody to', () => {
-    expect(summaryOf(viewOf([leader])).more).toBe('n1 has led for 1 min, in term 4.');
+    expect(summaryOf(viewOf([leader])).more).toBe('n1 has been the leader for 1 min, in term 4.');
     expect(summaryOf(viewOf([member('n1'), member('n2', null), member('n3', null)])).more).toMatch(
       /^Only 1 of 3 voters/,
     );
@@ -88,8 +88,8 @@ describe('what the page says of a cluster', () => {
     const observer: MemberView = { ...member('n3', null), role: 'learner', preference: 'observer' };
     expect(summaryOf(viewOf([leader, member('n2'), observer]))).toEqual({
       isWell: true,
-      title: 'All 2 nodes are well',
-      more: 'n1 has led for 1 min, in term 4. Observers that are not connected: n3.',
+      title: 'All 2 nodes are healthy',
+      more: 'n1 has been the leader for 1 min, in term 4. Observers that are not connected: n3.',
     });
   });
 

@@ -59,7 +59,7 @@ describe('the page', () => {
     expect(page.headers['content-security-policy']).toMatch(/^default-src 'none'; script-src 'self';/);
     expect(page.text).not.toMatch(/(?:src|href)="(?:\/|https?:)/);
     const message = expect.stringMatching(
-      /for browsers, which accept text\/html; .*\/kv\/\{key\}, .*\/events, /,
+      /only to requests that accept text\/html; .*\/kv\/\{key\}, .*\/events, /,
     );
     expect(await call('/', { accept: '*/*' })).toMatchObject({
       status: 404,
@@ -184,7 +184,7 @@ describe('rehearsals', () => {
   it('leave one node that answers', async () => {
     expect(await call('/page/nodes/n1/kill', bearer, 'POST')).toMatchObject({
       status: 409,
-      json: { message: 'n1 is the last node that runs: heal another one first' },
+      json: { message: 'n1 is the last running node: heal another one first' },
     });
     expect((await call('/page/nodes/n1/cut-off', bearer, 'POST')).status).toBe(202);
     expect((await call('/page/nodes/n3/kill', bearer, 'POST')).status).toBe(202);

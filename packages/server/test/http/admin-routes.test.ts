@@ -6,7 +6,7 @@ import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 const TOKEN = 'the token of the operator';
 const token = TOKEN.replaceAll(' ', '-');
-const by = '127.0.0.1, with the token of the operator';
+const by = '127.0.0.1, with the admin token';
 const n2 = 'b2'.repeat(16);
 const n4 = 'd4'.repeat(16);
 let group: FakeGroup;
@@ -203,15 +203,15 @@ describe('changes over /admin', () => {
   it.each([
     ['', /must be JSON/],
     ['[]', /must be a JSON object/],
-    [{}, /cannot tell which {2}is meant/],
-    [{ id: 'n9' }, /n1 neither knows it as a member nor is bonded to it; give its incarnation/],
+    [{}, /cannot identify : /],
+    [{ id: 'n9' }, /it is not a member and is not connected to n1; give the incarnation/],
     [{ id: 'n9', incarnation: n4 }, /address is missing/],
     [{ id: 'n9', incarnation: 'x', address: 'a:1' }, /incarnation/],
     [{ id: 'n 9', incarnation: n4, address: 'a:1' }, /peer id|id/],
     [{ id: 'n4', address: 'x'.repeat(257) }, /at most 256/],
     [{ id: 'n4', preference: 'eager' }, /preference must be one of/],
-    [{ id: 4 }, /id must be a text/],
-    [{ id: 'n4', colour: 'red' }, /"colour" is not known/],
+    [{ id: 4 }, /id must be a string/],
+    [{ id: 'n4', colour: 'red' }, /unknown field "colour"/],
   ])('refuse to add %j', async (body, rule) => {
     const answer = await call('POST', '/admin/members', body);
     expect(answer).toMatchObject({ status: 400, json: { code: 'BAD_REQUEST', outcome: 'not-applied' } });
@@ -224,7 +224,7 @@ describe('changes over /admin', () => {
     group.says.members.push({ id: 'n3', incarnation: 'c3'.repeat(16), ...there });
     const answer = await call('POST', '/admin/members', { id: 'n4', address: 'localhost:9001' });
     expect(answer).toMatchObject({ status: 400, json: { code: 'BAD_REQUEST', outcome: 'not-applied' } });
-    expect(answer.json.message).toContain('name the address at which they reach n4');
+    expect(answer.json.message).toContain('give an address at which they can reach n4');
     expect(group.asked).toEqual([]);
   });
 

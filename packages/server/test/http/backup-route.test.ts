@@ -104,7 +104,7 @@ describe('GET /admin/backup', () => {
       service.checkpoints = kept;
       const response = await ask();
       expect(response.status).toBe(404);
-      expect(await response.json()).toMatchObject({ code: 'NO_CHECKPOINT', message: /ask another/ });
+      expect(await response.json()).toMatchObject({ code: 'NO_CHECKPOINT', message: /try another/ });
     }
     service.group = null;
     expect((await ask()).status).toBe(503);
@@ -156,7 +156,7 @@ describe('GET /admin/backup', () => {
     const response = await ask();
     await expect(response.arrayBuffer()).rejects.toThrow();
     await until(() => checkpoints.leases.length === 0);
-    expect(logged).toEqual(['a backup was broken off']);
+    expect(logged).toEqual(['a backup was interrupted']);
   });
 
   it('serves two readers at a time', async () => {

@@ -323,7 +323,7 @@ describe('/kv/{key}', () => {
   it('refuses a value too long with the limit, also to a client that hears nothing before it has sent all', async () => {
     expect(await call('PUT', '/kv/a', 'y'.repeat(20_000_000))).toMatchObject({
       status: 413,
-      json: { message: 'a value may have 1000 bytes at most' },
+      json: { message: 'the value is too large: the limit is 1000 bytes' },
     });
     const client = new RawClient(port);
     client.send('PUT /kv/a HTTP/1.1\r\nHost: a\r\nContent-Length: 99999999999\r\n\r\ny');

@@ -94,7 +94,7 @@ it('opens a group whose first key was a comment, keeps strangers out, and rotate
 
   // A node that joined stores its log under an id of its own first key, and the error names that id.
   const refusal = await open(second, NEW_KEY, { group }).then(String, String);
-  const stored = /with group (\w{64})/.exec(refusal)?.[1] ?? '';
+  const stored = /set group (\w{64})/.exec(refusal)?.[1] ?? '';
   expect(await open(second, NEW_KEY, { group: stored })).toMatchObject({ cluster });
 });
 

@@ -243,7 +243,7 @@ describe('what is ordered on a node', () => {
       code: 'MEMBERSHIP_REFUSED',
     });
     const ordered = [
-      { detail: 'remove n9', by: '127.0.0.1, with the token of the operator', outcome: 'done' },
+      { detail: 'remove n9', by: '127.0.0.1, with the admin token', outcome: 'done' },
       { detail: 'promote n9', by: 'the program', outcome: expect.stringMatching(/^MEMBERSHIP_REFUSED /) },
     ];
     expect(first.audit?.entries).toMatchObject(ordered);
@@ -295,7 +295,7 @@ describe('a node that cannot start', () => {
     await expect(other).rejects.toMatchObject({
       code: 'STORAGE_FOREIGN',
       message: expect.stringMatching(
-        /holds the log of another group .* use the key that the group was born with/,
+        /holds the log of group .* use the key that the group was bootstrapped with/,
       ),
     });
     await expect(start({ network: 'other' })).rejects.toMatchObject({ code: 'STORAGE_FOREIGN' });
@@ -309,7 +309,7 @@ describe('a node that cannot start', () => {
     await node.close();
     const rotated = Buffer.from('y'.repeat(32));
     await expect(start({}, rotated)).rejects.toMatchObject({
-      message: expect.stringContaining('name the group with --group'),
+      message: expect.stringContaining('set --group'),
     });
     const again = await start({ group, bootstrap: false }, rotated);
     await online(again);
@@ -324,7 +324,7 @@ describe('a node that cannot start', () => {
 
   it.each([
     ['file', /is not a directory/],
-    ['file/data', /cannot be made|cannot be read/],
+    ['file/data', /cannot be created|cannot be read/],
   ])('refuses %s as a directory', async (name, rule) => {
     writeFileSync(join(dir, 'file'), '');
     await expect(start({ data: join(dir, name) })).rejects.toMatchObject({

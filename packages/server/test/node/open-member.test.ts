@@ -70,12 +70,12 @@ it('says what is wrong in words of its options', async () => {
   const logger: Logger = { ...silentLogger, warn: (text) => warnings.push(text) };
   const { listen, http } = (await open({ id: 'a', http: '0.0.0.0:0', logger })).node;
   expect(warnings).toEqual([
-    expect.stringMatching(/^whoever can reach http .* a password with passwordFile/),
+    expect.stringMatching(/^anyone who can reach http .* a password with passwordFile/),
   ]);
   const taken = http.replace('0.0.0.0', '127.0.0.1');
   await expect(open({ redis: taken, data: join(dir, 'other') })).rejects.toMatchObject({
     code: 'ADDRESS_IN_USE',
-    message: `redis ${taken}: something listens there already; stop it, or choose another port`,
+    message: `redis ${taken}: address already in use; stop the process that uses it, or choose another port`,
   });
   await expect(open({ listen, data: join(dir, 'other') })).rejects.toThrow(/^listen /);
   await expect(open({ id: 'a' })).rejects.toMatchObject({

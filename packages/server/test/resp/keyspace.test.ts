@@ -149,7 +149,7 @@ describe('KEYS', () => {
 
   it('streams a reply beyond maxReplyBytes, which only a transaction refuses', async () => {
     group.machine.apply({ op: 'append', key: 'k', value: 'v'.repeat(100_000) }, { time: 0 });
-    const refusal = '-ERR the reply would be longer than 200000 bytes: ask for less at a time\r\n';
+    const refusal = '-ERR the reply would be longer than 200000 bytes: request less at a time\r\n';
     expect((await answers('MULTI', 'MGET k k k', 'EXEC')).endsWith(refusal)).toBe(true);
     expect(bulks(await answers('MGET k k k')).length).toBe(3);
     for (const key of ['a', 'b', 'c']) {

@@ -196,7 +196,7 @@ describe('RespServer', () => {
         '-ERR this port speaks the Redis protocol, and no HTTP: that is spoken at 127.0.0.1:8001\r\n',
       );
     }
-    expect(warnings).toEqual([[expect.stringContaining('an HTTP request came'), { client: '127.0.0.1' }]]);
+    expect(warnings).toEqual([[expect.stringContaining('sent an HTTP request'), { client: '127.0.0.1' }]]);
   });
 
   it('answers a pipeline in order, whatever takes longer', async () => {
@@ -410,7 +410,7 @@ describe('RespServer', () => {
     const second = new RespServer(service, silentLogger);
     await expect(second.listen(`127.0.0.1:${port}`)).rejects.toMatchObject({
       code: 'ADDRESS_IN_USE',
-      message: `--resp 127.0.0.1:${port}: something listens there already; stop it, or choose another port`,
+      message: `--resp 127.0.0.1:${port}: address already in use; stop the process that uses it, or choose another port`,
     });
   });
 

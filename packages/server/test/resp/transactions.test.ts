@@ -206,7 +206,7 @@ describe('a transaction over the Redis protocol', () => {
       'EXEC',
     );
     expect(queued).toBe(
-      `+OK\r\n+QUEUED\r\n+QUEUED\r\n-ERR the transaction is longer than maxCommandBytes, 10000: make it shorter\r\n+QUEUED\r\n${ABORTED}`,
+      `+OK\r\n+QUEUED\r\n+QUEUED\r\n-ERR the transaction exceeds maxCommandBytes (10000): split it\r\n+QUEUED\r\n${ABORTED}`,
     );
     expect(group.applied).toBe(0);
   });
@@ -241,7 +241,7 @@ describe('a transaction over the Redis protocol', () => {
     for (const key of ['a', 'b'])
       group.machine.apply({ op: 'append', key, value: 'v'.repeat(6_000) }, { time: 0 });
     expect(await answers('WATCH a b', 'MULTI', 'SET a 1', 'EXEC')).toMatch(
-      /^-ERR the watched keys hold more than maxCommandBytes, 10000[^\r]+\r\n$/,
+      /^-ERR the values of the watched keys exceed maxCommandBytes \(10000[^\r]+\r\n$/,
     );
     expect(group.applied).toBe(0);
   });

@@ -78,7 +78,7 @@ describe('the port of the Redis protocol, with TLS', () => {
     const port = await redisPort(new NodeTls(FIRST));
     const client = plainClient(port);
     client.send('PING\r\n');
-    expect(await client.rest()).toMatch(/^-ERR this port takes connections with TLS alone: .*rediss:/);
+    expect(await client.rest()).toMatch(/^-ERR this port accepts only TLS connections: .*rediss:/);
   });
 
   it('serves both kinds while clients change over', async () => {

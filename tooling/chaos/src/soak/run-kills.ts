@@ -20,7 +20,7 @@ const SPARED = NODES - 1;
 const LIGHT = Object.freeze({ clients: 1, depth: 4, pauseMs: 60 });
 /** So that there are many of them, and logs are cut, also under a light load. */
 const CHECKPOINTS = Object.freeze({ everyBytes: 4 * 1024 * 1024, keepBytes: 1024 * 1024 });
-const IS_WELL = `All ${NODES} nodes are well`;
+const IS_WELL = `All ${NODES} nodes are healthy`;
 /** In the middle of so many all keys are written, and what runs often is compiled. */
 const SETTLED_ROUNDS = 10;
 /** After fewer heaps still grow by what nobody needs. */

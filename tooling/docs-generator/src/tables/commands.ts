@@ -34,7 +34,7 @@ const GROUPS: Readonly<Record<string, string>> = {
   'sorted-set': 'Sorted sets',
   generic: 'Keys',
   transactions: 'Transactions',
-  smalti: 'Writes that count once',
+  smalti: 'Exactly-once writes',
   connection: 'The connection',
   server: 'The server',
 };

@@ -75,7 +75,7 @@ describe.runIf(process.platform === 'linux')('a node serves, and ends when it is
     const idlers = Array.from({ length: 200 }, idler);
     const refused = '-ERR max number of clients reached\r\n';
     await until('half of them are refused', () => idlers.filter(({ said }) => said === refused).length > 100);
-    expect(program.said).toContain('clients are refused');
+    expect(program.said).toContain('refusing clients');
     // Whoever looks what is wrong, and whoever is there already, is served.
     expect((await http(web, '/status')).status).toBe(200);
     // More than a segment of the log, so that it needs files for more.

@@ -92,7 +92,7 @@ it(
 
     await operator.does('transfer', 'n2');
     expect((await operator.members()).leader).toBe('n2');
-    expect(await operator.does('demote', 'n3')).toMatch(/^n3: may not vote any more\n/);
+    expect(await operator.does('demote', 'n3')).toMatch(/^n3: demoted to learner\n/);
     await operator.sees('n1 voter, n2 voter, n3 learner');
     await operator.does('remove', 'n3');
     expect(await n3.ended).toEqual({ code: 0, signal: null });

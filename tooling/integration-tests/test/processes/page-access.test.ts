@@ -47,19 +47,19 @@ describe.skipIf(isLeftOut)('the page of a node with TLS and a password', () => {
   async function works(url: string): Promise<void> {
     const page = await until('it is served', () => browser.page(url, known));
     const hand = new PageHand(page);
-    await hand.says('The only node is well');
+    await hand.says('The only node is healthy');
     await hand.press('Unlock changes');
-    expect(await hand.refused('Unlock', { Token: 'another-token' })).toMatch(/ is another/);
+    expect(await hand.refused('Unlock', { Token: 'another-token' })).toMatch(/ is wrong/);
     await hand.press('Unlock changes');
     await hand.answer('Unlock', { Token: TOKEN });
     await hand.press('Take a checkpoint');
-    await hand.answer('Take it');
+    await hand.answer('Take checkpoint');
 
     await page.request.put(new URL('kv/greeting', url).href, { data: 'hello' });
     await page.getByRole('link', { name: 'Data' }).click();
     await page.getByRole('button', { name: /^greeting/ }).click();
     await hand.press('Change greeting');
-    await hand.answer('Write it', { Value: 'good day' });
+    await hand.answer('Save', { Value: 'good day' });
     await until('it is changed', async () => (await textOf(page.locator('pre'))) === 'good day');
     await page.close();
   }

@@ -30,19 +30,19 @@ describe.skipIf(isLeftOut)('an operator at the page of a node', () => {
     const token = readFileSync(join(cluster.directory, 'admin.token'), 'utf8').trim();
     const page = await browser.page(`http://${first.http}/#token=${token}`);
     const hand = new PageHand(page);
-    await hand.says('All 3 nodes are well');
+    await hand.says('All 3 nodes are healthy');
 
     const isLeader = async (id: string): Promise<boolean> =>
-      (await hand.node(id).getAttribute('data-condition')) === 'leads';
+      (await hand.node(id).getAttribute('data-condition')) === 'leader';
     const next = (await isLeader('n2')) ? 'n3' : 'n2';
     await hand.press(`Make leader ${next}`);
-    await hand.answer('Hand over');
+    await hand.answer('Transfer');
     await until(`${next} leads`, () => isLeader(next));
 
     await hand.press('Take a checkpoint');
-    await hand.answer('Take it');
+    await hand.answer('Take checkpoint');
     await until('there is one', async () => {
-      return (await textOf(page.locator('#checkpoints'))).startsWith('The newest is of entry');
+      return (await textOf(page.locator('#checkpoints'))).startsWith('The newest is at entry');
     });
 
     // It knows its cluster, and no member.
@@ -50,21 +50,21 @@ describe.skipIf(isLeftOut)('an operator at the page of a node', () => {
     fourth.launch(['--cluster', name ?? '', ...flags]);
     const { incarnation } = await until('it answers', () => fourth.status());
     await hand.press('Add a node');
-    const place = { 'Its name': 'n4', 'Where the others reach it': fourth.listen };
-    expect(await hand.refused('Add it', place)).toMatch(/^Cannot tell which n4 is meant.* its incarnation/);
+    const place = { 'Node id': 'n4', 'Address for peers': fourth.listen };
+    expect(await hand.refused('Add', place)).toMatch(/^Cannot identify n4.* the incarnation/);
     await hand.press('Add a node');
-    await hand.answer('Add it', { ...place, 'Its incarnation, if it is not known here': incarnation });
-    await hand.says('All 4 nodes are well');
+    await hand.answer('Add', { ...place, 'Incarnation, if the node is not connected': incarnation });
+    await hand.says('All 4 nodes are healthy');
     await hand.press('Remove n4');
     await hand.answer('Remove n4');
-    await hand.says('All 3 nodes are well');
+    await hand.says('All 3 nodes are healthy');
     expect(await fourth.ended).toEqual({ code: 0, signal: null });
 
     // The page's own node is no exception: what is left can be seen from the others.
     await hand.press('Remove n1');
     await hand.answer('Remove n1');
     await page.getByRole('alert').getByRole('link', { name: 'n3' }).click();
-    await hand.says('All 2 nodes are well');
+    await hand.says('All 2 nodes are healthy');
     expect(page.url()).toBe(`http://${third.http}/`);
     expect(browser.complaints).toEqual([]);
   });

@@ -51,17 +51,17 @@ describe.skipIf(CHROMIUM === undefined)('the page of a node', () => {
     const token = readFileSync(join(place.data, 'admin.token'), 'utf8').trim();
     const page = await browser.page(`http://${place.http(1)}/#token=${token}`);
     const hand = new PageHand(page);
-    await hand.says('All 3 nodes are well');
+    await hand.says('All 3 nodes are healthy');
     expect(page.url()).not.toContain(token);
-    const leader = await textOf(page.locator('[data-condition="leads"] h3'));
+    const leader = await textOf(page.locator('[data-condition="leader"] h3'));
     const struck = leader === 'n1' ? 'n3' : leader;
     expect(await barriersIn(page)).toEqual([]);
     await editValues(hand, place.http(1));
     if (isThorough) await underLoad(hand);
 
     await strike(hand, 'Kill', struck);
-    await hand.says(`${struck} is missing, the others go on`);
-    expect(await textOf(page.locator('[data-condition="leads"] h3'))).not.toBe(struck);
+    await hand.says(`${struck} is down; the cluster is still available`);
+    expect(await textOf(page.locator('[data-condition="leader"] h3'))).not.toBe(struck);
     expect(await barriersIn(page)).toEqual([]);
     await picture(page, 'killed');
     await write(place.resp(1), MISSED_BYTES);
@@ -72,7 +72,7 @@ describe.skipIf(CHROMIUM === undefined)('the page of a node', () => {
     // What comes meanwhile keeps its speed, at the cost of who catches up.
     if (isThorough) await hand.press('Stop writing');
     await until('it has caught up', async () => (await bar.getAttribute('value')) === '1');
-    await hand.says('All 3 nodes are well');
+    await hand.says('All 3 nodes are healthy');
     if (isThorough) await everythingElse(hand, browser, place, token);
     expect(browser.complaints).toEqual([]);
   });
@@ -92,7 +92,7 @@ async function editValues(hand: PageHand, address: string): Promise<void> {
     await hand.press(`Change ${key}`);
     await page.locator('textarea').press('Control+End');
     await page.keyboard.type('\n!');
-    await hand.answer('Write it');
+    await hand.answer('Save');
     await page.getByRole('dialog').waitFor({ state: 'hidden' });
     const stored = await (await fetch(`http://${address}/kv/${key}`)).arrayBuffer();
     expect(Buffer.from(stored).toString()).toBe(value + added);
@@ -104,14 +104,14 @@ async function underLoad(hand: PageHand): Promise<void> {
   const { page } = hand;
   // While there is little to write down.
   await hand.press('Take a checkpoint');
-  await hand.answer('Take it');
+  await hand.answer('Take checkpoint');
   await until('there is one', async () => {
-    return (await textOf(page.locator('#checkpoints'))).startsWith('The newest is of entry');
+    return (await textOf(page.locator('#checkpoints'))).startsWith('The newest is at entry');
   });
 
-  await hand.press('Write all the time');
+  await hand.press('Write continuously');
   await until('it says how long that takes', async () => {
-    return /^Half of them are answered within [\d.]+ ms/.test(await textOf(page.locator('#latency')));
+    return /^Latency: median [\d.]+ ms/.test(await textOf(page.locator('#latency')));
   });
   await forPictures(page, 30_000);
   await picture(page, 'light');
@@ -129,16 +129,16 @@ async function everythingElse(
 ): Promise<void> {
   const { page } = hand;
   await strike(hand, 'Pause', 'n2');
-  await hand.says('n2 is missing, the others go on');
+  await hand.says('n2 is down; the cluster is still available');
   await hand.press('Heal n2');
-  await hand.says('All 3 nodes are well');
+  await hand.says('All 3 nodes are healthy');
   await strike(hand, 'Cut off', 'n3');
-  await hand.says('n3 is missing, the others go on');
+  await hand.says('n3 is down; the cluster is still available');
   await hand.press('Heal n3');
-  await hand.says('All 3 nodes are well');
+  await hand.says('All 3 nodes are healthy');
 
   await page.getByRole('link', { name: 'Data' }).click();
-  await page.getByLabel('Keys that begin with').fill('smalti-demo:');
+  await page.getByLabel('Key prefix').fill('smalti-demo:');
   await hand.press('Show');
   await page
     .getByRole('button', { name: /:session:1\d/ })
@@ -156,7 +156,7 @@ async function everythingElse(
     hasTouch: true,
   } as const;
   const phone = await browser.page(`http://${place.http(3)}/#token=${token}`, small);
-  await new PageHand(phone).says('All 3 nodes are well');
+  await new PageHand(phone).says('All 3 nodes are healthy');
   expect(await barriersIn(phone)).toEqual([]);
   expect(await phone.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390);
   await forPictures(phone, 15_000);
@@ -165,6 +165,6 @@ async function everythingElse(
   // The node that serves the page is killed from it: another one goes on.
   await page.getByRole('link', { name: 'Cluster' }).click();
   await strike(hand, 'Kill', 'n1');
-  await hand.says('n1 is missing, the others go on');
+  await hand.says('n1 is down; the cluster is still available');
   expect(page.url()).not.toContain(place.http(1));
 }

@@ -113,7 +113,7 @@ describe('a node with a password', () => {
     const known = await run(process.execPath, PROGRAM, ...status, '--password-file', file);
     expect(known.stdout).toMatch(/^n1 .* online$/m);
     const unknown = await run(process.execPath, PROGRAM, ...status);
-    expect(unknown.stderr).toMatch(/^smalti: UNAUTHORIZED .*the password of this node was not given/);
+    expect(unknown.stderr).toMatch(/^smalti: UNAUTHORIZED .*the password is missing/);
   });
 
   it('takes another password without a restart, and keeps who is in', async () => {
@@ -155,7 +155,7 @@ describe.skipIf(!canMakeNamespaces())('a node without a password, to another mac
 
   it('serves, and says so', async () => {
     const [{ place, resp, http, said }] = open.nodes as [ClusterNode];
-    const warning = `whoever can reach --resp ${resp} or --http ${http} can read and change all data`;
+    const warning = `anyone who can reach --resp ${resp} or --http ${http} can read and change all data`;
     expect(said).toContain(warning);
     const status = await (await fetch(`http://${http}/status`)).json();
     expect(status).toMatchObject({ exposed: expect.stringContaining(warning) });
@@ -166,7 +166,7 @@ describe.skipIf(!canMakeNamespaces())('a node without a password, to another mac
 
   it('does not in protected mode, and says why', async () => {
     const [{ place, http, said }] = shut.nodes as [ClusterNode];
-    expect(said).not.toContain('whoever can reach');
+    expect(said).not.toContain('anyone who can reach');
     const { stdout, stderr } = await run(
       'redis-cli',
       '-h',

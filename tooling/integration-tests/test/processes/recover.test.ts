@@ -68,7 +68,7 @@ it('H49: two of three nodes are gone for good: a new cluster has all that the th
   // Nobody starts the old directory by mistake.
   third.launch(['--bootstrap', ...token]);
   expect((await third.ended).code).toBe(1);
-  expect(third.said).toMatch(/STORAGE_FOREIGN .*its cluster was given up/);
+  expect(third.said).toMatch(/STORAGE_FOREIGN .*its cluster was abandoned/);
   third.launch(['--bootstrap', '--data', data, ...belongs]);
   await third.ready();
   const [alone] = await cluster.agree([third]);

@@ -86,6 +86,8 @@ describe('a restore that is killed', () => {
     }
     expect(refused.length).toBeGreaterThan(0);
     for (const line of refused)
-      expect(line).toMatch(/^smalti: STORAGE_CORRUPT .*run the same smalti restore again/);
+      expect(line).toMatch(
+        /^smalti: STORAGE_CORRUPT .*run the same smalti restore or smalti recover command again/,
+      );
   }, 60_000);
 });

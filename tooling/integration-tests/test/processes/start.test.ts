@@ -31,10 +31,8 @@ describe('smalti start', () => {
     await place.ready(start);
     const operator = ['--http', place.http(1), '--token-file', `${place.data}/admin.token`];
     const removed = await runToEnd(['remove', 'n3', ...operator], { log: `${place.directory}/remove.log` });
-    expect(removed).toMatchObject({ code: 0, said: expect.stringMatching(/^n3: no member any more\n/) });
-    await until('start says so', () =>
-      start.said.includes('n3 is no member of the group any more, and has ended'),
-    );
+    expect(removed).toMatchObject({ code: 0, said: expect.stringMatching(/^n3: removed\n/) });
+    await until('start says so', () => start.said.includes('n3 was removed from the group and has exited'));
     expect(await call(place.resp(2), 'SET', 'a', '1')).toBe('OK');
     expect((await place.interrupt(start)).code).toBe(0);
   });
@@ -98,7 +96,7 @@ describe('smalti start', () => {
     const before = treeHash(place.data);
     const refused = place.launch(['--base-port', String(other.base)]);
     expect((await refused.ended).code).toBe(1);
-    expect(refused.said).toMatch(/smalti: STORAGE_LOCKED .*another start is using it/);
+    expect(refused.said).toMatch(/smalti: STORAGE_LOCKED .*another smalti start is using it/);
     expect(treeHash(place.data)).toEqual(before);
     expect(await call(place.resp(1), 'PING')).toBe('PONG');
   });

@@ -90,7 +90,7 @@ describe('a node with TLS and a password', () => {
     expect(await run('redis-cli', ...port, ...how, '-a', PASSWORD, 'set', 'a', '1')).toBe('OK');
     const url = `rediss://default:${encodeURIComponent(PASSWORD)}@${node.resp}`;
     expect(await run('redis-cli', ...how, '-u', url, 'get', 'a')).toBe('1');
-    expect(await run('redis-cli', ...port, 'get', 'a')).toMatch(/this port takes connections with TLS alone/);
+    expect(await run('redis-cli', ...port, 'get', 'a')).toMatch(/this port accepts only TLS connections/);
   });
 
   it('serves ioredis and node-redis by a URL', async () => {
@@ -117,7 +117,7 @@ describe('a node with TLS and a password', () => {
     const { resp, http, listen } = node;
     const all = async (): Promise<string[]> => Promise.all([resp, http, listen].map(shown));
     mount({ cert: SECOND.cert, key: FIRST.key }, 'odd');
-    await until('it says so', () => Promise.resolve(node.said.includes('is not the key of the first')));
+    await until('it says so', () => Promise.resolve(node.said.includes('does not match the first')));
     expect(await all()).toEqual(Array(3).fill('smalti test'));
     mount(SECOND, '2');
     await until('it is shown', async () => (await shown(resp)) === 'smalti test 2');

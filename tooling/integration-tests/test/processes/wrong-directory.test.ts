@@ -46,7 +46,7 @@ describe('H35: a data directory that is not this node’s', () => {
       'of a group with another network',
       'n1',
       ['--network', 'elsewhere'],
-      /^smalti: STORAGE_FOREIGN .*holds the log of another group \(\w+…\) than .*the network elsewhere name \(\w+…\)/,
+      /^smalti: STORAGE_FOREIGN .*holds the log of group \w+…, but .*the network elsewhere give group \w+…/,
     ],
   ])('%s: is refused, both are named, and nothing is changed', async (_, id, more, line) => {
     const before = treeHash(data);
@@ -62,7 +62,9 @@ describe('H35: a data directory that is not this node’s', () => {
     writeFileSync(key, `${'o'.repeat(32)}\n`, { mode: 0o600 });
     const before = treeHash(data);
     const { code, lines } = await refusal('n1', data, ['--key-file', key]);
-    expect(lines).toEqual([expect.stringMatching(/STORAGE_FOREIGN .* use the key that the group was born/)]);
+    expect(lines).toEqual([
+      expect.stringMatching(/STORAGE_FOREIGN .* use the key that the group was bootstrapped/),
+    ]);
     expect(lines[0]).toContain(key);
     expect(code).toBe(1);
     expect(treeHash(data)).toEqual(before);

@@ -6,12 +6,12 @@ import type { CommandShape, Value } from './command-shape.ts';
  */
 
 export function bashScript(commands: readonly CommandShape[]): string {
-  return `# Completion of smalti for bash. To have it in this shell: source <(smalti completion bash)
+  return `# bash completion for smalti. To load it: source <(smalti completion bash)
 _smalti() {
   local word=\${COMP_WORDS[COMP_CWORD]} before=\${COMP_WORDS[COMP_CWORD - 1]} words=
   COMPREPLY=()
   compopt +o default 2>/dev/null
-  # Of --data=DIR bash makes three words.
+  # bash splits --data=DIR into three words.
   if [[ $word == = ]]; then word=; elif [[ $before == = ]]; then before=\${COMP_WORDS[COMP_CWORD - 2]}; fi
   if ((COMP_CWORD == 1)); then
     words='${commands.map(({ name }) => name).join(' ')} --help --version'

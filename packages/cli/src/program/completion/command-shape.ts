@@ -38,7 +38,7 @@ export function shapeOf(program: Command): readonly CommandShape[] {
   return program.commands.map((command) => ({
     name: command.name(),
     text: command.description(),
-    flags: [...command.options.map(flagOf), { name: '--help', text: 'tell what there is', value: null }],
+    flags: [...command.options.map(flagOf), { name: '--help', text: 'show help', value: null }],
     words: wordsOf(command.registeredArguments),
   }));
 }

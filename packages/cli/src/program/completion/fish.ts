@@ -14,7 +14,7 @@ export function fishScript(commands: readonly CommandShape[]): string {
         : [`${within} ${takes(words).replace(/^-[rx] /, '')}`]),
     ];
   });
-  return `# Completion of smalti for fish. To have it in this shell: smalti completion fish | source
+  return `# fish completion for smalti. To load it: smalti completion fish | source
 complete -c smalti -f
 ${lines.join('\n')}
 `;

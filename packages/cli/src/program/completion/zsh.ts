@@ -3,11 +3,11 @@ import type { CommandShape, FlagShape, Value } from './command-shape.ts';
 export function zshScript(commands: readonly CommandShape[]): string {
   const described = commands.map(({ name, text }) => `        ${quoted(`${name}:${text}`)}\n`);
   return `#compdef smalti
-# Completion of smalti for zsh. To have it in this shell, after compinit: source <(smalti completion zsh)
+# zsh completion for smalti. To load it, after compinit: source <(smalti completion zsh)
 _smalti() {
   local context state state_descr line
   local -A opt_args
-  _arguments -C '(- *)--help[tell what there is]' '(- *)--version[tell the version]' '1: :->command' '*:: :->rest'
+  _arguments -C '(- *)--help[show help]' '(- *)--version[show the version]' '1: :->command' '*:: :->rest'
   case $state in
     command)
       local -a commands

@@ -24,7 +24,7 @@ const countWordCodec: Codec<CountWord> = {
   decode(bytes) {
     const { word, times } = json.decode(bytes) ?? {};
     if (typeof word !== 'string' || typeof times !== 'number')
-      throw new DecodeError('no command of this machine', 0);
+      throw new DecodeError('not a command of this machine', 0);
     return { word, times };
   },
 };
@@ -45,7 +45,7 @@ export function wordCounter(): StateMachine<CountWord, string, number> {
     apply({ word, times }) {
       // A rejection is reported to the caller. Throw it before changing any state.
       if (!Number.isSafeInteger(times) || times < 1)
-        throw new RejectCommand('BAD_COUNT', 'times is no number from 1 on');
+        throw new RejectCommand('BAD_COUNT', 'times must be at least 1');
       const count = (counts.get(word) ?? 0) + times;
       counts.set(word, count);
       return count;

@@ -44,7 +44,7 @@ export const mirrorCodec: Codec<MirrorMessage> = {
     const nonce = reader.varint();
     if (kind === 'run') return { kind, nonce, frames: reader.raw(reader.remaining) };
     const [first, last] = [reader.varint(), reader.varint()];
-    if (kind === undefined || first < 1 || last < first - 1) throw new DecodeError('no message of mirror', 0);
+    if (kind === undefined || first < 1 || last < first - 1) throw new DecodeError('not a mirror message', 0);
     reader.end(); // Reject trailing bytes.
     return { kind, nonce, first, last };
   },
@@ -129,7 +129,7 @@ async function catchUp(cx: SessionContext): Promise<Cursor> {
       const refused = error instanceof SmaltiError && error.code === 'SYNC_REFUSED';
       if (!refused && !(error instanceof PeerFailed)) throw error; // A bug, or the session has ended.
       failed.set(peer, error.message);
-      cx.logger.warn('a peer is given up', { peer, reason: error.message });
+      cx.logger.warn('giving up on a peer', { peer, reason: error.message });
     }
   }
   return cx.verified;
@@ -141,7 +141,7 @@ function choose(cx: SessionContext, failed: ReadonlyMap<PeerId, string>): PeerId
   const followers = left.filter((id) => id !== cx.leader());
   const chosen = followers[Math.floor(cx.random.next() * followers.length)] ?? left[0];
   if (chosen !== undefined) return chosen;
-  const why = [...failed].map((entry) => entry.join(': ')).join('; ') || 'nobody is bonded';
+  const why = [...failed].map((entry) => entry.join(': ')).join('; ') || 'no peer is connected';
   const what = `entries ${cx.verified.index + 1} to ${cx.position.index}`;
   throw new SmaltiError('CANNOT_SYNC', `no peer gave ${what} (${why})`);
 }
@@ -179,7 +179,7 @@ async function ask(peer: PeerId, first: number, cx: SessionContext): Promise<num
   const until = cx.clock.now() + cx.timing.electionMs;
   // Request nothing above the ceiling, because a run that exceeds it is refused as a whole.
   while (!cx.sendTo(peer, { kind: 'pull', nonce, first, last: cx.ceiling })) {
-    if (cx.clock.now() >= until) throw new PeerFailed('nothing can be sent to it');
+    if (cx.clock.now() >= until) throw new PeerFailed('timed out sending to it');
     await cx.sleep(cx.timing.heartbeatMs);
   }
   return nonce;
@@ -190,7 +190,7 @@ async function answerOf(peer: PeerId, nonce: number, cx: SessionContext): Promis
   for (let left = cx.timing.electionMs; left > 0; left = until - cx.clock.now()) {
     const { sender, message } = (await cx.receive(left)) ?? {};
     if (sender !== peer) continue;
-    if (!message) throw new PeerFailed('its message cannot be read');
+    if (!message) throw new PeerFailed('its message is invalid');
     if (message.nonce !== nonce || message.kind === 'pull') continue;
     if (message.kind === 'run') return message.frames;
     throw new PeerFailed(`it has entries ${message.first} to ${message.last}`);

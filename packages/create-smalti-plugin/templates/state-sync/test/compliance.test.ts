@@ -9,4 +9,4 @@ const cases = stateSyncSuite<MirrorMessage>({
   heldBytes: 128 * 1024,
 });
 
-registerCases({ describe, it }, 'the way to catch up', cases);
+registerCases({ describe, it }, 'the sync strategy', cases);

@@ -49,7 +49,10 @@ export async function openStore({ disk, random, node }: StoreOptions): Promise<L
   const saved = await load(disk);
   if (saved !== null && saved.node !== node) {
     await ask<void>((done) => lock.release(done));
-    throw new SmaltiError('STORAGE_FOREIGN', `${disk.location} is ${saved.node}'s, and this is ${node}`);
+    throw new SmaltiError(
+      'STORAGE_FOREIGN',
+      `${disk.location} belongs to ${saved.node}, but this is ${node}`,
+    );
   }
   // A node that restarts with an empty disk gets a new incarnation, so the old one's votes and acknowledgements do not
   // count.

@@ -20,7 +20,7 @@ export interface MemberOptions extends ServerOptions {
   readonly peers?: readonly string[];
   /** Join the group that has a member at one of these addresses. */
   readonly join?: readonly string[];
-  /** The group key, 16 bytes or more and the same for all members; `openssl rand -hex 32` generates one. The content of a key file works too, with several keys and comments. */
+  /** The group key: a random secret of 16 bytes or more, the same for all members. The content of a key file works too, with several keys and comments. */
   readonly key: string | Uint8Array | undefined;
   /** Belong only to the cluster with this id, and never bootstrap a new one. The id is `cluster` in the status. */
   readonly cluster?: string;

@@ -166,7 +166,7 @@ export function effect(name: string, of: Exclude<Effect, { type: 'send' | 'persi
     case 'configuration':
       return `${name} ${of.committed ? 'has committed' : 'goes by'} the configuration of ${of.index}: ${members(of.configuration)}`;
     case 'removed':
-      return `${name} is no member any more, by entry ${of.at}`;
+      return `${name} was removed from the group, by entry ${of.at}`;
     case 'role':
       return `${name} is ${role(of.role, of.term, of.leader)}`;
     case 'sure':

@@ -17,10 +17,14 @@ const FAULTS: readonly (readonly [misfortune: Misfortune, label: string, text: s
   [
     'kill',
     'Kill',
-    'Its process ends at once, as when the power fails. What was acknowledged is on the disks of the others.',
+    'The process is killed immediately, as in a power failure. Acknowledged writes are safe on the other nodes.',
   ],
-  ['pause', 'Pause', 'Its process stands still, as on a machine that hangs, until you heal it.'],
-  ['cut-off', 'Cut off', 'It goes on, and neither hears the others nor is heard, until you heal it.'],
+  ['pause', 'Pause', 'The process is frozen, as on a machine that hangs, until you heal it.'],
+  [
+    'cut-off',
+    'Cut off',
+    'The process keeps running, but cannot exchange messages with the other nodes until you heal it.',
+  ],
 ];
 
 /** Returns the actions for one node. @param left is called when the node that serves this page is killed or paused. */
@@ -32,7 +36,7 @@ export function actionsOf(
 ): Action[] {
   const actions: Action[] = [];
   const { id, role } = member;
-  if (role === 'voter' && condition === 'follows') actions.push(asks('Make leader', transfer(id)));
+  if (role === 'voter' && condition === 'follower') actions.push(asks('Make leader', transfer(id)));
   if (view.rehearsal?.nodes.some((node) => node.id === id)) {
     if (condition === 'killed' || condition === 'paused' || condition === 'cut off') {
       actions.push({ label: 'Heal', act: () => void strike(id, 'heal') });
@@ -50,7 +54,7 @@ export function clusterActions(view: ClusterView): Action[] {
   if (view.rehearsal === null || view.machine !== undefined) return actions;
   const { writes } = view.rehearsal;
   const act = (): void => void ask(`page/writes/${writes ? 'off' : 'on'}`, { method: 'POST' });
-  return [{ label: writes ? 'Stop writing' : 'Write all the time', act }, ...actions];
+  return [{ label: writes ? 'Stop writing' : 'Write continuously', act }, ...actions];
 }
 
 function asks(label: string, asked: Question): Action {
@@ -72,7 +76,7 @@ function faultQuestion(
   const leaves = id === view.by && misfortune !== 'cut-off';
   return {
     title: `${label} ${id}?`,
-    text: leaves ? `${text} It serves this page, which goes on with another node.` : text,
+    text: leaves ? `${text} This node serves the dashboard, which will switch to another node.` : text,
     confirmLabel: `${label} ${id}`,
     act: async () => {
       await strike(id, misfortune);
@@ -84,8 +88,8 @@ function faultQuestion(
 function transfer(id: string): Question {
   return {
     title: `Make ${id} the leader?`,
-    text: 'Leadership is handed over. Commands that come meanwhile wait for a moment.',
-    confirmLabel: 'Hand over',
+    text: 'Leadership is transferred. Commands that arrive during the transfer wait briefly.',
+    confirmLabel: 'Transfer',
     act: () => change(`admin/transfer?to=${encodeURIComponent(id)}`, { method: 'POST' }),
   };
 }
@@ -93,7 +97,7 @@ function transfer(id: string): Question {
 function removal(id: string): Question {
   return {
     title: `Remove ${id}?`,
-    text: 'It is no member any more, and ends. To come back it has to join with an empty directory.',
+    text: 'The node leaves the group and shuts down. To come back, it must join with an empty directory.',
     confirmLabel: `Remove ${id}`,
     act: () => change(`admin/members/${encodeURIComponent(id)}`, { method: 'DELETE' }),
   };
@@ -101,15 +105,15 @@ function removal(id: string): Question {
 
 function addition({ strangers }: ClusterView): Question {
   const known =
-    strangers.length === 0 ? '' : ` ${strangers.join(', ')} can be reached, and needs no address.`;
+    strangers.length === 0 ? '' : ` No address is needed for connected nodes: ${strangers.join(', ')}.`;
   return {
     title: 'Add a node?',
-    text: `Nodes that are started with --join come by themselves. This names one that was not.${known}`,
-    confirmLabel: 'Add it',
+    text: `Nodes started with --join are added automatically. Use this form for any other node.${known}`,
+    confirmLabel: 'Add',
     fields: [
-      { label: 'Its name', kind: 'line', hint: 'n4', value: strangers[0] ?? '' },
-      { label: 'Where the others reach it', kind: 'line', hint: '10.0.0.4:9001', isOptional: true },
-      { label: 'Its incarnation, if it is not known here', kind: 'line', isOptional: true },
+      { label: 'Node id', kind: 'line', hint: 'n4', value: strangers[0] ?? '' },
+      { label: 'Address for peers', kind: 'line', hint: '10.0.0.4:9001', isOptional: true },
+      { label: 'Incarnation, if the node is not connected', kind: 'line', isOptional: true },
     ],
     act: ([id = '', address = '', incarnation = '']) => {
       const given = Object.entries({ id, address, incarnation }).filter(([, value]) => value !== '');
@@ -120,8 +124,8 @@ function addition({ strangers }: ClusterView): Question {
 
 const CHECKPOINT: Question = {
   title: 'Take a checkpoint?',
-  text: 'The whole state is written down now, and agreed on. Older entries of the log can go then.',
-  confirmLabel: 'Take it',
+  text: 'The nodes write a snapshot of the whole state now, and agree on its hash. Older log entries can then be compacted.',
+  confirmLabel: 'Take checkpoint',
   act: () =>
     change(`admin/checkpoint?timeout=${CHECKPOINT_MS}`, { method: 'POST', timeoutMs: CHECKPOINT_MS }),
 };

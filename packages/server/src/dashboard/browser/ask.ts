@@ -43,12 +43,12 @@ export async function ask<Answer>(path: string, asked: Asked = {}): Promise<Answ
     signal: AbortSignal.timeout(timeoutMs),
   }).catch((error: unknown) => {
     const late = error instanceof DOMException && error.name === 'TimeoutError';
-    throw new Error(late ? 'The node has not answered in time.' : 'The node cannot be reached.');
+    throw new Error(late ? 'The request to the node timed out.' : 'The node cannot be reached.');
   });
   const text = await response.text();
   if (response.status === 412)
-    throw new Error('The value has changed since it was shown. Open the key again.');
-  if (!response.ok) throw new Error(messageIn(text) ?? `The node answers with status ${response.status}.`);
+    throw new Error('The value has changed since it was loaded. Open the key again.');
+  if (!response.ok) throw new Error(messageIn(text) ?? `The node responded with status ${response.status}.`);
   return (text === '' ? null : JSON.parse(text)) as Answer;
 }
 

@@ -3,9 +3,9 @@ import { count, duration, list } from './figures.ts';
 
 /** The state of one node, as the dashboard labels it. */
 export type Condition =
-  | 'leads'
-  | 'follows'
-  | 'catches up'
+  | 'leader'
+  | 'follower'
+  | 'catching up'
   | 'offline'
   | 'unreachable'
   | 'away'
@@ -35,9 +35,9 @@ export function conditionOf(view: ClusterView, { id, role, preference, report }:
   // Observers come and go, and the group never waits for one.
   if (report === null) return role === 'learner' && preference === 'observer' ? 'away' : 'unreachable';
   if (role === 'blank') return 'blank';
-  if (report.catchUp !== null && report.catchUp.outcome === null) return 'catches up';
+  if (report.catchUp !== null && report.catchUp.outcome === null) return 'catching up';
   if (!report.online) return 'offline';
-  return report.role === 'leader' ? 'leads' : 'follows';
+  return report.role === 'leader' ? 'leader' : 'follower';
 }
 
 export function summaryOf(view: ClusterView): Summary {
@@ -47,34 +47,35 @@ export function summaryOf(view: ClusterView): Summary {
   const [own] = conditions.filter(([{ id }]) => id === view.by);
   if (own?.[1] === 'blank') return blank(view);
   if (own?.[1] === 'cut off') {
-    const more = 'It tells this page, and hears nobody: what the others do is seen on theirs.';
+    const more =
+      "This node serves the dashboard but cannot reach its peers. Open another node's dashboard to see them.";
     return { isWell: false, title: `${view.by} is cut off from the others`, more };
   }
-  const [leader] = conditions.filter(([, condition]) => condition === 'leads');
+  const [leader] = conditions.filter(([, condition]) => condition === 'leader');
   const missing = are('offline', 'unreachable', 'killed', 'paused', 'cut off');
   if (leader === undefined) return leaderless(view, missing);
   const [{ id, report }] = leader;
   const since = report?.ledMs == null ? '' : ` for ${duration(report.ledMs)}`;
   const away = are('away');
   const observers = away.length === 0 ? '' : ` Observers that are not connected: ${list(away)}.`;
-  const more = `${id} has led${since}, in term ${count(report?.term ?? view.term)}.${observers}`;
-  const learning = are('catches up');
+  const more = `${id} has been the leader${since}, in term ${count(report?.term ?? view.term)}.${observers}`;
+  const learning = are('catching up');
   if (missing.length > 0) {
     return {
       isWell: false,
-      title: `${list(missing)} ${missing.length === 1 ? 'is' : 'are'} missing, the others go on`,
+      title: `${list(missing)} ${missing.length === 1 ? 'is' : 'are'} down; the cluster is still available`,
       more,
     };
   }
   if (learning.length > 0) {
     return {
       isWell: true,
-      title: `${list(learning)} ${learning.length === 1 ? 'catches' : 'catch'} up with the others`,
+      title: `${list(learning)} ${learning.length === 1 ? 'is' : 'are'} catching up`,
       more,
     };
   }
   const present = conditions.length - away.length;
-  const all = present === 1 ? 'The only node is well' : `All ${present} nodes are well`;
+  const all = present === 1 ? 'The only node is healthy' : `All ${present} nodes are healthy`;
   return { isWell: true, title: all, more };
 }
 
@@ -84,12 +85,12 @@ function leaderless({ members }: ClusterView, missing: readonly string[]): Summa
   const needed = Math.floor(voters.length / 2) + 1;
   const more =
     there < needed
-      ? `Only ${there} of ${voters.length} voters are there, and ${needed} have to agree: nothing is written until more come back.`
-      : 'They elect one, which takes a second or two.';
-  return { isWell: false, title: 'Nobody leads', more };
+      ? `Only ${there} of ${voters.length} voters are up, and a quorum needs ${needed}. Writes fail until more voters return.`
+      : 'The voters are electing one, which takes a second or two.';
+  return { isWell: false, title: 'No leader', more };
 }
 
 function blank({ by }: ClusterView): Summary {
-  const more = 'It waits for the others with which it is to found one, or for a member to take it in.';
-  return { isWell: false, title: `${by} belongs to no cluster yet`, more };
+  const more = 'It is waiting for its peers to bootstrap a cluster, or for a member to add it.';
+  return { isWell: false, title: `${by} does not belong to a cluster yet`, more };
 }

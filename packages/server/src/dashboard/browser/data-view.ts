@@ -39,15 +39,8 @@ async function addKeys(after: string | null): Promise<void> {
   next = { ...next, keys: found.next };
   moreKeys.hidden = found.next === null;
   const none =
-    keys.children.length === 0
-      ? found.next === null
-        ? ' None is like that.'
-        : ' None of the first is like that.'
-      : '';
-  say(
-    byId('data-state'),
-    `${count(found.total)} ${found.total === 1 ? 'key' : 'keys'}, as this node has them.${none}`,
-  );
+    keys.children.length === 0 ? (found.next === null ? ' No key matches.' : ' No key matches so far.') : '';
+  say(byId('data-state'), `${count(found.total)} ${found.total === 1 ? 'key' : 'keys'} on this node.${none}`);
 }
 
 function lineOf(summary: KeySummary): HTMLElement {
@@ -63,13 +56,13 @@ function lineOf(summary: KeySummary): HTMLElement {
 async function showContent(key: string): Promise<void> {
   shown = key;
   byId('content-value').replaceChildren();
-  showActions(byId('content-deeds'), [], '');
+  showActions(byId('content-actions'), [], '');
   byId('content').hidden = false;
   say(byId('content-title'), nameOf(key));
   const content = await addEntries(key, null);
   if (shown !== key) return;
   byId('content-title').focus();
-  showActions(byId('content-deeds'), knownToken() === null ? [] : actionsOf(content), nameOf(key));
+  showActions(byId('content-actions'), knownToken() === null ? [] : actionsOf(content), nameOf(key));
 }
 
 async function addEntries(key: string, from: string | null): Promise<KeyContent> {
@@ -148,9 +141,9 @@ function actionsOf({ key, type, value, size, expiresMs, etag }: KeyContent): Act
     title: `Delete ${name}?`,
     text:
       type === 'string'
-        ? 'The key and its value are gone then, on all nodes.'
-        : `All ${count(size)} entries are gone then, on all nodes.`,
-    confirmLabel: 'Delete it',
+        ? 'The key and its value will be deleted on all nodes.'
+        : `All ${count(size)} entries will be deleted on all nodes.`,
+    confirmLabel: 'Delete key',
     act: async () => {
       await ask(path, { method: 'DELETE' });
       byId('content').hidden = true;
@@ -161,13 +154,13 @@ function actionsOf({ key, type, value, size, expiresMs, etag }: KeyContent): Act
   const write = {
     title: `Change ${name}?`,
     text: [
-      'On all nodes.',
-      ...(expiresMs === null ? [] : ['A changed value does not expire.']),
+      'The change applies to all nodes.',
+      ...(expiresMs === null ? [] : ["Saving removes the key's expiry."]),
       ...(draft.marker === null
         ? []
-        : [`The line ends are mixed: ${draft.marker} stands for a carriage return.`]),
+        : [`The value has mixed line endings: ${draft.marker} stands for a carriage return.`]),
     ].join(' '),
-    confirmLabel: 'Write it',
+    confirmLabel: 'Save',
     fields: [{ label: 'Value', kind: 'text', value: draft.text } as const],
     act: async ([given = '']: readonly string[]) => {
       if (given !== draft.text) {
@@ -177,8 +170,8 @@ function actionsOf({ key, type, value, size, expiresMs, etag }: KeyContent): Act
       await showContent(key);
     },
   };
-  const deeds = [{ label: 'Delete', act: () => question(remove) }];
-  return text === null ? deeds : [{ label: 'Change', act: () => question(write) }, ...deeds];
+  const actions = [{ label: 'Delete', act: () => question(remove) }];
+  return text === null ? actions : [{ label: 'Change', act: () => question(write) }, ...actions];
 }
 
 function named(type: string): string {

@@ -56,15 +56,15 @@ function showNodes(seen: ClusterView): void {
     shown.map(({ element }) => element),
   );
   const isKnown = knownToken() !== null;
-  byId('deeds').hidden = !isKnown;
-  showActions(byId('deeds'), isKnown ? clusterActions(seen) : [], '');
+  byId('actions').hidden = !isKnown;
+  showActions(byId('actions'), isKnown ? clusterActions(seen) : [], '');
   say(byId('lock'), isKnown ? 'Lock changes' : 'Unlock changes');
 }
 
 /** Shows which node serves this view, with links to the other dashboards. */
 function showOrigin(seen: ClusterView): void {
   const version = seen.members.find(({ id }) => id === seen.by)?.report?.version ?? '';
-  const words = `As ${seen.by} knows it. Smalti ${version}${seen.cluster === null ? '' : `, cluster ${seen.cluster.slice(0, 8)}`}`;
+  const words = `As seen by ${seen.by}. Smalti ${version}${seen.cluster === null ? '' : `, cluster ${seen.cluster.slice(0, 8)}`}`;
   const machine =
     seen.machine === undefined ? '' : `State machine ${seen.machine.name}, version ${seen.machine.version}. `;
   const places = elsewhere(seen, location);
@@ -77,7 +77,7 @@ function showOrigin(seen: ClusterView): void {
 
 function linksTo(seen: ClusterView, places: readonly Place[]): (Node | string)[] {
   const links = places.map((place) => make('a', { href: addressOf(seen, place) }, place.id));
-  return links.flatMap((link, at) => [at === 0 ? 'See it from ' : ' or ', link]);
+  return links.flatMap((link, at) => [at === 0 ? 'View from ' : ' or ', link]);
 }
 
 /** Adds the token to the URL in demo mode, where all nodes share it. */
@@ -113,7 +113,8 @@ async function watch(): Promise<never> {
     if (answer instanceof Error) {
       failures++;
       const links = view === null ? [] : linksTo(view, elsewhere(view, location));
-      if (failures >= MAX_FAILED_POLLS) notice(`${answer.message} What is shown is from before. `, ...links);
+      if (failures >= MAX_FAILED_POLLS)
+        notice(`${answer.message} The data shown may be out of date. `, ...links);
     } else {
       if (failures >= MAX_FAILED_POLLS) notice();
       failures = 0;
@@ -148,7 +149,7 @@ function route(): void {
 function unlock(): void {
   question({
     title: 'Unlock changes?',
-    text: 'With the token of the operator this page can change the group and its data. smalti start keeps it in .smalti/admin.token.',
+    text: 'Enter the admin token to change the group and its data from this dashboard. smalti start stores it in .smalti/admin.token.',
     confirmLabel: 'Unlock',
     fields: [{ label: 'Token', kind: 'secret' }],
     act: async ([given = '']) => {

@@ -24,7 +24,7 @@ export class NodeRow {
   readonly #progress = make('p');
   readonly #catchUp = make('div', { class: 'catch-up', hidden: '' }, this.#bar, this.#progress);
   readonly #trouble = make('p', { class: 'problem', hidden: '' });
-  readonly #deeds = make('p', { class: 'deeds' });
+  readonly #actions = make('p', { class: 'actions' });
   readonly element = make(
     'li',
     {},
@@ -39,7 +39,7 @@ export class NodeRow {
       'div',
       {},
       make('div', { class: 'log' }, this.#strip, this.#position),
-      make('div', { class: 'below' }, this.#facts, this.#deeds),
+      make('div', { class: 'below' }, this.#facts, this.#actions),
       this.#catchUp,
       this.#trouble,
     ),
@@ -68,7 +68,7 @@ export class NodeRow {
     this.#showCatchUp(id, condition === 'killed' ? null : (report?.catchUp ?? null));
     this.#trouble.hidden = report?.trouble == null;
     say(this.#trouble, report?.trouble ?? '');
-    showActions(this.#deeds, knownToken() === null ? [] : actionsOf(view, member, condition, left), id);
+    showActions(this.#actions, knownToken() === null ? [] : actionsOf(view, member, condition, left), id);
   }
 
   #showLog(end: number | null, lacks: number): void {
@@ -86,7 +86,7 @@ export class NodeRow {
     this.#catchUp.hidden = session === null;
     if (session === null) return;
     const { bytesDone, bytesTotal, outcome } = session;
-    this.#bar.setAttribute('aria-label', `${id} catches up`);
+    this.#bar.setAttribute('aria-label', `${id} is catching up`);
     if (outcome === 'done') this.#bar.value = 1;
     else if (bytesTotal === null || bytesTotal === 0) this.#bar.removeAttribute('value');
     else this.#bar.value = Math.min(1, bytesDone / bytesTotal);
@@ -95,16 +95,16 @@ export class NodeRow {
 }
 
 /** Renders action buttons. They are replaced only if their labels change, because one may have the focus. */
-export function showActions(place: HTMLElement, deeds: readonly Action[], about: string): void {
-  const words = [about, ...deeds.map(({ label }) => label)].join('|');
-  const acts = new Map(deeds.map(({ label, act }) => [label, act]));
+export function showActions(place: HTMLElement, actions: readonly Action[], about: string): void {
+  const words = [about, ...actions.map(({ label }) => label)].join('|');
+  const acts = new Map(actions.map(({ label, act }) => [label, act]));
   latest.set(place, acts);
   if (place.dataset.words === words) return;
   place.dataset.words = words;
   const act = (label: string) => (): void => latest.get(place)?.get(label)?.();
   arrange(
     place,
-    deeds.map(({ label }) => button(label, act(label), { 'aria-label': `${label} ${about}`.trim() })),
+    actions.map(({ label }) => button(label, act(label), { 'aria-label': `${label} ${about}`.trim() })),
   );
 }
 
@@ -122,13 +122,13 @@ function factsOf(view: ClusterView, { id, incarnation, report }: MemberView, con
   if (report === null) {
     const known = view.members.flatMap((member) => member.report?.followers ?? []);
     const heardMs = known.find((each) => each.id === id && each.incarnation === incarnation)?.heardMs ?? null;
-    return heardMs === null ? [] : [`not heard for ${duration(heardMs)}`];
+    return heardMs === null ? [] : [`no contact for ${duration(heardMs)}`];
   }
   const { ledMs, memory, keys } = report;
   const leader = view.members.find((member) => member.report?.role === 'leader')?.report;
   const away = leader?.roundTrips[id];
   const first =
-    condition === 'leads' && ledMs !== null
+    condition === 'leader' && ledMs !== null
       ? [`for ${duration(ledMs)}`]
       : away === undefined
         ? []
@@ -146,9 +146,9 @@ function progressOf(session: CatchUpReport): string {
   const of = bytesTotal === null ? '' : ` of ${bytes(bytesTotal)}`;
   const parts = [
     `${phase}, ${bytes(bytesDone)}${of}`,
-    ...(peers.length === 0 ? [] : [`asking ${list(peers)}`]),
+    ...(peers.length === 0 ? [] : [`fetching from ${list(peers)}`]),
     ...(from.length === 0 ? [] : [list(from)]),
-    ...(partsReused === 0 ? [] : [`${count(partsReused)} parts were there already`]),
+    ...(partsReused === 0 ? [] : [`${count(partsReused)} chunks reused`]),
     ...(leftMs === null ? [] : [`${duration(leftMs)} left`]),
   ];
   return parts.join(' · ');

@@ -23,15 +23,15 @@ export function showDistances({ members, leader }: ClusterView): void {
 
 export function showCheckpoints({ members, by }: ClusterView): void {
   const known = members.find(({ id }) => id === by)?.report?.checkpoints ?? null;
-  say(byId('checkpoints'), known === null ? `${by} keeps none.` : checkpointsIn(known));
+  say(byId('checkpoints'), known === null ? `${by} does not keep checkpoints.` : checkpointsIn(known));
 }
 
 function checkpointsIn({ newest, kept, cutting }: CheckpointReport): string {
   const now = cutting === null ? '' : ` One is being written, ${bytes(cutting)} so far.`;
   const last =
     newest === null
-      ? 'None yet: the whole log is there.'
-      : `The newest is of entry ${count(newest.marker)}, with ${bytes(newest.bytes)}; ${kept} ${kept === 1 ? 'is' : 'are'} kept.`;
+      ? 'None yet: the whole log is kept.'
+      : `The newest is at entry ${count(newest.marker)} and has ${bytes(newest.bytes)}; ${kept} ${kept === 1 ? 'is' : 'are'} kept.`;
   return last + now;
 }
 

@@ -22,8 +22,11 @@ export function showTraffic(view: ClusterView): number {
     const rate = all[at - (SECONDS - all.length)] ?? 0;
     bar.style.height = `${Math.ceil((rate / most) * TILES) * TILE_PX}px`;
   }
-  say(byId('rate'), newest === null ? '…' : `${count(newest)} a second`);
-  place.setAttribute('aria-label', `Writes in each of the last ${SECONDS} seconds, at most ${count(most)}`);
+  say(byId('rate'), newest === null ? '…' : `${count(newest)} per second`);
+  place.setAttribute(
+    'aria-label',
+    `Writes per second over the last ${SECONDS} seconds, peaking at ${count(most)}`,
+  );
   say(byId('latency'), latencyOf(view));
   return newest ?? 0;
 }
@@ -33,7 +36,7 @@ function latencyOf({ members }: ClusterView): string {
   const [busiest] = members
     .flatMap(({ report }) => report?.commands ?? [])
     .sort((a, b) => b.looked - a.looked);
-  if (busiest === undefined) return 'No client has written in the last seconds.';
+  if (busiest === undefined) return 'No recent writes.';
   const { halfMs, mostMs } = busiest;
-  return `Half of them are answered within ${milliseconds(halfMs)} ms, 99 of 100 within ${milliseconds(mostMs)} ms.`;
+  return `Latency: median ${milliseconds(halfMs)} ms, 99th percentile ${milliseconds(mostMs)} ms.`;
 }

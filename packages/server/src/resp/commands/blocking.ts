@@ -22,9 +22,9 @@ export const blockingCommands: readonly RespCommand[] = [
     arity: -3,
     flags: waits,
     keys: [1, -2, 1],
-    summary: 'Takes the first element of a list, or waits for one.',
+    summary: 'Pops the first element of a list, blocking until there is one.',
     differs:
-      'Clients of one node are served in the order in which they came. What was taken for a client that has gone is put back.',
+      'Clients of one node are served in order of arrival. An element popped for a client that has disconnected is put back.',
     run: (call) => popElement(call, 'left'),
   },
   {
@@ -33,7 +33,7 @@ export const blockingCommands: readonly RespCommand[] = [
     arity: -3,
     flags: waits,
     keys: [1, -2, 1],
-    summary: 'Takes the last element of a list, or waits for one.',
+    summary: 'Pops the last element of a list, blocking until there is one.',
     run: (call) => popElement(call, 'right'),
   },
   {
@@ -42,7 +42,7 @@ export const blockingCommands: readonly RespCommand[] = [
     arity: -5,
     flags: waits,
     keys: [0, 0, 0],
-    summary: 'Takes elements from the first of several lists that is there, or waits for one.',
+    summary: 'Pops elements from the first non-empty list, blocking until there is one.',
     run(call) {
       const timeout = parseTimeout(word(call, 1));
       if (typeof timeout === 'string') return timeout;
@@ -58,7 +58,7 @@ export const blockingCommands: readonly RespCommand[] = [
     arity: 6,
     flags: [...waits, 'denyoom'],
     keys: [1, 2, 1],
-    summary: 'Moves an element from one list to another, or waits for one.',
+    summary: 'Moves an element from one list to another, blocking until there is one.',
     run(call) {
       const [from, side] = [sideOf(word(call, 3)), sideOf(word(call, 4))];
       return from === null || side === null ? SYNTAX : move(call, from, side, word(call, 5));
@@ -70,7 +70,7 @@ export const blockingCommands: readonly RespCommand[] = [
     arity: 4,
     flags: [...waits, 'denyoom'],
     keys: [1, 2, 1],
-    summary: 'Moves the last element of a list to the beginning of another, or waits for one.',
+    summary: 'Moves the last element of a list to the head of another, blocking until there is one.',
     run: (call) => move(call, 'right', 'left', word(call, 3)),
   },
   {
@@ -79,7 +79,7 @@ export const blockingCommands: readonly RespCommand[] = [
     arity: -3,
     flags: [...waits, 'fast'],
     keys: [1, -2, 1],
-    summary: 'Takes the member with the lowest score, or waits for one.',
+    summary: 'Pops the member with the lowest score, blocking until there is one.',
     run: (call) => popMember(call, 'min'),
   },
   {
@@ -88,7 +88,7 @@ export const blockingCommands: readonly RespCommand[] = [
     arity: -3,
     flags: [...waits, 'fast'],
     keys: [1, -2, 1],
-    summary: 'Takes the member with the highest score, or waits for one.',
+    summary: 'Pops the member with the highest score, blocking until there is one.',
     run: (call) => popMember(call, 'max'),
   },
   {
@@ -97,7 +97,7 @@ export const blockingCommands: readonly RespCommand[] = [
     arity: -5,
     flags: waits,
     keys: [0, 0, 0],
-    summary: 'Takes members from the first of several sorted sets that is there, or waits for one.',
+    summary: 'Pops members from the first non-empty sorted set, blocking until there is one.',
     run(call) {
       const timeout = parseTimeout(word(call, 1));
       if (typeof timeout === 'string') return timeout;

@@ -21,7 +21,7 @@ export const chanceCommands: readonly RespCommand[] = [
     ...one,
     name: 'hrandfield',
     group: 'hash',
-    summary: 'Returns fields by chance.',
+    summary: 'Returns random fields of a hash.',
     run(call) {
       const asked = parse(call, 'withvalues');
       if (typeof asked === 'string') return asked;
@@ -34,7 +34,7 @@ export const chanceCommands: readonly RespCommand[] = [
     ...one,
     name: 'zrandmember',
     group: 'sorted-set',
-    summary: 'Returns members of a sorted set by chance.',
+    summary: 'Returns random members of a sorted set.',
     run(call) {
       const asked = parse(call, 'withscores');
       if (typeof asked === 'string') return asked;

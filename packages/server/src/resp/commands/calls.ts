@@ -90,7 +90,7 @@ function renderPlain(result: KvResult, protocol: Protocol, maxBytes: number): st
     case 'error':
       return failure(result.message);
     default:
-      throw new Error(`nothing is rendered of a ${result.kind} by itself`);
+      throw new Error(`no default reply exists for a result of kind ${result.kind}`);
   }
 }
 
@@ -98,5 +98,5 @@ function renderList(items: readonly Item[], shape: Shape, protocol: Protocol, ma
   let bytes = 0;
   for (const item of items) bytes += (typeof item === 'string' ? item : item?.member)?.length ?? 0;
   if (bytes <= maxBytes) return encodeList(items, shape, protocol);
-  return failure(`ERR the reply would be longer than ${maxBytes} bytes: ask for less at a time`);
+  return failure(`ERR the reply would be longer than ${maxBytes} bytes: request less at a time`);
 }

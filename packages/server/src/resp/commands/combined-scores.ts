@@ -25,19 +25,19 @@ type Ending = 'scores' | 'limit' | 'nothing';
 
 /** Commands that build a sorted set from several others, or from a range of one. */
 export const combinedScoreCommands: readonly RespCommand[] = [
-  shows('zunion', 'union', 'Returns the members that are in any of the sorted sets.'),
-  shows('zinter', 'inter', 'Returns the members that are in all of the sorted sets.'),
-  shows('zdiff', 'diff', 'Returns the members of the first sorted set that are in none of the others.'),
-  stores('zunionstore', 'union', 'Keeps the members that are in any of the sorted sets.'),
-  stores('zinterstore', 'inter', 'Keeps the members that are in all of the sorted sets.'),
-  stores('zdiffstore', 'diff', 'Keeps the members of the first sorted set that are in none of the others.'),
+  shows('zunion', 'union', 'Returns the union of sorted sets.'),
+  shows('zinter', 'inter', 'Returns the intersection of sorted sets.'),
+  shows('zdiff', 'diff', 'Returns the difference between the first sorted set and the others.'),
+  stores('zunionstore', 'union', 'Stores the union of sorted sets.'),
+  stores('zinterstore', 'inter', 'Stores the intersection of sorted sets.'),
+  stores('zdiffstore', 'diff', 'Stores the difference between the first sorted set and the others.'),
   {
     ...group,
     name: 'zintercard',
     arity: -3,
     flags: ['readonly'],
     keys: none,
-    summary: 'Counts the members that are in all of the sorted sets.',
+    summary: 'Counts the members in the intersection of sorted sets.',
     run(call) {
       const asked = parseCombined(call, 1, 'inter', 'limit');
       if (typeof asked === 'string') return asked;
@@ -51,7 +51,7 @@ export const combinedScoreCommands: readonly RespCommand[] = [
     arity: -5,
     flags: ['write', 'denyoom'],
     keys: [1, 2, 1],
-    summary: 'Keeps members of a sorted set, by rank, by score or by themselves.',
+    summary: 'Stores a range of a sorted set, by rank, score or lexicographical order.',
     run(call) {
       const asked = parseRangeOptions(call.words.slice(1), { by: null, direction: null });
       if (typeof asked === 'string') return asked;

@@ -43,7 +43,7 @@ export const connectionCommands: readonly RespCommand[] = [
     name: 'hello',
     arity: -1,
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],
-    summary: 'Chooses the version of the protocol.',
+    summary: 'Selects the protocol version.',
     // Like `READONLY` and `READWRITE`, it would change how other replies of the same transaction are produced or parsed.
     inTransaction: 'never',
     run: hello,
@@ -53,7 +53,7 @@ export const connectionCommands: readonly RespCommand[] = [
     name: 'auth',
     arity: -2,
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],
-    summary: 'Gives the password, if the node has one.',
+    summary: 'Authenticates the connection.',
     differs: 'There is one user, `default`.',
     run(call) {
       if (call.words.length > 3) return SYNTAX;
@@ -68,7 +68,7 @@ export const connectionCommands: readonly RespCommand[] = [
     name: 'readonly',
     arity: 1,
     flags: ['loading', 'stale', 'fast'],
-    summary: 'Lets this connection read what this node has, without asking the others.',
+    summary: "Allows stale reads from this node's local state on this connection.",
     inTransaction: 'never',
     run: (call) => setReadonly(call, true),
   },
@@ -98,7 +98,7 @@ export const connectionCommands: readonly RespCommand[] = [
     name: 'reset',
     arity: 1,
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],
-    summary: 'Makes the connection as it was at its beginning.',
+    summary: 'Resets the connection to its initial state.',
     inTransaction: 'now',
     run({ connection }) {
       connection.reset();
@@ -110,9 +110,9 @@ export const connectionCommands: readonly RespCommand[] = [
     name: 'client',
     arity: -2,
     flags: ['noscript', 'loading', 'stale'],
-    summary: 'Names the connection, and tells of it.',
+    summary: 'Sets or returns properties of the connection.',
     differs:
-      'Knows `SETNAME`, `GETNAME`, `ID`, `SETINFO` and `NO-EVICT`. If `CLIENT REPLY` is refused, the connection ends.',
+      'Supports `SETNAME`, `GETNAME`, `ID`, `SETINFO` and `NO-EVICT`. `CLIENT REPLY` is refused, and closes the connection.',
     run: client,
   },
 ];

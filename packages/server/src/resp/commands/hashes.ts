@@ -24,7 +24,7 @@ export const hashCommands: readonly RespCommand[] = [
     name: 'hset',
     arity: -4,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Sets the values of fields, and counts those that are new.',
+    summary: 'Sets the values of fields, and returns how many were added.',
     run: setFields,
   },
   {
@@ -40,7 +40,7 @@ export const hashCommands: readonly RespCommand[] = [
     name: 'hsetnx',
     arity: 4,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Sets the value of a field that is not there.',
+    summary: 'Sets the value of a field if it does not exist.',
     run(call) {
       const items = pairs(call, 2);
       return submit(call, { op: 'hset', key: word(call, 1), when: 'nx', expiry: 'never', items });
@@ -59,7 +59,7 @@ export const hashCommands: readonly RespCommand[] = [
     name: 'hexists',
     arity: 3,
     flags: ['readonly', 'fast'],
-    summary: 'Tells whether a field is there.',
+    summary: 'Returns whether a field exists.',
     run(call) {
       return ask(call, { op: 'hget', key: word(call, 1), fields: [word(call, 2)] }, (result, plain) => {
         return result.kind === 'values' ? integer(result.values[0] === null ? 0 : 1) : plain(result);
@@ -91,7 +91,7 @@ export const hashCommands: readonly RespCommand[] = [
     name: 'hdel',
     arity: -3,
     flags: ['write', 'fast'],
-    summary: 'Deletes fields, and counts those that were there.',
+    summary: 'Deletes fields, and returns how many existed.',
     run: (call) => submit(call, { op: 'hdel', key: word(call, 1), fields: call.words.slice(2) }),
   },
   {
@@ -99,7 +99,7 @@ export const hashCommands: readonly RespCommand[] = [
     name: 'hincrby',
     arity: 4,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Adds to the integer of a field.',
+    summary: 'Increments the integer value of a field.',
     run(call) {
       const delta = parseInteger(word(call, 3));
       if (delta === null) return NOT_AN_INTEGER;
@@ -111,8 +111,8 @@ export const hashCommands: readonly RespCommand[] = [
     name: 'hincrbyfloat',
     arity: 4,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Adds to the decimal number of a field.',
-    differs: 'Counts as `INCRBYFLOAT` does.',
+    summary: 'Increments the decimal value of a field.',
+    differs: 'Uses the same arithmetic as `INCRBYFLOAT`.',
     run(call) {
       const [, key = '', field = '', delta = ''] = call.words;
       return submit(call, { op: 'hincrbyfloat', key, field, delta: decimalIncrement(delta) });
@@ -124,7 +124,7 @@ export const hashCommands: readonly RespCommand[] = [
     arity: 2,
     flags: ['readonly'],
     summary: 'Returns all fields and their values.',
-    differs: 'Fields come in the order of their bytes.',
+    differs: 'Fields are returned in byte order.',
     run: (call) => askList(call, { op: 'hall', key: word(call, 1), what: 'both' }, MAP),
   },
   {

@@ -31,7 +31,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     flags: ['write'],
     keys: [1, -1, 1],
     group: 'generic',
-    summary: 'Deletes keys, and counts those that were there.',
+    summary: 'Deletes keys, and returns how many existed.',
     run: remove,
   },
   {
@@ -40,7 +40,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     flags: ['write', 'fast'],
     keys: [1, -1, 1],
     group: 'generic',
-    summary: 'Deletes keys, and counts those that were there.',
+    summary: 'Deletes keys, and returns how many existed.',
     run: remove,
   },
   {
@@ -49,7 +49,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     flags: ['readonly', 'fast'],
     keys: [1, -1, 1],
     group: 'generic',
-    summary: 'Counts the keys that are there.',
+    summary: 'Counts how many of the given keys exist.',
     run: exists,
   },
   {
@@ -58,7 +58,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     flags: ['readonly', 'fast'],
     keys: [1, 1, 1],
     group: 'generic',
-    summary: 'Tells of what type the value of a key is.',
+    summary: 'Returns the type of a key.',
     run: type,
   },
   {
@@ -68,8 +68,8 @@ export const keyspaceCommands: readonly RespCommand[] = [
     // Redis reports no keys for a command whose subcommands take them.
     keys: [0, 0, 0],
     group: 'generic',
-    summary: 'Tells how the value of a key is kept: of each type one word.',
-    differs: 'Knows `ENCODING` alone, and answers with one word for each type.',
+    summary: "Returns the encoding of a key's value.",
+    differs: 'Supports only `ENCODING`, which returns one fixed encoding for each type.',
     since: 3,
     run: object,
   },
@@ -79,7 +79,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     flags: ['readonly', 'fast'],
     keys: [1, -1, 1],
     group: 'generic',
-    summary: 'Counts the keys that are there, as EXISTS does.',
+    summary: 'Counts how many of the given keys exist, like EXISTS.',
     run: exists,
   },
   {
@@ -88,7 +88,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     flags: ['write'],
     keys: [1, 2, 1],
     group: 'generic',
-    summary: 'Gives a key another name, in the place of whatever is there.',
+    summary: 'Renames a key, overwriting the destination.',
     since: 3,
     run: (call) => rename(call, 'always'),
   },
@@ -98,7 +98,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     flags: ['write', 'fast'],
     keys: [1, 2, 1],
     group: 'generic',
-    summary: 'Gives a key another name, if there is nothing yet.',
+    summary: 'Renames a key if the destination does not exist.',
     since: 3,
     run: (call) => rename(call, 'nx'),
   },
@@ -108,7 +108,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     flags: ['write', 'denyoom'],
     keys: [1, 2, 1],
     group: 'generic',
-    summary: 'Puts what a key holds at another one, too.',
+    summary: "Copies a key's value to another key.",
     since: 3,
     run: copy,
   },
@@ -118,9 +118,9 @@ export const keyspaceCommands: readonly RespCommand[] = [
     flags: ['readonly', 'sort_for_script'],
     keys: none,
     group: 'generic',
-    summary: 'Returns all keys that match a pattern, all of one moment.',
+    summary: 'Returns all keys that match a pattern, from one consistent snapshot.',
     differs:
-      'Looks at all keys, of one moment: for a million of them that takes some tenths of a second. Use `SCAN` where there are many.',
+      'Scans a snapshot of all keys, which takes a few tenths of a second per million. Use `SCAN` for large databases.',
     // As with SCAN, a tiny log entry would block every replica while it examines all keys.
     inTransaction: 'never',
     run: keys,
@@ -131,9 +131,10 @@ export const keyspaceCommands: readonly RespCommand[] = [
     flags: ['readonly'],
     keys: none,
     group: 'generic',
-    summary: 'Returns some keys, and a cursor to go on with.',
+    summary: 'Iterates over the keys with a cursor.',
     differs:
-      'Returns each key that is there during the whole iteration exactly once, and looks at `COUNT` keys a call, 10,000 at most. A cursor is good on every node, for ever.',
+      'Returns each key that exists throughout the iteration exactly once. A call examines `COUNT` keys, at ' +
+      'most 10,000. A cursor is valid on every node and never expires.',
     inTransaction: 'never',
     run: scan,
   },

@@ -21,7 +21,7 @@ export const listCommands: readonly RespCommand[] = [
     name: 'lpush',
     arity: -3,
     flags: [...grows, 'fast'],
-    summary: 'Puts elements at the beginning, one after the other.',
+    summary: 'Prepends elements to a list, one after the other.',
     run: (call) => push(call, 'left', 'always'),
   },
   {
@@ -29,7 +29,7 @@ export const listCommands: readonly RespCommand[] = [
     name: 'rpush',
     arity: -3,
     flags: [...grows, 'fast'],
-    summary: 'Puts elements at the end.',
+    summary: 'Appends elements to a list.',
     run: (call) => push(call, 'right', 'always'),
   },
   {
@@ -37,7 +37,7 @@ export const listCommands: readonly RespCommand[] = [
     name: 'lpushx',
     arity: -3,
     flags: [...grows, 'fast'],
-    summary: 'Puts elements at the beginning of a list that is there.',
+    summary: 'Prepends elements to a list if it exists.',
     run: (call) => push(call, 'left', 'xx'),
   },
   {
@@ -45,7 +45,7 @@ export const listCommands: readonly RespCommand[] = [
     name: 'rpushx',
     arity: -3,
     flags: [...grows, 'fast'],
-    summary: 'Puts elements at the end of a list that is there.',
+    summary: 'Appends elements to a list if it exists.',
     run: (call) => push(call, 'right', 'xx'),
   },
   {
@@ -53,7 +53,7 @@ export const listCommands: readonly RespCommand[] = [
     name: 'lpop',
     arity: -2,
     flags: ['write', 'fast'],
-    summary: 'Takes elements from the beginning.',
+    summary: 'Pops elements from the head of a list.',
     run: (call) => pop(call, 'left'),
   },
   {
@@ -61,7 +61,7 @@ export const listCommands: readonly RespCommand[] = [
     name: 'rpop',
     arity: -2,
     flags: ['write', 'fast'],
-    summary: 'Takes elements from the end.',
+    summary: 'Pops elements from the tail of a list.',
     run: (call) => pop(call, 'right'),
   },
   {
@@ -70,7 +70,7 @@ export const listCommands: readonly RespCommand[] = [
     flags: ['write'],
     keys: [0, 0, 0],
     group: 'list',
-    summary: 'Takes elements from the first of several lists that is there.',
+    summary: 'Pops elements from the first non-empty list.',
     since: 3,
     run(call) {
       const asked = parseSeveral(call.words, 1, ['left', 'right']);
@@ -84,7 +84,7 @@ export const listCommands: readonly RespCommand[] = [
     name: 'lmove',
     arity: 5,
     flags: grows,
-    summary: 'Takes an element from an end of a list, and puts it at one of another.',
+    summary: 'Pops an element from one list, and pushes it to another.',
     run(call) {
       const [from, side] = [sideOf(word(call, 3)), sideOf(word(call, 4))];
       return from === null || side === null ? SYNTAX : move(call, from, side);
@@ -95,7 +95,7 @@ export const listCommands: readonly RespCommand[] = [
     name: 'rpoplpush',
     arity: 3,
     flags: grows,
-    summary: 'Takes the last element of a list, and puts it at the beginning of another.',
+    summary: 'Pops the last element of a list, and prepends it to another.',
     run: (call) => move(call, 'right', 'left'),
   },
   {
@@ -103,7 +103,7 @@ export const listCommands: readonly RespCommand[] = [
     name: 'lrange',
     arity: 4,
     flags: ['readonly'],
-    summary: 'Returns elements from one index to another.',
+    summary: 'Returns a range of elements.',
     run(call) {
       const [from, to] = [parseInteger(word(call, 2)), parseInteger(word(call, 3))];
       if (from === null || to === null) return NOT_AN_INTEGER;
@@ -141,7 +141,7 @@ export const listCommands: readonly RespCommand[] = [
     name: 'lpos',
     arity: -3,
     flags: ['readonly'],
-    summary: 'Tells at which index an element is.',
+    summary: 'Returns the indices of matching elements.',
     run: find,
   },
   {
@@ -149,7 +149,7 @@ export const listCommands: readonly RespCommand[] = [
     name: 'lset',
     arity: 4,
     flags: grows,
-    summary: 'Puts another element at an index.',
+    summary: 'Replaces the element at an index.',
     run(call) {
       const index = parseInteger(word(call, 2));
       if (index === null) return NOT_AN_INTEGER;
@@ -161,7 +161,7 @@ export const listCommands: readonly RespCommand[] = [
     name: 'linsert',
     arity: 5,
     flags: grows,
-    summary: 'Puts an element before or after another.',
+    summary: 'Inserts an element before or after another.',
     run(call) {
       const where = word(call, 2).toLowerCase();
       if (where !== 'before' && where !== 'after') return SYNTAX;
@@ -174,7 +174,7 @@ export const listCommands: readonly RespCommand[] = [
     name: 'lrem',
     arity: 4,
     flags: ['write'],
-    summary: 'Removes elements that are equal to one.',
+    summary: 'Removes elements equal to a value.',
     run(call) {
       const count = parseInteger(word(call, 2));
       if (count === null) return NOT_AN_INTEGER;
@@ -186,7 +186,7 @@ export const listCommands: readonly RespCommand[] = [
     name: 'ltrim',
     arity: 4,
     flags: ['write'],
-    summary: 'Keeps elements from one index to another, and no others.',
+    summary: 'Trims a list to a range of indices.',
     run(call) {
       const [from, to] = [parseInteger(word(call, 2)), parseInteger(word(call, 3))];
       if (from === null || to === null) return NOT_AN_INTEGER;

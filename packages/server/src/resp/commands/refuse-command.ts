@@ -25,7 +25,6 @@ export function refuseVersion(
   if (connection.server.machineVersion >= since) return null;
   if (connection.handle === null) return LOADING;
   return failure(
-    `ERR ${what} needs version ${since} of the state machine, which comes into force when every member of the ` +
-      'group has a program that knows it: machineVersion in /status tells how it stands',
+    `ERR ${what} needs version ${since} of the state machine: upgrade all members first; see machineVersion in /status`,
   );
 }

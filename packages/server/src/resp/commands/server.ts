@@ -16,8 +16,8 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
       name: 'command',
       arity: -1,
       flags: ['loading', 'stale'],
-      summary: 'Tells which commands there are.',
-      differs: 'Knows `COUNT`, `LIST`, `INFO` and `DOCS`.',
+      summary: 'Describes the supported commands.',
+      differs: 'Supports `COUNT`, `LIST`, `INFO` and `DOCS`.',
       run: (call) => command(call, table()),
     },
     {
@@ -25,8 +25,8 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
       name: 'config',
       arity: -2,
       flags: ['admin', 'noscript', 'loading', 'stale'],
-      summary: 'Tells the settings that Redis clients ask for.',
-      differs: 'Knows `GET` alone.',
+      summary: 'Returns the settings that Redis clients commonly read.',
+      differs: 'Supports only `GET`.',
       run: config,
     },
     {
@@ -34,7 +34,7 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
       name: 'info',
       arity: -1,
       flags: ['loading', 'stale'],
-      summary: 'Tells about this node.',
+      summary: 'Returns information and statistics about this node.',
       run: (call) => verbatim(infoText(call.connection, call.words.slice(1)), call.connection.protocol),
     },
     {
@@ -42,7 +42,7 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
       name: 'time',
       arity: 1,
       flags: ['loading', 'stale', 'fast'],
-      summary: 'Tells the time, in seconds and microseconds.',
+      summary: 'Returns the time, in seconds and microseconds.',
       run: ({ connection }) => time(timeOf(connection.service)),
     },
   ];

@@ -9,7 +9,9 @@ const plain = { keys: [0, 0, 0], group: 'smalti', inTransaction: 'never' } as co
 /** The prefix of errors for a command that did not run and whose sequence number is still unused. */
 const NOEXEC = 'NOEXEC';
 const NOT_A_NUMBER = failure(`${NOEXEC} number and read must be integers from 0 to 2^53 - 1`);
-const NO_WRITE = failure(`${NOEXEC} only a command that writes can have a number: send this one by itself`);
+const NO_WRITE = failure(
+  `${NOEXEC} only a write command can have a sequence number: send this command on its own`,
+);
 
 /** Commands for exactly-once writes, which a client can resend over another connection. */
 export function sessionCommands(table: () => ReadonlyMap<string, RespCommand>): readonly RespCommand[] {
@@ -27,7 +29,7 @@ export function sessionCommands(table: () => ReadonlyMap<string, RespCommand>): 
       name: 'smalti.exec',
       arity: -5,
       flags: ['write', 'denyoom'],
-      summary: 'Runs a command that writes, once, under a number of a client session.',
+      summary: 'Runs a write command exactly once, identified by a client session and a sequence number.',
       run: (call) => execute(call, table()),
     },
   ];

@@ -20,7 +20,7 @@ export const setCommands: readonly RespCommand[] = [
     name: 'sadd',
     arity: -3,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Adds members, and counts those that are new.',
+    summary: 'Adds members, and returns how many were new.',
     run: (call) => submit(call, { op: 'sadd', key: word(call, 1), members: call.words.slice(2) }),
   },
   {
@@ -28,7 +28,7 @@ export const setCommands: readonly RespCommand[] = [
     name: 'srem',
     arity: -3,
     flags: ['write', 'fast'],
-    summary: 'Removes members, and counts those that were there.',
+    summary: 'Removes members, and returns how many existed.',
     run: (call) => submit(call, { op: 'srem', key: word(call, 1), members: call.words.slice(2) }),
   },
   {
@@ -46,7 +46,7 @@ export const setCommands: readonly RespCommand[] = [
     name: 'spop',
     arity: -2,
     flags: ['write', 'fast'],
-    summary: 'Takes members by chance.',
+    summary: 'Pops random members.',
     run: pop,
   },
   {
@@ -54,7 +54,7 @@ export const setCommands: readonly RespCommand[] = [
     name: 'srandmember',
     arity: -2,
     flags: ['readonly'],
-    summary: 'Returns members by chance.',
+    summary: 'Returns random members.',
     run: random,
   },
   {
@@ -70,7 +70,7 @@ export const setCommands: readonly RespCommand[] = [
     name: 'sismember',
     arity: 3,
     flags: ['readonly', 'fast'],
-    summary: 'Tells whether a member is there.',
+    summary: 'Returns whether a value is a member.',
     run(call) {
       return ask(call, { op: 'shas', key: word(call, 1), members: [word(call, 2)] }, (result, plain) => {
         return result.kind === 'values' ? isThere(result.values[0]) : plain(result);
@@ -82,7 +82,7 @@ export const setCommands: readonly RespCommand[] = [
     name: 'smismember',
     arity: -3,
     flags: ['readonly', 'fast'],
-    summary: 'Tells of each of several members whether it is there.',
+    summary: 'Returns whether each of several values is a member.',
     run: (call) => askList(call, { op: 'shas', key: word(call, 1), members: call.words.slice(2) }, FLAGS),
   },
   {
@@ -91,7 +91,7 @@ export const setCommands: readonly RespCommand[] = [
     arity: 2,
     flags: ['readonly'],
     summary: 'Returns all members.',
-    differs: 'Members come in the order of their bytes.',
+    differs: 'Members are returned in byte order.',
     run: (call) => combine(call, 'union'),
   },
   {
@@ -99,7 +99,7 @@ export const setCommands: readonly RespCommand[] = [
     name: 'sinter',
     arity: -2,
     flags: ['readonly'],
-    summary: 'Returns the members that are in all of the sets.',
+    summary: 'Returns the intersection of sets.',
     run: (call) => combine(call, 'inter'),
   },
   {
@@ -107,7 +107,7 @@ export const setCommands: readonly RespCommand[] = [
     name: 'sunion',
     arity: -2,
     flags: ['readonly'],
-    summary: 'Returns the members that are in any of the sets.',
+    summary: 'Returns the union of sets.',
     run: (call) => combine(call, 'union'),
   },
   {
@@ -115,7 +115,7 @@ export const setCommands: readonly RespCommand[] = [
     name: 'sdiff',
     arity: -2,
     flags: ['readonly'],
-    summary: 'Returns the members of the first set that are in none of the others.',
+    summary: 'Returns the difference between the first set and the others.',
     run: (call) => combine(call, 'diff'),
   },
   {
@@ -124,7 +124,7 @@ export const setCommands: readonly RespCommand[] = [
     flags: ['readonly'],
     keys: [0, 0, 0],
     group: 'set',
-    summary: 'Counts the members that are in all of the sets.',
+    summary: 'Counts the members in the intersection of sets.',
     since: 3,
     run: countCommon,
   },
@@ -133,7 +133,7 @@ export const setCommands: readonly RespCommand[] = [
     name: 'sinterstore',
     arity: -3,
     flags: ['write', 'denyoom'],
-    summary: 'Keeps the members that are in all of the sets.',
+    summary: 'Stores the intersection of sets.',
     run: (call) => store(call, 'inter'),
   },
   {
@@ -141,7 +141,7 @@ export const setCommands: readonly RespCommand[] = [
     name: 'sunionstore',
     arity: -3,
     flags: ['write', 'denyoom'],
-    summary: 'Keeps the members that are in any of the sets.',
+    summary: 'Stores the union of sets.',
     run: (call) => store(call, 'union'),
   },
   {
@@ -149,7 +149,7 @@ export const setCommands: readonly RespCommand[] = [
     name: 'sdiffstore',
     arity: -3,
     flags: ['write', 'denyoom'],
-    summary: 'Keeps the members of the first set that are in none of the others.',
+    summary: 'Stores the difference between the first set and the others.',
     run: (call) => store(call, 'diff'),
   },
 ];

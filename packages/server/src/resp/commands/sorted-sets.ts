@@ -21,7 +21,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     name: 'zadd',
     arity: -4,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Sets the scores of members, and counts those that are new.',
+    summary: 'Sets the scores of members, and returns how many were added.',
     run(call) {
       const command = parseZadd(call.words);
       return typeof command === 'string' ? command : submit(call, command);
@@ -32,7 +32,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     name: 'zincrby',
     arity: 4,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Adds to the score of a member.',
+    summary: 'Increments the score of a member.',
     run(call) {
       const delta = parseScore(word(call, 2));
       if (delta === null) return NO_FLOAT;
@@ -44,7 +44,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     name: 'zrem',
     arity: -3,
     flags: ['write', 'fast'],
-    summary: 'Removes members, and counts those that were there.',
+    summary: 'Removes members, and returns how many existed.',
     run: (call) => submit(call, { op: 'zrem', key: word(call, 1), members: call.words.slice(2) }),
   },
   {
@@ -82,7 +82,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     name: 'zrank',
     arity: 3,
     flags: ['readonly', 'fast'],
-    summary: 'Tells how many members come before one, from the lowest score up.',
+    summary: 'Returns the rank of a member, by ascending score.',
     run: (call) => rank(call, 'up'),
   },
   {
@@ -90,35 +90,38 @@ export const sortedSetCommands: readonly RespCommand[] = [
     name: 'zrevrank',
     arity: 3,
     flags: ['readonly', 'fast'],
-    summary: 'Tells how many members come before one, from the highest score down.',
+    summary: 'Returns the rank of a member, by descending score.',
     run: (call) => rank(call, 'down'),
   },
-  ranges('zrange', 'Returns members, by rank, by score or by themselves.', { by: null, direction: null }),
-  ranges('zrevrange', 'Returns members by rank, from the highest score down.', {
+  ranges('zrange', 'Returns a range of members, by rank, score or lexicographical order.', {
+    by: null,
+    direction: null,
+  }),
+  ranges('zrevrange', 'Returns a range of members by rank, in descending order.', {
     by: 'rank',
     direction: 'down',
   }),
-  ranges('zrangebyscore', 'Returns members by score.', { by: 'score', direction: 'up' }),
-  ranges('zrevrangebyscore', 'Returns members by score, from the highest down.', {
+  ranges('zrangebyscore', 'Returns the members in a score range.', { by: 'score', direction: 'up' }),
+  ranges('zrevrangebyscore', 'Returns the members in a score range, in descending order.', {
     by: 'score',
     direction: 'down',
   }),
-  ranges('zrangebylex', 'Returns members of equal scores by themselves.', { by: 'lex', direction: 'up' }),
-  ranges('zrevrangebylex', 'Returns members of equal scores by themselves, from the last back.', {
+  ranges('zrangebylex', 'Returns the members in a lexicographical range.', { by: 'lex', direction: 'up' }),
+  ranges('zrevrangebylex', 'Returns the members in a lexicographical range, in descending order.', {
     by: 'lex',
     direction: 'down',
   }),
-  counts('zcount', 'Counts members by score.', 'score'),
-  counts('zlexcount', 'Counts members of equal scores by themselves.', 'lex'),
-  removes('zremrangebyrank', 'Removes members by rank.', 'rank'),
-  removes('zremrangebyscore', 'Removes members by score.', 'score'),
-  removes('zremrangebylex', 'Removes members of equal scores by themselves.', 'lex'),
+  counts('zcount', 'Counts the members in a score range.', 'score'),
+  counts('zlexcount', 'Counts the members in a lexicographical range.', 'lex'),
+  removes('zremrangebyrank', 'Removes the members in a range of ranks.', 'rank'),
+  removes('zremrangebyscore', 'Removes the members in a score range.', 'score'),
+  removes('zremrangebylex', 'Removes the members in a lexicographical range.', 'lex'),
   {
     ...one,
     name: 'zpopmin',
     arity: -2,
     flags: ['write', 'fast'],
-    summary: 'Takes the members with the lowest scores.',
+    summary: 'Pops the members with the lowest scores.',
     run: (call) => pop(call, 'min'),
   },
   {
@@ -126,7 +129,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     name: 'zpopmax',
     arity: -2,
     flags: ['write', 'fast'],
-    summary: 'Takes the members with the highest scores.',
+    summary: 'Pops the members with the highest scores.',
     run: (call) => pop(call, 'max'),
   },
   {
@@ -135,7 +138,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     flags: ['write'],
     keys: [0, 0, 0],
     group: 'sorted-set',
-    summary: 'Takes members from the first of several sorted sets that is there.',
+    summary: 'Pops members from the first non-empty sorted set.',
     since: 3,
     run(call) {
       const asked = parseSeveral(call.words, 1, ['min', 'max']);

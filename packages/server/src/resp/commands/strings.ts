@@ -27,7 +27,7 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'set',
     arity: -3,
     flags: ['write', 'denyoom'],
-    summary: 'Sets the value of a key, and when it expires.',
+    summary: 'Sets the value of a key, and optionally its expiry.',
     run: set,
   },
   {
@@ -35,7 +35,7 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'setnx',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Sets the value of a key that is not there.',
+    summary: 'Sets the value of a key if it does not exist.',
     run(call) {
       const [, key = '', value = ''] = call.words;
       const command = { op: 'set', key, value, when: 'nx', expiry: 'never', get: false } as const;
@@ -47,7 +47,7 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'setex',
     arity: 4,
     flags: ['write', 'denyoom'],
-    summary: 'Sets the value of a key, and in how many seconds it expires.',
+    summary: 'Sets the value of a key, and its time to live in seconds.',
     run: (call) => setFor(call, 'seconds'),
   },
   {
@@ -55,7 +55,7 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'psetex',
     arity: 4,
     flags: ['write', 'denyoom'],
-    summary: 'Sets the value of a key, and in how many milliseconds it expires.',
+    summary: 'Sets the value of a key, and its time to live in milliseconds.',
     run: (call) => setFor(call, 'milliseconds'),
   },
   {
@@ -72,7 +72,7 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'getex',
     arity: -2,
     flags: ['write', 'fast'],
-    summary: 'Returns the value of a key, and sets when it expires.',
+    summary: 'Returns the value of a key, and sets its expiry.',
     since: 3,
     run: getAndExpire,
   },
@@ -82,7 +82,7 @@ export const stringCommands: readonly RespCommand[] = [
     flags: ['readonly', 'fast'],
     keys: [1, -1, 1],
     group: 'string',
-    summary: 'Returns the values of keys, all of one moment.',
+    summary: 'Atomically returns the values of several keys.',
     run: (call) => askList(call, { op: 'mget', keys: call.words.slice(1) }),
   },
   {
@@ -91,7 +91,7 @@ export const stringCommands: readonly RespCommand[] = [
     flags: ['write', 'denyoom'],
     keys: [1, -1, 2],
     group: 'string',
-    summary: 'Sets the values of keys, all at once.',
+    summary: 'Atomically sets the values of several keys.',
     run: (call) => setAll(call, 'mset'),
   },
   {
@@ -100,7 +100,7 @@ export const stringCommands: readonly RespCommand[] = [
     flags: ['write', 'denyoom'],
     keys: [1, -1, 2],
     group: 'string',
-    summary: 'Sets the values of keys, all at once, if none of them is there.',
+    summary: 'Atomically sets the values of several keys if none of them exists.',
     since: 3,
     run: (call) => setAll(call, 'msetnx'),
   },
@@ -109,7 +109,7 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'incr',
     arity: 2,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Adds one to the integer at a key.',
+    summary: 'Increments the integer value of a key by one.',
     run: (call) => add(call, 1),
   },
   {
@@ -117,7 +117,7 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'decr',
     arity: 2,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Takes one from the integer at a key.',
+    summary: 'Decrements the integer value of a key by one.',
     run: (call) => add(call, -1),
   },
   {
@@ -125,7 +125,7 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'incrby',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Adds to the integer at a key.',
+    summary: 'Increments the integer value of a key.',
     run(call) {
       const delta = parseInteger(word(call, 2));
       return delta === null ? NOT_AN_INTEGER : add(call, delta);
@@ -136,7 +136,7 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'decrby',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Takes from the integer at a key.',
+    summary: 'Decrements the integer value of a key.',
     run(call) {
       const delta = parseInteger(word(call, 2));
       if (delta === null) return NOT_AN_INTEGER;
@@ -149,9 +149,9 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'incrbyfloat',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Adds to the decimal number at a key.',
+    summary: 'Increments the decimal value of a key.',
     differs:
-      'Adds decimal numbers exactly, with up to 17 digits behind the point, where Redis counts in binary.',
+      'Uses exact decimal arithmetic with up to 17 decimal places, whereas Redis uses binary floating point.',
     since: 3,
     run: (call) =>
       submit(call, { op: 'incrbyfloat', key: word(call, 1), delta: decimalIncrement(word(call, 2)) }),
@@ -161,7 +161,7 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'getset',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Sets the value of a key, and returns the one before.',
+    summary: 'Sets the value of a key, and returns the previous value.',
     run(call) {
       const [, key = '', value = ''] = call.words;
       return submit(call, { op: 'set', key, value, when: 'always', expiry: 'never', get: true });
@@ -172,7 +172,7 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'getrange',
     arity: 4,
     flags: ['readonly'],
-    summary: 'Returns a part of the value of a key.',
+    summary: 'Returns a substring of the value of a key.',
     since: 3,
     run: getRange,
   },
@@ -181,7 +181,7 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'substr',
     arity: 4,
     flags: ['readonly'],
-    summary: 'Returns a part of the value of a key, as GETRANGE does.',
+    summary: 'Returns a substring of the value of a key, like GETRANGE.',
     since: 3,
     run: getRange,
   },
@@ -190,8 +190,8 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'setrange',
     arity: 4,
     flags: ['write', 'denyoom'],
-    summary: 'Writes over a part of the value of a key.',
-    differs: 'The value has 64 MiB at most.',
+    summary: 'Overwrites part of the value of a key.',
+    differs: 'The value is limited to 64 MiB.',
     since: 3,
     run: setRange,
   },
@@ -200,8 +200,8 @@ export const stringCommands: readonly RespCommand[] = [
     name: 'append',
     arity: 3,
     flags: ['write', 'denyoom', 'fast'],
-    summary: 'Adds to the end of the value of a key.',
-    differs: 'The value has 64 MiB at most.',
+    summary: 'Appends to the value of a key.',
+    differs: 'The value is limited to 64 MiB.',
     run: (call) => submit(call, { op: 'append', key: word(call, 1), value: word(call, 2) }),
   },
   {
@@ -223,7 +223,7 @@ function set(call: Call): string | null {
   const { at, expiry, when, get } = options;
   if (at === null) return submit(call, { op: 'set', key, value, when, expiry, get }, setReply);
   return (
-    refuseVersion(call, 'SET with a time', 3) ??
+    refuseVersion(call, 'SET with an expiry', 3) ??
     submit(call, { op: 'setat', key, value, when, at, get: get ? 'yes' : 'no' })
   );
 }

@@ -26,7 +26,8 @@ export const transactionCommands: readonly RespCommand[] = [
     flags,
     since: 2,
     summary: 'Begins a transaction: commands up to EXEC are queued.',
-    differs: 'If it is refused, the connection ends: what follows was meant to happen as one.',
+    differs:
+      'If it is refused, the connection is closed, so that the commands that follow do not run outside a transaction.',
     run({ connection }) {
       if (connection.transaction.open) return failure('ERR MULTI calls can not be nested');
       connection.transaction.begin();
@@ -38,8 +39,8 @@ export const transactionCommands: readonly RespCommand[] = [
     name: 'exec',
     arity: 1,
     flags: ['noscript', 'loading', 'stale'],
-    summary: 'Carries out all queued commands, as one.',
-    differs: 'All that was queued is one entry of the log.',
+    summary: 'Runs all queued commands atomically.',
+    differs: 'The whole transaction is one log entry.',
     run: execute,
   },
   {
@@ -47,7 +48,7 @@ export const transactionCommands: readonly RespCommand[] = [
     name: 'discard',
     arity: 1,
     flags,
-    summary: 'Forgets the queued commands, and the watched keys.',
+    summary: 'Discards the queued commands, and unwatches all keys.',
     run({ connection }) {
       if (!connection.transaction.open) return failure('ERR DISCARD without MULTI');
       connection.endTransaction();
@@ -60,8 +61,8 @@ export const transactionCommands: readonly RespCommand[] = [
     arity: -2,
     flags,
     keys: [1, -1, 1],
-    summary: 'Lets the next transaction happen only if keys stay as they are.',
-    differs: 'See [transactions](#transactions-and-watch). If it is refused, the connection ends.',
+    summary: 'Makes the next transaction conditional on the keys staying unchanged.',
+    differs: 'See [transactions](#transactions-and-watch). If it is refused, the connection is closed.',
     run: watch,
   },
   {
@@ -70,7 +71,7 @@ export const transactionCommands: readonly RespCommand[] = [
     arity: 1,
     flags,
     inTransaction: 'queued',
-    summary: 'Forgets the watched keys.',
+    summary: 'Unwatches all keys.',
     run({ connection }) {
       connection.endTransaction();
       return OK;
@@ -91,9 +92,7 @@ export function queue(call: Call, command: RespCommand): string {
     if (reply !== null && isFailure(reply)) return reply;
   }
   if (transaction.add(command, call.words)) return QUEUED;
-  return failure(
-    `ERR the transaction is longer than maxCommandBytes, ${server.maxCommandBytes}: make it shorter`,
-  );
+  return failure(`ERR the transaction exceeds maxCommandBytes (${server.maxCommandBytes}): split it`);
 }
 
 /** Aborts the open transaction because of an invalid command, and returns that command's reply. */
@@ -113,7 +112,8 @@ function watch(call: Call): string | null {
   return readMachine(call, (machine, db) => {
     if (transaction.watch(machine, keys, server.machineVersion >= GUARDS_SINCE, db)) return OK;
     return failure(
-      `ERR the watched keys hold more than maxCommandBytes, ${server.maxCommandBytes}: watch fewer, or a key that changes with them`,
+      `ERR the values of the watched keys exceed maxCommandBytes (${server.maxCommandBytes}): watch fewer ` +
+        'keys, or a version key that changes with them',
     );
   });
 }
@@ -217,7 +217,7 @@ function prepare(
       steps.push(step);
       answer = (results) => {
         const result = results[at];
-        invariant(result !== undefined, 'a transaction has a result for each step');
+        invariant(result !== undefined, 'a transaction must have a result for each step');
         return render(result, rendererOf(call)) ?? '';
       };
     },
