@@ -25,9 +25,13 @@ export type {
   KvStep,
   KvTransaction,
 } from './machine/types.ts';
+export { Tag } from './reads/nested.ts';
 export { type KvPage, KvStream, MAX_DIRECT_STEPS, READ_BARRIER } from './reads/stream.ts';
 export { MemberScan, MemberScans } from './scans/member-scans.ts';
 export { kept, scored } from './sorted-sets/member.ts';
+export { entryIn } from './streams/entry.ts';
+export { MAX_SEQUENCE, MAX_STREAM_ID, type StreamId, streamId } from './streams/id.ts';
+export { MAX_TRIMMED_BY_ADD, type StreamTrim } from './streams/operations.ts';
 export type { KvSetIf } from './strings/set.ts';
 export {
   deadIn,

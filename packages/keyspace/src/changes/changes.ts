@@ -37,6 +37,8 @@ interface Follower {
   readonly wake: () => void;
   /** The type that a queued waiter needs; only the first waiter for a type is woken. Null for a watcher, which is always woken. */
   readonly type: Type | null;
+  /** Names a separate queue among the waiters for the type. Its first waiter is woken whatever the key holds. */
+  readonly queue?: string | undefined;
 }
 
 /** The retained changes of one key. */
@@ -149,10 +151,11 @@ export class Changes {
   /**
    * Joins the wait queue for a collection of `type` at any of the keys. The first waiter at a key is woken if such a collection exists, at
    * the end of a turn in which the key changed or another waiter left. A waiter that then finds nothing keeps its position.
+   * @param queue names a separate queue, such as that of a consumer group. Its first waiter is woken even if the collection is gone.
    * @returns a function that leaves the queue.
    */
-  wait(keys: readonly string[], type: Type, wake: () => void): () => void {
-    return this.#join(keys, { wake, type });
+  wait(keys: readonly string[], type: Type, wake: () => void, queue?: string): () => void {
+    return this.#join(keys, { wake, type, queue });
   }
 
   /** Records a change to the key: see {@link Change}. */
@@ -271,13 +274,14 @@ export class Changes {
     this.#touched.clear();
     this.#waking = false;
     for (const key of keys) {
-      const served = new Set<Type>();
+      const served = new Set<string>();
       // A follower that unsubscribes during this loop is not called.
-      for (const { type, wake } of this.#followers.get(key) ?? []) {
+      for (const { type, wake, queue } of this.#followers.get(key) ?? []) {
         if (type !== null) {
-          if (served.has(type)) continue;
-          served.add(type);
-          if (!this.#holds(key, type)) continue;
+          const name = type + (queue ?? '');
+          if (served.has(name)) continue;
+          served.add(name);
+          if (queue === undefined && !this.#holds(key, type)) continue;
         }
         wake();
       }

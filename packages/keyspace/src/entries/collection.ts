@@ -51,7 +51,7 @@ const PACKED_BYTES = 200;
 /** The memory overhead of a collection with empty trees, including its record and its slot in the key tree. */
 const TREE_BYTES = 400;
 /** The memory overhead per entry: its string headers and its slots in tree nodes. */
-const ENTRY_BYTES: Readonly<Record<Type, number>> = { hash: 72, list: 72, set: 48, zset: 128 };
+const ENTRY_BYTES: Readonly<Record<Type, number>> = { hash: 72, list: 72, set: 48, zset: 128, stream: 72 };
 
 /** Estimates the memory of a key and its collection, in bytes. The estimate is the same on all replicas. */
 export function collectionMemory(key: string, { type, entries, size, bytes }: Collection): number {

@@ -2,9 +2,15 @@ import type { KvInteger } from '../machine/integer.ts';
 import type { KvItem } from '../machine/item.ts';
 
 /** The types that a key can hold besides a string. */
-export type Type = 'hash' | 'list' | 'set' | 'zset';
+export type Type = MemberType | 'stream';
 
-export const TYPES: readonly Type[] = Object.freeze(['hash', 'list', 'set', 'zset']);
+/** The types whose members clients can count and list. */
+export type MemberType = 'hash' | 'list' | 'set' | 'zset';
+
+export const TYPES: readonly MemberType[] = Object.freeze(['hash', 'list', 'set', 'zset']);
+
+/** A checkpoint stores the position of a type in this list. Streams need machine version 4. */
+export const STORED_TYPES: readonly Type[] = Object.freeze([...TYPES, 'stream']);
 
 /** Members and their stored values, in the byte order of the members. For latin1 strings, that is the order of `<`. */
 export interface Entries {

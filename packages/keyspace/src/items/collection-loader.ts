@@ -1,11 +1,12 @@
 import { DecodeError } from '@smalti/core';
 import { scoreOf } from '../entries/number-text.ts';
 import type { OpenCollection } from '../entries/open-collection.ts';
-import { TYPES, type Type } from '../entries/types.ts';
+import { STORED_TYPES, TYPES, type Type } from '../entries/types.ts';
 import type { KvInteger } from '../machine/integer.ts';
 import type { KvItem } from '../machine/item.ts';
 import { Latin1Reader, latin1Of } from '../machine/latin1-bytes.ts';
 import type { StateContent } from '../machine/state.ts';
+import { isStreamMember } from '../streams/stream.ts';
 import { entryPrefix, keyOfHead } from './collection-key.ts';
 import { decodeText, readExpiry } from './value.ts';
 
@@ -25,9 +26,11 @@ interface Current {
 /** Rebuilds the collections of a database from their snapshot items, which must arrive in order. */
 export class CollectionLoader {
   readonly #content: StateContent;
+  readonly #types: readonly Type[];
   #current: Current | null = null;
 
-  constructor(content: StateContent) {
+  constructor(content: StateContent, withStreams: boolean) {
+    this.#types = withStreams ? STORED_TYPES : TYPES;
     this.#content = content;
   }
 
@@ -46,7 +49,8 @@ export class CollectionLoader {
       const { collections } = this.#content;
       current.open ??= collections.open(current.type, collections.get(current.key) ?? null, 0);
       // Decode the member into a separate string: a slice of `text` would retain all of it.
-      current.open.set(latin1Of(key, current.prefix.length), decodeEntry(current.type, value));
+      const member = latin1Of(key, current.prefix.length);
+      current.open.set(member, decodeEntry(current.type, member, value));
       return;
     }
     this.settle();
@@ -67,7 +71,7 @@ export class CollectionLoader {
   #begin(text: string, value: Uint8Array): Current {
     const reader = new Latin1Reader(value);
     const number = reader.u8();
-    const type = TYPES[number - 1];
+    const type = this.#types[number - 1];
     if (type === undefined) throw new DecodeError(`no collection has the type ${number}`, 0);
     const revision = Number(reader.i64());
     if (!Number.isSafeInteger(revision) || revision < 0) throw new DecodeError('a revision that is none', 1);
@@ -79,11 +83,13 @@ export class CollectionLoader {
 }
 
 /** @throws DecodeError */
-function decodeEntry(type: Type, value: Uint8Array): KvItem {
+function decodeEntry(type: Type, member: string, value: Uint8Array): KvItem {
   if (type === 'hash') return decodeText(value);
   const text = latin1Of(value, 0);
   if (type === 'set' && text !== '') throw new DecodeError('a member of a set with a value', 0);
   if (type === 'zset' && !isScored(text)) throw new DecodeError('a member without its score', 0);
+  if (type === 'stream' && !isStreamMember(member, text))
+    throw new DecodeError('invalid item of a stream', 0);
   return text;
 }
 

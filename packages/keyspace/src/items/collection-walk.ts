@@ -2,7 +2,7 @@ import type { SnapshotItem } from '@smalti/core';
 import type { Collection } from '../entries/collection.ts';
 import type { CollectionStore } from '../entries/collection-store.ts';
 import { entriesOf } from '../entries/open-collection.ts';
-import { type Entry, TYPES } from '../entries/types.ts';
+import { type Entry, STORED_TYPES } from '../entries/types.ts';
 import { textOf } from '../machine/item.ts';
 import { Latin1Writer } from '../machine/latin1-bytes.ts';
 import { entryPrefix, headKey } from './collection-key.ts';
@@ -89,7 +89,9 @@ function* collectionsOf(
 
 /** Encodes the head item: the collection's type, revision and expiry. */
 function headItem({ head, collection: { type, revision, at } }: Place): SnapshotItem {
-  const writer = new Latin1Writer(at === null ? 10 : 18).u8(TYPES.indexOf(type) + 1).i64(BigInt(revision));
+  const writer = new Latin1Writer(at === null ? 10 : 18)
+    .u8(STORED_TYPES.indexOf(type) + 1)
+    .i64(BigInt(revision));
   writer.u8(at === null ? 0 : 1);
   if (at !== null) writer.i64(BigInt(at));
   return { key: bytesOf(head, ''), value: writer.finish() };

@@ -34,14 +34,14 @@ const ANSWER_WORK = 2;
 /** The work of finding a member of a sorted set from its place in the order of scores, or of choosing a member at random. */
 const LOOKUP_WORK = 6;
 /** The work of adding or removing one member. */
-export const WRITE_WORK: Readonly<Record<Type, number>> = { hash: 1, list: 1, set: 1, zset: 5 };
+export const WRITE_WORK: Readonly<Record<Type, number>> = { hash: 1, list: 1, set: 1, zset: 5, stream: 1 };
 /** The work of one member of a new collection that is built in order. */
 const STORE_WORK = { set: 1, zset: 3 } as const;
 /** Copying this many bytes is one unit of work. */
 export const BYTES_PER_WORK = 512;
 
 /** The memory of a stored member besides its characters. */
-const MEMBER_BYTES: Readonly<Record<Type, number>> = { hash: 72, list: 72, set: 48, zset: 128 };
+const MEMBER_BYTES: Readonly<Record<Type, number>> = { hash: 72, list: 72, set: 48, zset: 128, stream: 72 };
 /** The temporary memory of one member that is returned or moved. */
 const ITEM_BYTES = 192;
 /** The temporary memory of one member that is removed. */

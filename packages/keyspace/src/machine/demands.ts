@@ -92,7 +92,8 @@ function touchesOfCondition(condition: KvCondition): Touches {
 
 function weigh(value: unknown): number {
   if (typeof value === 'string') return FIELD_BYTES + value.length;
-  let bytes = FIELD_BYTES;
+  // The ID of a stream entry takes 16 bytes.
+  let bytes = typeof value === 'bigint' ? 2 * FIELD_BYTES : FIELD_BYTES;
   if (Array.isArray(value)) for (const element of value) bytes += weigh(element);
   else if (typeof value === 'object' && value !== null)
     for (const part of Object.values(value)) bytes += weigh(part);

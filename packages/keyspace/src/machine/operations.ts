@@ -5,6 +5,10 @@ import { keyCommands, keyQueries } from '../keys/operations.ts';
 import { listCommands, listQueries } from '../lists/operations.ts';
 import { setCommands, setQueries } from '../sets/operations.ts';
 import { sortedSetCommands, sortedSetQueries } from '../sorted-sets/operations.ts';
+import { deliveryCommands } from '../streams/delivery.ts';
+import { groupCommands } from '../streams/groups.ts';
+import { inspectionQueries } from '../streams/inspection.ts';
+import { streamCommands, streamQueries } from '../streams/operations.ts';
 import { stringCommands, stringQueries } from '../strings/operations.ts';
 import { jobCommands, jobQueries } from '../system/jobs.ts';
 import { leaseCommands, leaseQueries } from '../system/leases.ts';
@@ -23,6 +27,9 @@ const commands = [
   ...listCommands,
   ...setCommands,
   ...sortedSetCommands,
+  ...streamCommands,
+  ...groupCommands,
+  ...deliveryCommands,
   ...leaseCommands,
   ...waiterCommands,
   ...jobCommands,
@@ -37,6 +44,8 @@ const queries = [
   ...listQueries,
   ...setQueries,
   ...sortedSetQueries,
+  ...streamQueries,
+  ...inspectionQueries,
   ...leaseQueries,
   ...waiterQueries,
   ...jobQueries,

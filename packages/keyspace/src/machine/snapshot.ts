@@ -16,7 +16,7 @@ import { isDatabase, type KvContent } from './databases.ts';
 import { Latin1Reader, Latin1Writer, latin1Of } from './latin1-bytes.ts';
 import { emptyState, type StateContent } from './state.ts';
 
-/** The machine versions that introduced collections, and databases other than 0. */
+/** The machine versions that introduced collections, and streams and databases other than 0. */
 const WITH_COLLECTIONS = 3;
 const WITH_DATABASES = 4;
 
@@ -113,7 +113,9 @@ export class KvSnapshot implements Snapshot {
     const { others } = this.content;
     if (section > SYSTEM && !others.has(databaseOf(section))) others.set(databaseOf(section), emptyState());
     this.#section = section;
-    this.#collectionLoader = holdsStrings(section) ? null : new CollectionLoader(this.#database);
+    this.#collectionLoader = holdsStrings(section)
+      ? null
+      : new CollectionLoader(this.#database, this.#version >= WITH_DATABASES);
   }
 
   /** The database that the current section belongs to. */

@@ -1,4 +1,4 @@
-import type { Type } from '../entries/types.ts';
+import type { MemberType } from '../entries/types.ts';
 import type { KvMachine } from '../machine/machine.ts';
 import { ScanOrder, type ScanPage } from '../machine/scan-order.ts';
 
@@ -15,13 +15,13 @@ export class MemberScan {
   readonly #machine: KvMachine;
   readonly #db: number;
   readonly #key: string;
-  readonly #type: Type;
+  readonly #type: MemberType;
   readonly #order = new ScanOrder();
   /** The collection's revision when this index was started. */
   readonly revision: number;
   usedAt = 0;
 
-  constructor(machine: KvMachine, key: string, type: Type, revision: number, db = 0) {
+  constructor(machine: KvMachine, key: string, type: MemberType, revision: number, db = 0) {
     this.#db = db;
     this.#machine = machine;
     this.#key = key;
@@ -78,7 +78,7 @@ export class MemberScans {
   }
 
   /** @param begins true for a new scan, which needs all current members. */
-  open(key: string, type: Type, begins: boolean): MemberScan {
+  open(key: string, type: MemberType, begins: boolean): MemberScan {
     const condition = this.#machine.conditionOn(key, undefined, this.#db);
     const revision = 'revision' in condition ? condition.revision : 0;
     const known = this.#scans.get(key);

@@ -30,7 +30,7 @@ function draw(row: AnyOperation, next: () => number): Record<string, unknown> | 
 
 const READS = ['read', 'text', 'item', 'expiry', 'typeOf'];
 const WRITES = ['change', 'put', 'remove', 'expire', 'rename'];
-const HARMLESS = ['time', 'index', 'mayAnswer', 'mayLook'];
+const HARMLESS = ['number', 'time', 'index', 'mayAnswer', 'mayLook'];
 
 /** Wraps a database, and records each key that is used as `read t0` or `write t0`. Any other use is recorded as `all`. */
 function recording(database: Database, used: Set<string>, isSystem = false): Database {

@@ -148,7 +148,7 @@ export interface KeyPage {
   readonly total: number;
 }
 
-export type KeyType = 'string' | 'hash' | 'list' | 'set' | 'zset';
+export type KeyType = 'string' | 'hash' | 'list' | 'set' | 'zset' | 'stream';
 
 export interface KeySummary {
   readonly key: string;
@@ -171,7 +171,7 @@ export interface KeyContent extends KeySummary {
 }
 
 export interface EntryView {
-  /** A field, a member, or a list index. */
+  /** A field, a member, a list index, or the ID of a stream entry. */
   readonly name: string;
   /** The value, possibly truncated; null for a member of a set. */
   readonly value: string | null;

@@ -55,6 +55,16 @@ export function expensiveArguments(
   const when = { nx: false, xx: false, gt: false, lt: false };
   const lock = { name, holder: 'holder', ttl: 1_000, permits: MAX };
   const job = { name, id: 'id', token: 1 };
+  const ids = () => times(length, (index) => BigInt(index + 1) << 64n);
+  const all = { key, from: 0n, to: 2n ** 128n - 1n };
+  const consumer = { key, group: 'group', consumer: 'consumer' };
+  const claim = { ...consumer, consumer: 'c'.repeat(1_024), minIdleMs: 0, idsOnly: false };
+  const cursor = { key, group: 'group', id: 0n, read: null };
+  const trims = counts.map((count) => ['maxlen', BigInt(count), 1, 0] as const);
+  const adds = () =>
+    [fresh(), ['f', long()]].flatMap((fields) =>
+      trims.map((trim) => ({ key, generate: 'auto', id: 0n, create: true, trim, fields }) as const),
+    );
   return {
     del: () => [{ keys: existing() }, { keys: [key] }],
     expire: () => [
@@ -155,6 +165,39 @@ export function expensiveArguments(
     zrank: () => [{ key, member: memberName(1), direction: 'down' }],
     zcombine: () => scoredSets.map((each) => ({ ...each, limit: 1 })),
     zrandom: () => samples,
+
+    xadd: adds,
+    xaddtrim: adds,
+    xtrim: () => trims.map((trim) => ({ key, trim })),
+    xdel: () => [{ key, ids: ids() }],
+    xsetid: () => [{ key, id: 2n ** 120n, added: null, maxDeletedId: 0n }],
+    xgroupadd: () => ['group', long()].map((group) => ({ ...cursor, group, create: true })),
+    xgroupset: () => [cursor],
+    xreadgroup: () =>
+      [null, 0n].map((after) => ({
+        ...claim,
+        streams: times(1_000, () => [key, after] as const),
+        count: 0,
+        noAck: false,
+      })),
+    xclaim: () => [
+      { ...claim, ids: ids(), force: true, delivered: ['idle', 0], deliveries: null, lastId: 0n },
+    ],
+    xautoclaim: () => [{ ...claim, from: 0n, count: MAX }],
+    xack: () => [{ key, group: 'group', ids: ids() }],
+    xconsumeradd: () => [{ ...consumer, consumer: long() }],
+    xconsumerdel: () => [claim],
+    xgroupdel: () => [{ key, group: 'group' }],
+    xlen: () => [{ key }],
+    xrange: () => [{ ...all, backwards: true, count: null }],
+    xread: () => [{ streams: times(1_000, () => [key, 0n] as const), count: 0 }],
+    xcursor: () => [consumer],
+    xpending: () => [consumer],
+    xpendingrange: () =>
+      [0, MAX].map((minIdleMs) => ({ ...consumer, ...all, consumer: null, count: MAX, minIdleMs, now: 0 })),
+    xinfo: () => [{ key, full: 0 }],
+    xgroups: () => [{ key }],
+    xconsumers: () => [{ ...consumer, now: 0 }],
 
     acquire: () => [{ ...lock, note: long(), when: 'always' }],
     release: () => [{ name, holder: 'holder' }],

@@ -1,4 +1,11 @@
-import type { KvMachine, KvPage, KvQuery } from '@smalti/keyspace';
+import {
+  entryIn,
+  type KvMachine,
+  type KvPage,
+  type KvQuery,
+  MAX_STREAM_ID,
+  streamId,
+} from '@smalti/keyspace';
 import type { EntryView, KeyContent, KeyType } from '@smalti/node/view';
 import { MAX_NAME_BYTES, summaryOf } from './key-pages.ts';
 
@@ -37,7 +44,8 @@ function entriesOf(
   size: number,
   from: string | null,
 ): Entries {
-  // Lists and sorted sets are paged by position; hashes and sets by the last member shown.
+  // Lists and sorted sets are paged by position; the other types by the last member shown.
+  if (type === 'stream') return streamEntries(machine, key, from);
   if (type === 'hash' || type === 'set') return namedEntries(machine, key, type, from);
   const place = /^\d{1,15}$/.test(from ?? '') ? Number(from) : 0;
   const entries = type === 'list' ? elements(machine, key, place) : scores(machine, key, place);
@@ -53,6 +61,26 @@ function namedEntries(machine: KvMachine, key: string, type: 'hash' | 'set', aft
   const next = names.length > shown.length ? (shown.at(-1) ?? null) : null;
   const values = type === 'set' ? [] : valuesOf(machine, { op: 'hget', key, fields: shown });
   return { entries: shown.map((name, at) => entry(name, values[at] ?? null)), next };
+}
+
+/** Shows the newest entries first, each with its fields as `name=value`. */
+function streamEntries(machine: KvMachine, key: string, before: string | null): Entries {
+  const [, milliseconds, sequence = '0'] = /^(\d{1,20})-(\d{1,20})$/.exec(before ?? '') ?? [];
+  const to =
+    milliseconds === undefined ? MAX_STREAM_ID : streamId(BigInt(milliseconds), BigInt(sequence)) - 1n;
+  const [, ...tokens] = valuesOf(machine, {
+    op: 'xrange',
+    key,
+    from: 0n,
+    to,
+    backwards: true,
+    count: ENTRIES + 1,
+  });
+  const entries = tokens.slice(0, ENTRIES).map((token) => {
+    const { id, fields } = entryIn(token ?? '');
+    return entry(id, fields.map((each, at) => (at === 0 ? '' : at % 2 === 1 ? '=' : ' ') + each).join(''));
+  });
+  return { entries, next: tokens.length > ENTRIES ? (entries.at(-1)?.name ?? null) : null };
 }
 
 function elements(machine: KvMachine, key: string, from: number): EntryView[] {

@@ -11,7 +11,7 @@ const AT_ONCE = 100;
 /** A page ends early when its keys or member names, which are not truncated, have this many bytes. */
 export const MAX_NAME_BYTES = 256 * 1024;
 
-const TYPES: readonly string[] = ['string', 'hash', 'list', 'set', 'zset'] satisfies KeyType[];
+const TYPES: readonly string[] = ['string', 'hash', 'list', 'set', 'zset', 'stream'] satisfies KeyType[];
 
 export interface KeyQuestion {
   readonly prefix: string;
@@ -62,7 +62,12 @@ export function keyPage(machine: KvMachine, now: number, { prefix, after, type }
 export function summaryOf(machine: KvMachine, now: number, key: string): KeySummary | null {
   const type = textIn(machine.query({ op: 'type', key }));
   if (type === null || !isKeyType(type)) return null;
-  const size = type === 'string' ? ({ op: 'strlen', key } as const) : ({ op: 'size', key, type } as const);
+  const size: KvQuery =
+    type === 'string'
+      ? { op: 'strlen', key }
+      : type === 'stream'
+        ? { op: 'xlen', key }
+        : { op: 'size', key, type };
   const expiry = machine.query({ op: 'expiry', key });
   const expiresMs =
     expiry.kind === 'expiry' && expiry.at !== null ? Math.max(0, Number(expiry.at) - now) : null;

@@ -24,6 +24,8 @@ const JOINABLE: ReadonlySet<KvCommand['op']> = new Set([
   'zadd',
   'zincrby',
   'zrem',
+  'xadd',
+  'xack',
 ]);
 /** The maximum size of a batch. A larger command is sent alone, because another copy of it costs more than a log entry. */
 const MAX_BATCH_BYTES = 64 * 1024;

@@ -83,3 +83,122 @@ export const databaseCalls = lines(`
   DBSIZE
   CONFIG GET databases
 `);
+
+const MAX_HALF = '18446744073709551615';
+
+export const streamCalls = lines(`
+  XADD s 0-0 f v
+  XADD s 0 f v
+  XADD s 0-* f v
+  XADD s 0-1 f v
+  XADD s 5 f v g
+  XADD s x f v
+  XADD s - f v
+  XADD s 1-2-3 f v
+  XADD s 1-2-* f v
+  XADD s 18446744073709551616 f v
+  XADD s 5-${MAX_HALF} f ${'v'.repeat(300)} '' ''
+  XADD s 4-* f v
+  XADD s MAXLEN -1 * f v
+  XADD s MAXLEN x * f v
+  XADD s MAXLEN 1 MINID 1 * f v
+  XADD s MAXLEN 1 LIMIT 1 * f v
+  XADD s LIMIT 1 * f v
+  XADD s MAXLEN ~ 1 LIMIT -1 * f v
+  XADD s NOMKSTREAM MAXLEN 1
+  XADD none NOMKSTREAM * f v
+  XADD far 99999999999999-${MAX_HALF} f v
+  XADD far * f v
+  XADD far ${MAX_HALF}-${MAX_HALF} f v
+  XADD far * f v
+  XREAD STREAMS far ${MAX_HALF}-${MAX_HALF}
+  XRANGE far (${MAX_HALF}-${MAX_HALF} +
+  XRANGE s - (0-0
+  XRANGE s (- +
+  XRANGE s - + COUNT
+  XRANGE s - + COUNT -1
+  XRANGE s + -
+  XRANGE s - +
+  XRANGE none - + COUNT 0
+  XTRIM s LIMIT 0
+  XTRIM s MAXLEN ~
+  XTRIM s MAXLEN 1 x
+  XTRIM none MAXLEN 0
+  XDEL s 1-1 x
+  XDEL none 1-1
+  XSETID none 1
+  XSETID s 1
+  XSETID s 9 ENTRIESADDED -1
+  XSETID s 9 ENTRIESADDED 1
+  XSETID s 9 MAXDELETEDID 10
+  XSETID s 9 x
+  XREAD STREAMS s none 0
+  XREAD STREAMS s >
+  XREAD COUNT 1 NOACK STREAMS s 0
+  XREAD GROUP g c STREAMS s 0
+  XREAD BLOCK x STREAMS s 0
+  XREAD BLOCK -1 STREAMS s 0
+  XREAD COUNT 1 COUNT 1
+  XREAD BLOCK 0 COUNT 1 STREAMS none s $ 0
+  XREAD BLOCK 1 STREAMS s none $ $
+  XGROUP NOSUCH
+  XGROUP CREATE s g
+  XGROUP CREATE none g $
+  XGROUP CREATE s g x
+  XGROUP CREATE s g 0 x
+  XGROUP CREATE s g 0 ENTRIESREAD -2
+  XGROUP CREATE s g 0
+  XGROUP SETID s g - MKSTREAM
+  XGROUP SETID s g -
+  XGROUP DESTROY s
+  XGROUP HELP x
+  XREADGROUP COUNT 1 NOACK STREAMS s >
+  XREADGROUP GROUP g c STREAMS s $
+  XREADGROUP GROUP g c STREAMS s none > >
+  XREADGROUP GROUP g c BLOCK 0 STREAMS s >
+  XREADGROUP GROUP g c BLOCK 1 STREAMS s >
+  XCLAIM s g d x 0-1
+  XCLAIM s g d 0 0-1 IDLE x
+  XCLAIM s g d 0 0-1 NOSUCH
+  XCLAIM s g d 0 0-1 IDLE 500000 JUSTID
+  XPENDING s g IDLE 400000 - + 10
+  XPENDING s g IDLE 1 -
+  XPENDING s g - +
+  XAUTOCLAIM s g e 400000 0
+  XAUTOCLAIM s g e 0 0 COUNT 0
+  XAUTOCLAIM s g e x 0
+  XINFO STREAM s x
+  XINFO STREAM s FULL COUNT
+  XINFO STREAM none
+  XINFO CONSUMERS s none
+  MULTI
+  XADD s 10 f v
+  XREAD BLOCK 0 STREAMS s $
+  XREADGROUP GROUP g c BLOCK 0 STREAMS s >
+  XREADGROUP GROUP g c BLOCK 0 STREAMS s >
+  XINFO GROUPS s
+  EXEC
+  XTRIM s MAXLEN 0
+  XREADGROUP GROUP g c STREAMS s 0
+  TYPE s
+  OBJECT ENCODING s
+  SCAN 0 TYPE stream MATCH s COUNT 100
+  EXPIRE s 100
+  RENAME s t
+  COPY t u DB 1
+  TTL t
+  XINFO STREAM t FULL
+  GET t
+  HLEN t
+  SET text v
+  XADD text * f v
+  XREAD BLOCK 0 STREAMS text 0
+  XLEN text
+  ${Array.from({ length: 350 }, (_, at) => `XADD long ${at + 1} f v`).join('\n')}
+  XTRIM long MAXLEN ~ 300
+  XTRIM long MAXLEN ~ 10 LIMIT 99
+  XTRIM long MAXLEN ~ 10 LIMIT 150
+  XADD long MINID ~ 250 351 f v
+  XLEN long
+  XTRIM long MAXLEN ~ 0
+`);

@@ -1,4 +1,4 @@
-/** Templates of calls by type: K is a key, M a member, V a value, S a score, I an index and N a number of things. */
+/** Templates of calls by type: K is a key, M a member, V a value, S a score, I an index and N a number of things. For streams, T is a time, D an ID, G a group and C a consumer. */
 const TEMPLATES: Readonly<Record<string, readonly string[]>> = {
   string: templates(`
     SET K V|GETSET K V|APPEND K V|INCRBY K I|INCRBYFLOAT K S|SETRANGE K N V|GETRANGE K I I|STRLEN K|GET K|MGET K K K|GETDEL K
@@ -22,6 +22,16 @@ const TEMPLATES: Readonly<Record<string, readonly string[]>> = {
     ZUNION 2 K K WITHSCORES|ZUNION 3 K K K WEIGHTS 2 -1 0.5 AGGREGATE MAX|ZINTER 2 K K WITHSCORES|ZDIFF 3 K K K WITHSCORES
     ZINTERCARD 2 K K LIMIT N|ZUNIONSTORE K 2 K K|ZINTERSTORE K 2 K K AGGREGATE MIN|ZDIFFSTORE K 2 K K|ZRANGESTORE K K I I
     ZRANGESTORE K K (S S BYSCORE LIMIT N N|ZRANGESTORE K K I I REV`),
+  stream: templates(`
+    XADD K D M V|XADD K D M V M V|XADD K T-* M V|XADD K T-* M V|XADD K NOMKSTREAM T-* M V|XADD K MAXLEN 8 T-* M V|XADD K MINID D T-* M V
+    XTRIM K MAXLEN 5|XTRIM K MINID D|XDEL K D D D|XLEN K|XRANGE K D D|XRANGE K (D + COUNT N|XREVRANGE K T (D|XREVRANGE K + - COUNT N
+    XREAD STREAMS K D|XREAD COUNT N STREAMS K K D $|XSETID K D|XSETID K D ENTRIESADDED 20 MAXDELETEDID 1-1|XGROUP CREATE K G 0 MKSTREAM
+    XGROUP CREATE K G $|XGROUP CREATE K G D ENTRIESREAD N|XGROUP SETID K G D|XGROUP SETID K G 0 ENTRIESREAD 0|XGROUP DESTROY K b
+    XGROUP CREATECONSUMER K G C|XGROUP DELCONSUMER K G C|XREADGROUP GROUP G C COUNT N STREAMS K >|XREADGROUP GROUP G C STREAMS K K > >
+    XREADGROUP GROUP G C NOACK COUNT 1 STREAMS K >|XREADGROUP GROUP G C COUNT N STREAMS K D|XACK K G D D|XPENDING K G|XPENDING K G - + 9
+    XPENDING K G D (D N C|XCLAIM K G C 0 D D D|XCLAIM K G C 0 D D FORCE JUSTID LASTID D|XCLAIM K G C 0 D D RETRYCOUNT N|XCLAIM K G C 99999 D D FORCE
+    XAUTOCLAIM K G C 0 D COUNT 2|XAUTOCLAIM K G C 99999 -|XAUTOCLAIM K G C 0 - JUSTID|XINFO STREAM K|XINFO STREAM K FULL COUNT N|XINFO GROUPS K
+    XINFO CONSUMERS K G|COPY K K REPLACE|TYPE K`),
 };
 
 function templates(text: string): readonly string[] {
@@ -34,24 +44,31 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   // Halves have the same digits in any notation.
   S: ['0', '1', '-1', '2.5', '-0.5', '10', 'inf', '-inf'],
   I: ['0', '1', '2', '5', '-1', '-2', '-3', '-9'],
+  T: ['1', '2', '3', '4', '4'],
+  D: ['0-1', '1', '1-1', '2-0', '2-1', '3', '3-1', '3-2', '4-0', '4-1', '4-2', '4-3', '4-5', '4-8'],
+  G: ['a', 'a', 'ab', 'b'],
+  C: ['x', 'xy', "''"],
   N: ['0', '1', '2', '3'],
 };
 
 /** So many calls, drawn from a seed. */
-export function drawnCalls(seed: number, count: number): readonly string[] {
+export function drawnCalls(
+  seed: number,
+  count: number,
+  types = ['string', 'hash', 'list', 'set', 'zset'],
+): readonly string[] {
   let state = seed;
   const draw = (choices: readonly string[]): string => {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
     return choices[(state >>> 8) % choices.length] ?? '';
   };
-  const types = Object.keys(TEMPLATES);
   // Mostly a key that holds what the call is about, if it holds anything.
   const keysOf = (type: string): readonly string[] => {
     return [...types, ...Array.from({ length: 30 }, (_, at) => type + ['', '2', '3'][at % 3])];
   };
   return Array.from({ length: count }, () => {
     const type = draw(types);
-    return draw(TEMPLATES[type] ?? []).replace(/(?<=[ (])[KMVSIN](?= |$)/g, (kind) => {
+    return draw(TEMPLATES[type] ?? []).replace(/(?<=[ (])[KMVSINTDGC](?=[ -]|$)/g, (kind) => {
       return draw(kind === 'K' ? keysOf(type) : (WORDS[kind] ?? []));
     });
   });

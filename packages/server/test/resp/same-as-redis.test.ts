@@ -17,7 +17,7 @@ import {
   sortedSetCalls,
   stringCalls,
 } from './calls-of-redis.ts';
-import { databaseCalls } from './calls-of-version-4.ts';
+import { databaseCalls, streamCalls } from './calls-of-version-4.ts';
 import { drawnCalls } from './drawn-calls.ts';
 
 let redis: RedisServer | null;
@@ -49,6 +49,13 @@ const UNORDERED: Readonly<Record<string, 1 | 2>> = {
   KEYS: 1,
 };
 
+/** Blanks the times and the radix tree's counts in the replies about streams. */
+function withoutTimes(line: string, reply: string): string {
+  if (/^XPENDING( \S+){4}/.test(line)) return reply.replace(/:\d+(\W+:\d+)/g, ':idle$1');
+  if (!line.startsWith('XINFO')) return reply;
+  return reply.replace(/:\d{13}/g, ':time').replace(/(idle|radix-tree-\w+)(\W+)\d+/g, '$1$2');
+}
+
 /** What is answered to each line on an empty server. A word `''` is empty, and `_` in one is a blank. */
 async function answers(at: number, protocol: 2 | 3, lines: readonly string[]): Promise<readonly string[]> {
   const client = new RawClient(at);
@@ -61,7 +68,7 @@ async function answers(at: number, protocol: 2 | 3, lines: readonly string[]): P
   return lines.map((line, index) => {
     const [name = ''] = line.split(' ');
     const width = UNORDERED[name.toUpperCase()];
-    const reply = replies[index] ?? 'nothing';
+    const reply = withoutTimes(line, replies[index] ?? 'nothing');
     return `${line} => ${width !== undefined && reply.startsWith('*') ? sorted(reply, width) : reply}`;
   });
 }
@@ -80,6 +87,10 @@ describe('the same is answered as by Redis', () => {
   it('about sets', (context) => compare(context, setCalls));
   it('about sorted sets', (context) => compare(context, sortedSetCalls));
   it('about databases', (context) => compare(context, databaseCalls));
+  it('about streams', (context) => compare(context, streamCalls));
+  it.for([1, 2, 3])('to random stream commands: seed %i', (seed, context) =>
+    compare(context, drawnCalls(seed, 1_000, ['stream'])),
+  );
   it('to what waits', (context) => compare(context, blockingCalls));
   it('to what applications ask most', (context) => compare(context, commonCalls));
   it('about keys of all types', (context) => compare(context, generalCalls));

@@ -32,6 +32,7 @@ const GROUPS: Readonly<Record<string, string>> = {
   list: 'Lists',
   set: 'Sets',
   'sorted-set': 'Sorted sets',
+  stream: 'Streams',
   generic: 'Keys',
   transactions: 'Transactions',
   smalti: 'Exactly-once writes',

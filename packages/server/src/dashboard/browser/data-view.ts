@@ -116,6 +116,7 @@ function tableOf({ type, entries }: KeyContent): HTMLElement {
     list: ['Place', 'Value'],
     set: ['Member'],
     zset: ['Score', 'Member'],
+    stream: ['ID', 'Fields'],
   };
   const head = (names[type] ?? []).map((name) => make('th', { scope: 'col' }, name));
   const rows = entries.map((entry) => rowOf(entry, type));

@@ -11,7 +11,7 @@ import type { Protocol, Reply, StreamedReply } from '../reply.ts';
 import { withinTurn } from '../time-slices.ts';
 import { inSelected, inShape, LOADING, rendererOf } from './calls.ts';
 import type { Call, Render } from './command.ts';
-import { ARRAY, itemsOf, nameOrNil, type Shape } from './shapes.ts';
+import { ARRAY, itemsOf, NO_HEAD, nameOrNil, type Shape } from './shapes.ts';
 
 /** The size of the pieces of a streamed reply. A longer value is cut into pieces of this size. */
 const PIECE_BYTES = 256 * 1024;
@@ -43,13 +43,22 @@ export function askList(
     return null;
   }
   const { protocol } = call.connection;
-  return readMachine(call, (machine) =>
-    withinTurn((overBudget) => {
-      const found = machine.read(query, overBudget || call.backlogged);
-      if (found.kind === 'stream') return streamedList(found, shape, protocol);
-      return inShape(call, shape, protocol)(found, rendererOf(call));
-    }),
-  );
+  return readMachine(call, (machine) => listReply(call, machine, query, shape, protocol));
+}
+
+/** Returns the reply to a query on the machine's current state. */
+export function listReply(
+  call: Call,
+  machine: KvMachine,
+  query: KvQuery,
+  shape: Shape,
+  protocol = call.connection.protocol,
+): Reply {
+  return withinTurn((overBudget) => {
+    const found = machine.read(query, overBudget || call.backlogged);
+    if (found.kind === 'stream') return streamedList(found, shape, protocol);
+    return inShape(call, shape, protocol)(found, rendererOf(call)) ?? '';
+  });
 }
 
 /** Calls `look` while the machine is at the position of the read, with the database that was selected when the request started. It returns the reply, or null if it gives the reply later. */
@@ -92,7 +101,10 @@ function runQuery(call: Call, query: KvQuery, render: (result: KvResult) => Repl
 /** Returns a reply that encodes the stream while the socket takes it. The reply owns the stream. */
 export function streamedList(stream: KvStream, shape: Shape, protocol: Protocol): StreamedReply {
   return {
-    pieces: listPieces(stream, shape, protocol),
+    pieces:
+      shape.head === NO_HEAD
+        ? itemPieces(stream.pages(), shape, protocol)
+        : listPieces(stream, shape, protocol),
     memory: stream.memory,
     release: () => stream.release(),
   };

@@ -12,6 +12,9 @@ export interface Shape {
   item?(item: Item, protocol: Protocol, index: number): string;
 }
 
+/** The `head` of a shape whose items make up the whole reply. They need not be counted. */
+export const NO_HEAD: Shape['head'] = () => '';
+
 function arrayHead(length: number): string {
   return `*${length}\r\n`;
 }

@@ -16,6 +16,9 @@ import { serverCommands } from './server.ts';
 import { sessionCommands } from './sessions.ts';
 import { setCommands } from './sets.ts';
 import { sortedSetCommands } from './sorted-sets.ts';
+import { streamGroupCommands } from './stream-groups.ts';
+import { streamReadCommands } from './stream-reads.ts';
+import { streamCommands } from './streams.ts';
 import { stringCommands } from './strings.ts';
 import { queue, spoil, transactionCommands } from './transactions.ts';
 
@@ -34,6 +37,9 @@ export const TABLE: ReadonlyMap<string, RespCommand> = new Map(
     ...chanceCommands,
     ...scanCommands,
     ...blockingCommands,
+    ...streamCommands,
+    ...streamReadCommands,
+    ...streamGroupCommands,
     ...transactionCommands,
     ...connectionCommands,
     ...serverCommands(() => TABLE),

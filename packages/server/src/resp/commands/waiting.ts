@@ -6,7 +6,7 @@ import type { Call, Render } from './command.ts';
 /** A blocking command that pops from one of several keys. */
 export interface Taking {
   readonly keys: readonly string[];
-  readonly type: 'list' | 'zset';
+  readonly type: 'list' | 'zset' | 'stream';
   /** Returns the command that pops from the first non-empty key. */
   command(keys: readonly string[]): KvCommand;
   /** Renders the popped result. */
@@ -15,17 +15,26 @@ export interface Taking {
   nothing(protocol: Protocol): string;
   /** Returns the command that restores what was popped for a disconnected client, or null if nothing is lost. */
   putBack(taken: KvResult): KvCommand | null;
+  /** Set if the existence of a key does not mean that there is something to take. */
+  readonly queue?: {
+    /** Of the clients that wait at a key under one name, only the first sends its command. */
+    readonly name: string;
+    /** Returns true if the command would now return data or an error for this key. */
+    isReady(key: string): boolean;
+    /** Rewords an error reply for a client that was blocked. */
+    explain(error: string): string;
+  };
 }
 
 /** The maximum delay of a timer, in milliseconds. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
+export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * Pops, blocking for up to `timeoutMs` (0 means no limit) while all keys are empty. Inside a transaction or with a session number,
+ * Pops, blocking for up to `timeoutMs` (0 means no limit) while all keys are empty. If `timeoutMs` is null, inside a transaction or with a session number,
  * the command does not block.
  */
-export function take(call: Call, taking: Taking, timeoutMs: number): string | null {
-  if (call.collect === undefined && call.number === undefined)
+export function take(call: Call, taking: Taking, timeoutMs: number | null): string | null {
+  if (timeoutMs !== null && call.collect === undefined && call.number === undefined)
     return new Waiter(call, taking, timeoutMs).start();
   return submit(call, taking.command(taking.keys), (result, plain) => {
     return isNothing(result) ? taking.nothing(call.connection.protocol) : taking.render(result, plain);
@@ -96,8 +105,8 @@ class Waiter {
     if (this.#over) {
       this.#finish(this.#nothing);
     } else if (this.#leave === null) {
-      const { keys, type } = this.#taking;
-      this.#leave = this.#machine.changesAt(this.#db).wait(keys, type, () => this.#look());
+      const { keys, type, queue } = this.#taking;
+      this.#leave = this.#machine.changesAt(this.#db).wait(keys, type, () => this.#look(), queue?.name);
       // Data may have arrived before the waiter joined the queue.
       this.#look();
     } else if (this.#again) {
@@ -107,7 +116,8 @@ class Waiter {
 
   /** Once queued, an error counts only if there is something to pop, because a key may hold another type in the meantime. */
   #fail(text: string): void {
-    if (this.#leave === null || this.#filled.length > 0) this.#finish(text);
+    if (this.#leave === null) this.#finish(text);
+    else if (this.#filled.length > 0) this.#finish(this.#taking.queue?.explain(text) ?? text);
     else this.#findNothing();
   }
 
@@ -149,9 +159,10 @@ class Waiter {
     return nullArray(this.#call.connection.protocol);
   }
 
-  /** The keys that currently hold a collection of the right type. */
+  /** The keys that currently hold a collection of the right type, or that are ready for the queue. */
   get #filled(): readonly string[] {
-    const { keys, type } = this.#taking;
+    const { keys, type, queue } = this.#taking;
+    if (queue !== undefined) return keys.filter(queue.isReady);
     return keys.filter((key) => {
       const found = this.#machine.query({ op: 'type', key, db: this.#db });
       return found.kind === 'value' && found.value === type;

@@ -1,0 +1,85 @@
+import { type KvInteger, parseInteger } from '@smalti/keyspace';
+import { failure } from '../reply.ts';
+import type { Call } from './command.ts';
+import { NOT_AN_INTEGER } from './integers.ts';
+import { SYNTAX } from './set-options.ts';
+
+/** Ends the parsing of a command with an error reply. It is no `Error`, because it needs no stack trace. */
+class Rejection {
+  readonly reply: string;
+
+  constructor(reply: string) {
+    this.reply = reply;
+  }
+}
+
+/** Ends the command that {@link parsing} runs with an error message, or else with a syntax error. */
+export function reject(message?: string): never {
+  throw new Rejection(message === undefined ? SYNTAX : failure(message));
+}
+
+/** Returns the `run` of a command that reads its arguments in order, and calls {@link reject} for an invalid one. */
+export function parsing(run: (call: Call, args: Arguments) => string | null): (call: Call) => string | null {
+  return (call) => {
+    try {
+      return run(call, new Arguments(call.words));
+    } catch (error) {
+      if (error instanceof Rejection) return error.reply;
+      throw error;
+    }
+  };
+}
+
+export function toInteger(text: string, problem?: string): KvInteger {
+  const value = parseInteger(text);
+  if (value !== null) return value;
+  throw new Rejection(problem === undefined ? NOT_AN_INTEGER : failure(problem));
+}
+
+/** Limits a count to the range from 0 to 2^32 - 1. */
+export function toCount(value: KvInteger): number {
+  return Math.min(Math.max(0, Number(value)), 2 ** 32 - 1);
+}
+
+/** The arguments of a command that have not been read yet. */
+export class Arguments {
+  readonly #words: readonly string[];
+  #at = 1;
+
+  constructor(words: readonly string[]) {
+    this.#words = words;
+  }
+
+  get left(): number {
+    return this.#words.length - this.#at;
+  }
+
+  /** Returns the next argument without reading it. */
+  peek(): string | undefined {
+    return this.#words[this.#at];
+  }
+
+  /** Reads an argument. It is a syntax error if there is none. */
+  next(): string {
+    return this.#words[this.#at++] ?? reject();
+  }
+
+  integer(problem?: string): KvInteger {
+    return toInteger(this.next(), problem);
+  }
+
+  /** Reads the next argument if it is the lower-case `name` in any case, and at least `values` more follow. */
+  option(name: string, values = 0): boolean {
+    const found =
+      this.left > values && this.peek()?.length === name.length && this.peek()?.toLowerCase() === name;
+    if (found) this.#at++;
+    return found;
+  }
+
+  /** Reads all remaining arguments. */
+  rest(): string[] {
+    const rest = this.#words.slice(this.#at);
+    this.#at = this.#words.length;
+    return rest;
+  }
+}

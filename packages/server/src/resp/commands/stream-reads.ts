@@ -1,0 +1,202 @@
+import type { KvMachine, StreamId } from '@smalti/keyspace';
+import { failure, nullArray, type Reply } from '../reply.ts';
+import { type Arguments, parsing, reject, toCount } from './arguments.ts';
+import { inShape } from './calls.ts';
+import type { Call, RespCommand } from './command.ts';
+import { NESTED } from './nested.ts';
+import { askList, listReply, readMachine } from './reads.ts';
+import { toId } from './stream-ids.ts';
+import { streams } from './streams.ts';
+import { MAX_TIMER_MS, type Taking, take } from './waiting.ts';
+
+/** A blocked `XREAD` without `COUNT` returns at most this many entries of each stream, as in Redis. */
+const WOKEN_COUNT = 1_000;
+
+const KEY_IS_GONE = failure('UNBLOCKED the stream key no longer exists');
+const GROUP_IS_GONE = failure('NOGROUP the consumer group this client was blocked on no longer exists');
+
+/** The commands that read new entries, and can wait for them. */
+export const streamReadCommands: readonly RespCommand[] = [
+  {
+    ...streams,
+    name: 'xread',
+    arity: -4,
+    flags: ['readonly', 'blocking', 'movablekeys'],
+    keys: [0, 0, 0],
+    summary: 'Returns the entries after given IDs, or waits for some.',
+    run: parsing((call, args) => {
+      const read = parseRead(args, false);
+      if (read.timeoutMs !== null && call.collect === undefined)
+        return blockingRead(call, read, read.timeoutMs);
+      return askList(call, { op: 'xread', streams: read.streams, count: read.count }, NESTED);
+    }),
+  },
+  {
+    ...streams,
+    name: 'xreadgroup',
+    arity: -7,
+    flags: ['write', 'blocking', 'movablekeys'],
+    keys: [0, 0, 0],
+    summary: 'Delivers entries to a consumer of a group, or waits for some.',
+    differs: 'Delivers at most 20,000 entries a call, and fewer when memory is short.',
+    run: parsing((call, args) => {
+      const read = parseRead(args, true);
+      return take(call, delivery(call, read), read.timeoutMs);
+    }),
+  },
+];
+
+interface Read {
+  /** Each key with the ID after which to read; null for `$` or `>`. */
+  readonly streams: readonly (readonly [key: string, after: StreamId | null])[];
+  readonly count: number;
+  /** Null without `BLOCK`. */
+  readonly timeoutMs: number | null;
+  readonly group: string;
+  readonly consumer: string;
+  readonly noAck: boolean;
+}
+
+function parseRead(args: Arguments, inGroup: boolean): Read {
+  let timeoutMs: number | null = null;
+  let names: readonly [string, string] | null = null;
+  let [count, noAck] = [0, false];
+  const needsGroup = (option: string): void => {
+    if (!inGroup)
+      reject(`ERR The ${option} option is only supported by XREADGROUP. You called XREAD instead.`);
+  };
+  while (!args.option('streams', 1)) {
+    if (args.option('block', 1)) {
+      timeoutMs = Number(args.integer('ERR timeout is not an integer or out of range'));
+      if (timeoutMs < 0) reject('ERR timeout is negative');
+    } else if (args.option('count', 1)) {
+      count = toCount(args.integer());
+    } else if (args.option('group', 2)) {
+      needsGroup('GROUP');
+      names = [args.next(), args.next()];
+    } else if (args.option('noack')) {
+      needsGroup('NOACK');
+      noAck = true;
+    } else reject();
+  }
+  const words = args.rest();
+  if (words.length % 2 === 1)
+    reject("ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.");
+  if (inGroup && names === null) reject('ERR Missing GROUP option for XREADGROUP');
+  const streams = words
+    .splice(words.length / 2)
+    .map((id, at) => [words[at] ?? '', toCursor(id, inGroup)] as const);
+  const [group, consumer] = names ?? ['', ''];
+  return { streams, count, timeoutMs, group, consumer, noAck };
+}
+
+function toCursor(text: string, inGroup: boolean): StreamId | null {
+  if (text === (inGroup ? '>' : '$')) return null;
+  if (text === '>')
+    reject(
+      'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.',
+    );
+  if (text !== '$') return toId(text);
+  return reject(
+    'ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, ' +
+      'or use the > ID to get new messages. The $ ID would just return an empty result set.',
+  );
+}
+
+interface Cursor {
+  readonly lastId: StreamId;
+  readonly newestId: StreamId;
+  /** The last ID that was delivered to the group; null if there is no such group. */
+  readonly deliveredId: StreamId | null;
+}
+
+/** Reads this node's state of a stream. Returns null if the key holds none. */
+function cursorAt(machine: KvMachine, db: number, key: string, group = ''): Cursor | null {
+  const found = machine.query({ op: 'xcursor', db, key, group });
+  if (found.kind !== 'values') return null;
+  const [lastId, newestId, deliveredId = null] = found.values.map((id) => (id === null ? null : BigInt(id)));
+  return { lastId: lastId ?? 0n, newestId: newestId ?? 0n, deliveredId };
+}
+
+/**
+ * Resolves `$` once, in a linearizable read. While the client waits, this node's state only moves forward from there, so it is read directly.
+ * Nothing is written, and every reader of a key is woken.
+ */
+function blockingRead(call: Call, { streams, count }: Read, timeoutMs: number): string | null {
+  const nothing = nullArray(call.connection.protocol);
+  let timer: NodeJS.Timeout | undefined;
+  let unsubscribes: (() => void)[] | null = null;
+  let isOver = false;
+  const finish = (reply: Reply): void => {
+    clearTimeout(timer);
+    for (const unsubscribe of unsubscribes?.splice(0) ?? []) unsubscribe();
+    call.reply(reply);
+  };
+  // The first read is always answered, because it may find entries.
+  const stop = (): void => {
+    isOver = true;
+    if (unsubscribes !== null) finish(nothing);
+  };
+  const refusal = readMachine(call, (machine, db) => {
+    const cursors = streams.map(
+      ([key, after]) => [key, after ?? cursorAt(machine, db, key)?.lastId ?? 0n] as const,
+    );
+    const ready = (): typeof cursors =>
+      cursors.filter(([key, after]) => (cursorAt(machine, db, key)?.newestId ?? 0n) > after);
+    const first = listReply(call, machine, { op: 'xread', db, streams: cursors, count }, NESTED);
+    const isError = typeof first === 'string' && first.startsWith('-');
+    if (isError || isOver || ready().length > 0) return first;
+    if (typeof first === 'object') first.release();
+    const look = (): void => {
+      const found = ready();
+      if (found.length > 0)
+        finish(
+          listReply(call, machine, { op: 'xread', db, streams: found, count: count || WOKEN_COUNT }, NESTED),
+        );
+    };
+    unsubscribes = [...new Set(streams.map(([key]) => key))].map((key) =>
+      machine.changesAt(db).follow(key, look),
+    );
+    if (timeoutMs > 0) timer = setTimeout(stop, Math.min(timeoutMs, MAX_TIMER_MS));
+    return null;
+  });
+  if (refusal === null) call.hold(stop);
+  return refusal;
+}
+
+/** A blocked consumer sends another command only once this node's state has entries for its group, or has lost the group. */
+function delivery(call: Call, { streams, group, consumer, count, noAck }: Read): Taking {
+  const { db } = call.connection;
+  const keys = streams.map(([key]) => key);
+  const cursorOf = (key: string): Cursor | null => cursorAt(call.connection.service.machine, db, key, group);
+  return {
+    keys,
+    type: 'stream',
+    command(ready) {
+      const wanted = new Set(ready);
+      return {
+        op: 'xreadgroup',
+        group,
+        consumer,
+        streams: streams.filter(([key]) => wanted.has(key)),
+        count,
+        noAck,
+      };
+    },
+    render: inShape(call, NESTED),
+    nothing: nullArray,
+    // An entry that was delivered to a client that has gone stays pending, as in Redis.
+    putBack: () => null,
+    queue: {
+      name: group,
+      isReady(key) {
+        const cursor = cursorOf(key);
+        return cursor?.deliveredId == null || cursor.newestId > cursor.deliveredId;
+      },
+      explain(error) {
+        if (!/^-(NOGROUP|WRONGTYPE)/.test(error)) return error;
+        return keys.some((key) => cursorOf(key) === null) ? KEY_IS_GONE : GROUP_IS_GONE;
+      },
+    },
+  };
+}
