@@ -83,6 +83,7 @@ export { behind, hasRoom, roomyBytes } from './codec/head-room.ts';
 export { fromHex, toHex } from './codec/hex.ts';
 export { ownBytes, ownPieces } from './codec/own-bytes.ts';
 export { type ReusableWriter, reusedWriter } from './codec/reused-writer.ts';
+export { type Discovery, MAX_DISCOVERED_ADDRESSES } from './discovery/discovery.ts';
 export {
   type CommandEnvelope,
   decodeEnvelope,
@@ -130,6 +131,7 @@ export {
 } from './errors/smalti-error.ts';
 export {
   type Configuration,
+  type ConfigurationExtension,
   decodeConfiguration,
   encodeConfiguration,
   isAddress,

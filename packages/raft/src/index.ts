@@ -60,7 +60,7 @@ export type { AnyStateSync } from './catch-up/strategy-codecs.ts';
 export type { SyncStatus, SyncTotals } from './catch-up/sync-status.ts';
 export type { ChangeRefusalReason, MemberChange } from './engine/membership.ts';
 export { wentBack } from './marks/mark-record.ts';
-export type { ChangeOptions, Members, NewMember } from './members/members.ts';
+export type { ChangeOptions, LeaveOptions, Members, NewMember } from './members/members.ts';
 export {
   type AutopilotOptions,
   autopilot,

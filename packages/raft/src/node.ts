@@ -18,7 +18,15 @@ import {
 } from './api/checkpoint-options.ts';
 import { leaseOf, limitsOf, listenMsOf, timingOf } from './api/defaults.ts';
 import type { Group, GroupNames, JoinOptions, NodeOptions, SmaltiNode } from './api/group.ts';
-import { acceptedKeys, clusterOf, contactsOf, groupsOf, namedPeers } from './api/join-options.ts';
+import {
+  acceptedKeys,
+  checkDiscovery,
+  checkVoters,
+  clusterOf,
+  contactsOf,
+  groupsOf,
+  namedPeers,
+} from './api/join-options.ts';
 import { checkStrategies } from './catch-up/strategy-codecs.ts';
 import { type Restored, restore } from './checkpoints/restore.ts';
 import { StoredClusters } from './founding/stored-clusters.ts';
@@ -136,6 +144,9 @@ class Node implements SmaltiNode {
     const bootstrap = join.bootstrap ?? false;
     const { preference = 'normal', policy = autopilot() } = join;
     const contacts = contactsOf(join);
+    const { discovery = null, autoInit = false, voters = null, ephemeral = false } = join;
+    checkDiscovery(join);
+    if (voters !== null) checkVoters(voters);
     if (bootstrap && !named.has(this.id)) {
       const text = `peers names ${[...named.keys()].join(', ')}, and must name this node, ${this.id}, too to bootstrap`;
       throw new SmaltiError('BAD_OPTION', text, { details: { option: 'peers' } });
@@ -174,7 +185,11 @@ class Node implements SmaltiNode {
       bootstrap,
       listenMs: listenMsOf(store, transport),
       contacts,
-      joins: contacts.length > 0,
+      joins: contacts.length > 0 || discovery !== null || ephemeral,
+      discovery,
+      autoInit,
+      voters,
+      ephemeral,
       preference,
       policy,
       ordered: join.ordered ?? null,

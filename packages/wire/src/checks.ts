@@ -72,6 +72,11 @@ const CHECKS: Checks = {
     if (of !== '' && !MEMBER_KEY.test(of)) refuse('a mark of a directory without a name');
   },
 
+  presence({ discovered }) {
+    if (discovered.length > MAX_MEMBERS || !discovered.every((key) => MEMBER_KEY.test(key)))
+      refuse(`${discovered.length} discovered nodes: too many, or one has an invalid key`);
+  },
+
   question: short,
   questionReply: short,
 

@@ -5,6 +5,7 @@ export type {
   Mark,
   MemberChange,
   Memory,
+  Presence,
 } from './generated/typed-messages.ts';
 export { decodeMessage, encodeMessage } from './group-message.ts';
 export {

@@ -34,6 +34,16 @@ export interface Configuration {
   readonly outgoing: readonly Member[];
   /** Members that receive the log but count towards no quorum. */
   readonly learners: readonly Member[];
+  /** Absent until the group first uses one of its fields, and present from then on. The genesis entry never has it. */
+  readonly extension?: ConfigurationExtension;
+}
+
+/** The part of a configuration that only nodes of group protocol 3 or later can decode. It is stored behind the members. */
+export interface ConfigurationExtension {
+  /** The number of voters that the group aims for, or null if none is set. */
+  readonly targetVoters: number | null;
+  /** The sorted keys of the members whose data directory does not outlive their process. */
+  readonly ephemeral: readonly MemberKey[];
 }
 
 /** The most members a configuration may list, all roles together. */
@@ -60,7 +70,7 @@ export function membersOf(configuration: Configuration): Member[] {
   return [...all.values()];
 }
 
-/** Writes a configuration; equal configurations give equal bytes. */
+/** Writes the members of a configuration, without its extension. Equal configurations give equal bytes. */
 export function writeConfiguration(writer: ByteWriter, configuration: Configuration): void {
   for (const list of [configuration.voters, configuration.outgoing, configuration.learners]) {
     writer.varint(list.length);
@@ -84,6 +94,11 @@ export function readConfiguration(reader: ByteReader): Configuration {
 export function encodeConfiguration(configuration: Configuration): Uint8Array {
   const writer = new ByteWriter(256);
   writeConfiguration(writer, configuration);
+  const { extension } = configuration;
+  if (extension !== undefined) {
+    writer.varint(extension.targetVoters ?? 0).varint(extension.ephemeral.length);
+    for (const key of extension.ephemeral) writer.text(key);
+  }
   return writer.finish();
 }
 
@@ -91,8 +106,25 @@ export function encodeConfiguration(configuration: Configuration): Uint8Array {
 export function decodeConfiguration(bytes: Uint8Array): Configuration {
   const reader = new ByteReader(bytes);
   const configuration = readConfiguration(reader);
+  if (reader.offset === bytes.length) return configuration;
+  const extension = readExtension(reader, new Set(membersOf(configuration).map(keyOf)));
   reader.end();
-  return configuration;
+  return { ...configuration, extension };
+}
+
+/** @param unlisted the keys of the members. Each key that is read is removed. */
+function readExtension(reader: ByteReader, unlisted: Set<MemberKey>): ConfigurationExtension {
+  const target = reader.varint();
+  if (target > MAX_MEMBERS)
+    throw new DecodeError(`a target of ${target} voters, at most ${MAX_MEMBERS} are allowed`, reader.offset);
+  const ephemeral: MemberKey[] = [];
+  for (let count = reader.varint(); count > 0; count--) {
+    const key = reader.text(128) as MemberKey;
+    if (!unlisted.delete(key))
+      throw new DecodeError(`ephemeral member ${key} is not a member, or is listed twice`, reader.offset);
+    ephemeral.push(key);
+  }
+  return { targetVoters: target === 0 ? null : target, ephemeral };
 }
 
 function preferenceOf(reader: ByteReader): Preference {

@@ -8,6 +8,7 @@ export const CONTRACTS = Object.freeze({
   'snapshot-store': 1,
   transport: 1,
   'state-sync': 1,
+  discovery: 1,
 });
 export type ContractName = keyof typeof CONTRACTS;
 

@@ -1,6 +1,14 @@
 import type { ErrorCode } from '../errors/smalti-error.ts';
 import type { PluginDescriptor } from '../plugin/descriptor.ts';
-import type { BootNonce, ClusterId, GroupId, Incarnation, NetworkId, PeerId } from '../vocabulary/ids.ts';
+import type {
+  BootNonce,
+  ClusterId,
+  GroupId,
+  Incarnation,
+  MemberKey,
+  NetworkId,
+  PeerId,
+} from '../vocabulary/ids.ts';
 
 /** A lane of a link: `control` for consensus, or `bulk` for state sync only, so that a transfer never delays a heartbeat. */
 export type Lane = 'control' | 'bulk';
@@ -138,6 +146,11 @@ export interface TransportGroup {
   dial(address: string, options?: { readonly mayBeAbsent?: boolean }): void;
   /** Stops dialling that address. A bond that exists stays. */
   undial(address: string): void;
+  /**
+   * Returns the node that answers at a dialled address: a bonded peer or this node itself. Returns null if that is not known. By default,
+   * a node is taken to answer only at the address that it advertises.
+   */
+  nodeAt?(address: string): MemberKey | null;
   /** Notifies every peer of the departure and stops. No events follow. */
   close(): void;
 }

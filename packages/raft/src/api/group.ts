@@ -6,6 +6,7 @@ import type {
   ClientSessionId,
   CommandId,
   Cursor,
+  Discovery,
   GroupId,
   Incarnation,
   Index,
@@ -98,6 +99,26 @@ export interface JoinOptions<Command, Query, Result> {
    * once the group's policy promotes it. Ignored once the node is a member.
    */
   readonly join?: readonly string[];
+  /**
+   * Finds the other nodes, in place of `peers` and `join`. An uninitialized node joins the cluster that a discovered node belongs to. It
+   * bootstraps one only after `members.init()`.
+   */
+  readonly discovery?: Discovery;
+  /**
+   * With `discovery`, bootstraps without `members.init()`. Use it only in development: if all members are missing from discovery, new nodes
+   * create a second, empty cluster. Default false.
+   */
+  readonly autoInit?: boolean;
+  /**
+   * The odd number of voters that the group aims for. It only sets the target of a group that has none; `members.setVoters` changes it.
+   * Default: no target, so the group grows up to the policy's maximum and a voter can leave only with a replacement.
+   */
+  readonly voters?: number;
+  /**
+   * True if this node's data directory does not outlive its process. `close()` then removes it from the group, and the autopilot replaces
+   * and removes it soon after it falls silent. Default false.
+   */
+  readonly ephemeral?: boolean;
   /** The role that this node prefers, which is recorded in the configuration. An observer cannot bootstrap. Default `normal`. */
   readonly preference?: Preference;
   /**
@@ -369,8 +390,9 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
     options?: CallOptions,
   ): Promise<T>;
   /**
-   * Closes the group on this node, and fails pending calls with `GROUP_CLOSED`. The node keeps its data and its membership. A leader first
-   * transfers leadership if another voter is ready, and waits at most `electionMinMs` for that.
+   * Closes the group on this node, and fails pending calls with `GROUP_CLOSED`. The node keeps its data and, unless it is
+   * ephemeral, its membership. Under the autopilot, a voter first hands its vote to a caught-up learner, which may take three times
+   * `electionMinMs`. A leader transfers leadership if another voter is ready, and waits at most `electionMinMs` for that.
    */
   close(): Promise<void>;
 }

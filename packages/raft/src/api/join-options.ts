@@ -1,11 +1,13 @@
 import {
   type ClusterId,
+  checkDescriptor,
   compareBytes,
   deriveGroupId,
   type GroupId,
   type Hasher,
   isAddress,
   MAX_ADDRESS_BYTES,
+  MAX_MEMBERS,
   type NetworkId,
   type PeerId,
   SmaltiError,
@@ -115,4 +117,31 @@ export function contactsOf<C, Q, R>(
     }
   }
   return contacts;
+}
+
+/** @throws SmaltiError `BAD_OPTION` if `count` is not a valid target number of voters. */
+export function checkVoters(count: number): void {
+  if (isVoterCount(count)) return;
+  const text = `voters is ${count}, and must be an odd number from 1 to ${MAX_MEMBERS - 1}: an even number tolerates no more failures`;
+  throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'voters' } });
+}
+
+export function isVoterCount(count: number): boolean {
+  return Number.isInteger(count) && count % 2 === 1 && count < MAX_MEMBERS;
+}
+
+/** @throws SmaltiError `BAD_OPTION` if the options conflict with discovery or its absence; `PLUGIN_MISMATCH`. */
+export function checkDiscovery<C, Q, R>(
+  join: Pick<JoinOptions<C, Q, R>, 'discovery' | 'autoInit' | 'peers' | 'bootstrap'>,
+): void {
+  const { discovery, autoInit = false, peers = {}, bootstrap = false } = join;
+  if (discovery === undefined) {
+    if (autoInit) throw new SmaltiError('BAD_OPTION', 'option autoInit needs the option discovery');
+    return;
+  }
+  checkDescriptor(discovery.descriptor, 'discovery');
+  if (!bootstrap && Object.keys(peers).length === 0) return;
+  const text =
+    'option discovery cannot be combined with peers or bootstrap: call members.init() once instead';
+  throw new SmaltiError('BAD_OPTION', text, { details: { option: 'discovery' } });
 }

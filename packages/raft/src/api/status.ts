@@ -53,6 +53,12 @@ export interface GroupStatus {
   readonly refusals: readonly RefusalStatus[];
   /** True if this node votes. */
   readonly voter: boolean;
+  /** The number of voters that the group has stored as its target; null if it has none. */
+  readonly targetVoters?: number | null;
+  /** On the leader: the members that keep it from storing `voters` or `ephemeral`, because they are older or absent. Missing if none do. */
+  readonly settingsBlockedBy?: readonly PeerId[];
+  /** Why it is not yet safe to stop another node, although this one is online; otherwise null. See `when.safe()`. */
+  readonly unsafe?: string | null;
   /** A description of what impairs this node; null if it is healthy. */
   readonly trouble: string | null;
   /** True while this node may have lost acknowledged entries. Its vote then counts only in a unanimous election. */
@@ -97,6 +103,8 @@ export interface MachineVersionStatus {
   readonly inForce: number;
   /** The newest version that this node's program supports. It comes into force when every member supports it. */
   readonly newest: number;
+  /** On the leader: the members that keep `newest` from coming into force, because they are older or absent. Missing if none do. */
+  readonly blockedBy?: readonly PeerId[];
 }
 
 /** Compares this node's wall clock with group time, which state machines and client sessions use. */
@@ -134,6 +142,8 @@ export interface MemberStatus {
   readonly preference: Preference;
   /** `voter`, `learner`, or `outgoing` for a voter that the change in progress removes or demotes. */
   readonly role: 'voter' | 'learner' | 'outgoing';
+  /** True if it was started as ephemeral: the leader removes it once it is silent and replaced. */
+  readonly ephemeral?: boolean;
   /** True if this node is connected to it. */
   readonly bonded: boolean;
   /**

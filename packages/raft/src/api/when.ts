@@ -30,6 +30,11 @@ export interface When {
    */
   online(options?: CallOptions): Promise<void>;
   offline(options?: CallOptions): Promise<void>;
+  /**
+   * Resolves when this node is online and it is safe to stop another one. For a member with a disk, that is the same as `online`. A node
+   * that is ephemeral or has lost its disk must first vote, or be a caught-up learner while every voter responds.
+   */
+  safe(options?: CallOptions): Promise<void>;
   /** Resolves when the position reaches an index, or the end of a range. */
   reaches(position: Position, index: Reached, options?: CallOptions): Promise<Cursor>;
   /** Resolves at the next change of a position. Only `log` can move back. */

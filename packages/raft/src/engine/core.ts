@@ -187,6 +187,8 @@ export interface Core {
   leaseEndedIn: Term;
   /** True if this node would be a poor leader, so that it waits longer before it campaigns. */
   reluctant: boolean;
+  /** True while this node must not campaign. */
+  suspended: boolean;
   /** Leader only: the leadership transfer in progress. Proposals are refused meanwhile. */
   transfer: { readonly to: MemberKey; readonly until: number; told: boolean } | null;
   readonly slowness: Slowness;
@@ -281,6 +283,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     lease: null,
     leaseEndedIn: 0 as Term,
     reluctant: options.reluctant ?? false,
+    suspended: false,
     transfer: null,
     slowness: newSlowness(now),
     settled: 0 as Index,

@@ -50,6 +50,12 @@ export function stepDown(core: Core, why: string, level: 'info' | 'warn' = 'warn
   core.electionAt = Math.max(core.electionAt, core.now + 2 * core.options.electionMaxMs);
 }
 
+/** Stops this node from leading and campaigning, or lets it campaign again if `reason` is null. */
+export function suspend(core: Core, reason: string | null): void {
+  core.suspended = reason !== null;
+  if (reason !== null && core.role !== 'follower') stepDown(core, reason);
+}
+
 /** Steps down for lack of a quorum. That is no warning if the missing voters were stopped cleanly, as when the whole group stops. */
 export function loseQuorum(core: Core): void {
   const hasDeparted = (key: MemberKey): boolean => core.peers.get(key)?.departed === true;
@@ -72,6 +78,7 @@ export function handOver(core: Core, why: string): void {
 export function campaign(core: Core): void {
   resetElectionTimer(core);
   const mayLead = isSelfVoter(core) || standsIn(core);
+  if (core.suspended) return;
   if (!mayLead || core.disk.full || diskIsStalled(core)) {
     if (core.role !== 'follower') becomeFollower(core, core.term, null);
     core.leader = null;

@@ -13,7 +13,7 @@ import { advanceCommit, followCommit } from './commit.ts';
 import { type Core, diskIsStalled, type EngineOptions, newCore, note, type Recovered } from './core.ts';
 import type { Fresh } from './core-parts.ts';
 import { distrust } from './distrust.ts';
-import { campaign, countOwnVote, handOver, loseQuorum } from './election.ts';
+import { campaign, countOwnVote, handOver, loseQuorum, suspend } from './election.ts';
 import { acknowledge } from './follower.ts';
 import { clockJumped, groupTime, isAgreed, knowsTime } from './group-time.ts';
 import { receive } from './inbox.ts';
@@ -275,6 +275,9 @@ export class Engine {
         return;
       case 'distrust':
         distrust(core, input.witness, input.term);
+        return;
+      case 'suspend':
+        suspend(core, input.reason);
         return;
       case 'recovered':
         core.reluctant = core.options.reluctant ?? false;

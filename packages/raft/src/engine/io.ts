@@ -11,7 +11,7 @@ import type {
   Term,
 } from '@smalti/core';
 import type { ConfigurationAt } from './log.ts';
-import type { ChangeRefusal, MemberChange } from './membership.ts';
+import type { ChangeRefusal, ConfigurationChange } from './membership.ts';
 import type { Message } from './messages.ts';
 
 /** The metadata that a store has about a log without reading entries. The first configuration is the one in force at the base. */
@@ -74,7 +74,7 @@ export type Input =
    */
   | {
       readonly type: 'change';
-      readonly changes: readonly MemberChange[];
+      readonly changes: readonly ConfigurationChange[];
       readonly force: boolean;
       readonly asOf?: Index;
     }
@@ -88,7 +88,9 @@ export type Input =
    */
   | { readonly type: 'distrust'; readonly witness: MemberKey | null; readonly term: Term }
   /** The cause of a `lasting` step-down has ended. */
-  | { readonly type: 'recovered' };
+  | { readonly type: 'recovered' }
+  /** This node must neither lead nor campaign, for the given reason. Null ends the suspension. */
+  | { readonly type: 'suspend'; readonly reason: string | null };
 
 /** An action that the engine requests. The effects of one step must be executed in order. */
 export type Effect =

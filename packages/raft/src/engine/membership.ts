@@ -1,5 +1,6 @@
 import {
   type Configuration,
+  type ConfigurationExtension,
   type Index,
   keyOf,
   MAX_MEMBERS,
@@ -21,6 +22,11 @@ export type MemberChange =
   | { readonly type: 'demote'; readonly node: string }
   /** Removes a member. */
   | { readonly type: 'remove'; readonly node: string };
+
+/** A change of the members, or a replacement of the configuration's extension. */
+export type ConfigurationChange =
+  | MemberChange
+  | { readonly type: 'extend'; readonly extension: ConfigurationExtension };
 
 /** The reason why a change was refused. Nothing has changed. */
 export interface ChangeRefusal {
@@ -73,6 +79,10 @@ export type ChangeRefusalReason =
   | 'ambiguous'
   /** The group would exceed the maximum number of members. */
   | 'too-many'
+  /** A voter is leaving, and no caught-up learner can take its vote. Start a replacement first, or lower `voters`. */
+  | 'no-replacement'
+  /** A member runs release 0.2.0 or older, or has not been connected to this leader. Upgrade it, start it or remove it. */
+  | 'older-member'
   /** The resulting configuration is invalid. The message gives the reason. */
   | 'invalid';
 
@@ -82,11 +92,16 @@ export type ChangeRefusalReason =
  */
 export function targetOf(
   from: Configuration,
-  changes: readonly MemberChange[],
+  changes: readonly ConfigurationChange[],
 ): Configuration | ChangeRefusal {
   const voters = new Map(from.voters.map((member) => [keyOf(member), member]));
   const learners = new Map(from.learners.map((member) => [keyOf(member), member]));
+  let { extension } = from;
   for (const change of changes) {
+    if (change.type === 'extend') {
+      extension = change.extension;
+      continue;
+    }
     const refusal = apply(voters, learners, change);
     if (refusal !== null) return refusal;
   }
@@ -94,7 +109,10 @@ export function targetOf(
   if (voters.size + learners.size > MAX_MEMBERS) {
     return { reason: 'too-many', text: `a group has at most ${MAX_MEMBERS} members` };
   }
-  return { voters: inOrder(voters), outgoing: [], learners: inOrder(learners) };
+  const members = { voters: inOrder(voters), outgoing: [], learners: inOrder(learners) };
+  if (extension === undefined) return members;
+  const ephemeral = [...new Set(extension.ephemeral)].filter((key) => voters.has(key) || learners.has(key));
+  return { ...members, extension: { ...extension, ephemeral: ephemeral.sort() } };
 }
 
 type Members = Map<MemberKey, Member>;
@@ -177,7 +195,7 @@ export function leaving(joint: Configuration): Configuration {
   return { ...joint, outgoing: [] };
 }
 
-/** Returns true if both have the same members, with the same roles, addresses and preferences. */
+/** Returns true if both have the same members, with the same roles, addresses and preferences, and the same extension. */
 export function sameMembership(a: Configuration, b: Configuration): boolean {
   const same = (one: readonly Member[], other: readonly Member[]): boolean => {
     const known = new Map(one.map((member) => [keyOf(member), member]));
@@ -189,5 +207,7 @@ export function sameMembership(a: Configuration, b: Configuration): boolean {
       })
     );
   };
+  if (a.extension?.targetVoters !== b.extension?.targetVoters) return false;
+  if (a.extension?.ephemeral.join() !== b.extension?.ephemeral.join()) return false;
   return same(a.voters, b.voters) && same(a.outgoing, b.outgoing) && same(a.learners, b.learners);
 }

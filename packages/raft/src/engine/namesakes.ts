@@ -1,6 +1,6 @@
 import { keyOf, type Member, membersOf } from '@smalti/core';
 import type { Core } from './core.ts';
-import type { ChangeRefusal, MemberChange } from './membership.ts';
+import type { ChangeRefusal, ConfigurationChange } from './membership.ts';
 import { isVoter } from './quorum.ts';
 import { isHeard } from './transfer.ts';
 
@@ -28,7 +28,7 @@ export function takenName(core: Core, member: Member): ChangeRefusal | null {
 }
 
 /** Refuses a removal whose id matches two running members. Returns null otherwise. */
-export function unclearName(core: Core, changes: readonly MemberChange[]): ChangeRefusal | null {
+export function unclearName(core: Core, changes: readonly ConfigurationChange[]): ChangeRefusal | null {
   for (const change of changes) {
     const named = change.type === 'remove' ? running(core, change.node) : [];
     if (named.length < 2) continue;

@@ -12,10 +12,10 @@ import { type Core, isRemoved, isSelfVoter, note, outweighs, send } from './core
 import { handOver } from './election.ts';
 import {
   type ChangeRefusal,
+  type ConfigurationChange,
   entering,
   isJoint,
   leaving,
-  type MemberChange,
   sameMembership,
   targetOf,
 } from './membership.ts';
@@ -43,7 +43,7 @@ const MAX_LAG = 1_000;
  */
 export function change(
   core: Core,
-  changes: readonly MemberChange[],
+  changes: readonly ConfigurationChange[],
   force: boolean,
   asOf?: Index,
 ): ChangeRefusal | Index {
@@ -75,7 +75,7 @@ export function change(
 }
 
 /** Refuses a node's own request if it is outdated, or if a running member has the same id. */
-function lateFor(core: Core, changes: readonly MemberChange[], asOf: Index): ChangeRefusal | null {
+function lateFor(core: Core, changes: readonly ConfigurationChange[], asOf: Index): ChangeRefusal | null {
   for (const wanted of changes) {
     if (wanted.type !== 'add') continue;
     const refusal = outdated(core.log, wanted.member, asOf) ?? takenName(core, wanted.member);

@@ -60,6 +60,8 @@ export interface PeerView {
   readonly heardAt: number;
   /** True if it is bonded and has answered within the shortest election timeout. */
   readonly heard: boolean;
+  /** True if its last bond ended because it stopped cleanly. */
+  readonly departed?: boolean;
 }
 
 /** A read-only view of an open sync session. */
@@ -106,8 +108,8 @@ export function viewOf(core: Core): EngineView {
     peerOf: (key) => {
       const progress = core.peers.get(key);
       if (progress === undefined) return null;
-      const { match, mode, inflightBytes, heardAt } = progress;
-      return { match, mode, inflightBytes, heardAt, heard: isHeard(core, key) };
+      const { match, mode, inflightBytes, heardAt, departed } = progress;
+      return { match, mode, inflightBytes, heardAt, heard: isHeard(core, key), departed };
     },
     everNamed: (key) => core.log.everNamed(key, core.commit),
     leaderHeardAt: core.leader === null || core.role === 'leader' ? null : core.leaderHeardAt,

@@ -29,7 +29,7 @@ import type { FoundingStatus } from '../api/status.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
 import { isPlace } from '../members/members.ts';
-import { foundingOf, type Met } from './founding.ts';
+import { type Founding, foundingOf, type Met } from './founding.ts';
 
 /** The genesis entry (entry 1) and the values derived from it. */
 export interface Born {
@@ -47,6 +47,8 @@ export interface BirthDeps {
   readonly founds: boolean;
   /** The initial machine version of a cluster that this node bootstraps. */
   readonly machineVersion: number;
+  /** Returns the bootstrap decision of a node that uses discovery, or null for any other node. */
+  discovered(): Founding | null;
   /** Returns the connected peers. */
   met(): readonly Met[];
   /** Returns true once the group has ended. */
@@ -118,7 +120,7 @@ export class Birth {
       bootstrap,
       named,
     };
-    const founding = foundingOf(founder, this.#parts.met());
+    const founding = this.#parts.discovered() ?? foundingOf(founder, this.#parts.met());
     if (founding.type !== 'founds') {
       this.#waits(founding.why, founding.type === 'waits' ? founding.missing : null);
       return;
@@ -213,7 +215,8 @@ export class Birth {
       }
       this.#context.note(
         'warn',
-        `cluster ${genesis.cluster} of ${sender} does not name this node: it stays blank`,
+        `cluster ${genesis.cluster} of ${sender} does not name this node, which stays uninitialized: peers only bootstrap a new cluster. ` +
+          `To add this node, start it with join (--join) and the address of ${sender}, in place of peers`,
       );
       return;
     }

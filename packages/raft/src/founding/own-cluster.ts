@@ -1,20 +1,27 @@
 import {
   type Bond,
   type BondCredentials,
+  type ClusterId,
   type GroupId,
   keyOf,
+  type MemberKey,
   membersOf,
   type PeerId,
   type PeerIdentity,
+  type Refusal,
   SmaltiError,
 } from '@smalti/core';
 import { GROUP_PROTOCOL, type GroupMessage, OLDEST_GROUP_PROTOCOL } from '@smalti/wire';
+import type { CallOptions } from '../api/options.ts';
 import type { FoundingStatus } from '../api/status.ts';
 import { type Bonds, keyOfBond } from '../group/bonds.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { PeerWire } from '../group/peer-wire.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
+import { EXTENSION_SINCE, type Presences } from '../members/presences.ts';
 import { Birth, type Born, birthIn } from './birth.ts';
+import { DiscoveryBootstrap } from './discovery-bootstrap.ts';
+import { ForeignPeers } from './foreign-peers.ts';
 
 type BirthBody = Extract<GroupMessage, { type: 'birth' }>;
 
@@ -22,6 +29,13 @@ type BirthBody = Extract<GroupMessage, { type: 'birth' }>;
 export interface OwnClusterDeps {
   readonly bonds: Bonds;
   readonly wire: PeerWire;
+  readonly presences: Presences;
+  /** Returns the node that answers at an address: this node, a connected peer, or null. */
+  nodeAt(address: string): MemberKey | null;
+  /** Replaces the dialled addresses that come from discovery. */
+  dial(addresses: readonly string[]): void;
+  /** Stops this node from leading, or lets it lead again if `reason` is null. */
+  suspend(reason: string | null): void;
   /** The oldest supported machine version, with which a cluster bootstrapped here starts. */
   readonly oldestVersion: number;
   /** Returns the initial members that the peer lists, or null if it does not report them. */
@@ -37,6 +51,8 @@ export interface OwnClusterDeps {
  * uninitialized peers.
  */
 export class OwnCluster {
+  readonly foreignPeers: ForeignPeers;
+  readonly #discovery: DiscoveryBootstrap | null;
   readonly #options: RuntimeOptions;
   readonly #context: Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>;
   readonly #parts: OwnClusterDeps;
@@ -52,12 +68,21 @@ export class OwnCluster {
     this.#options = options;
     this.#context = context;
     this.#parts = parts;
+    this.foreignPeers = new ForeignPeers(options, context, parts);
+    this.#discovery =
+      options.discovery === null
+        ? null
+        : new DiscoveryBootstrap(options.discovery, options, context, {
+            ...parts,
+            check: () => this.check(),
+            accept: (bond, body) => this.#accept(bond, body),
+          });
   }
 
   /** A node with `cluster` or `join` never bootstraps. A node without other peers does so only with `bootstrap`. */
   get #founds(): boolean {
-    const { bootstrap, cluster, joins, named, identity } = this.#options;
-    if (cluster !== null || joins || !named.has(identity.node)) return false;
+    const { bootstrap, cluster, contacts, named, identity } = this.#options;
+    if (cluster !== null || contacts.length > 0 || !named.has(identity.node)) return false;
     return bootstrap || named.size > 1;
   }
 
@@ -110,15 +135,49 @@ export class OwnCluster {
     }
     if (bootstrap) this.#context.note('info', 'was born before: --bootstrap means nothing any more');
     this.#become(born);
+    this.#discovery?.born(cluster);
   }
 
-  /** Called whenever a bond starts or ends. */
+  /** Called once, when the group is attached to its transport. */
+  open(): void {
+    this.#discovery?.start();
+    this.check();
+  }
+
+  /** Called whenever a bond starts or ends, or a peer's presence changes. */
   check(): void {
+    this.foreignPeers.check();
+    if (this.#birth === null) return;
+    this.#discovery?.chooseCluster();
     this.#birth?.check();
   }
 
+  /** Handles a failed connection. */
+  refused(refusal: Refusal): void {
+    this.foreignPeers.refused(refusal);
+    this.#discovery?.refused(refusal);
+  }
+
+  /** Implements `Members.init`. */
+  async init(options: CallOptions): Promise<ClusterId> {
+    if (this.#born !== null) return this.#born.genesis.cluster;
+    if (this.#discovery !== null) return this.#discovery.init(options);
+    const text =
+      'init needs discovery: start this node with discover (--discover). Nodes with peers bootstrap without init';
+    throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
+  }
+
   /** Handles a genesis entry from a peer. */
-  received(bond: Bond, { entry, member = false }: BirthBody): void {
+  received(bond: Bond, body: BirthBody): void {
+    if (this.#birth === null) return;
+    if (this.#discovery === null || this.#options.cluster !== null) this.#accept(bond, body);
+    else {
+      this.#discovery.offered(bond, body);
+      this.check();
+    }
+  }
+
+  #accept(bond: Bond, { entry, member = false }: BirthBody): void {
     this.#birth?.received(bond.peer.id, bond.group, entry, member);
   }
 
@@ -145,6 +204,8 @@ export class OwnCluster {
   /** Cancels a pending bootstrap. */
   close(): void {
     this.#birth?.close();
+    this.#discovery?.close();
+    this.foreignPeers.close();
   }
 
   credentials(): BondCredentials {
@@ -165,9 +226,16 @@ export class OwnCluster {
         cluster: this.#born?.genesis.cluster ?? null,
         bootstrapping: this.#options.bootstrap && this.#founds && this.#born === null,
         address: transport.address,
-        protocol: { min: OLDEST_GROUP_PROTOCOL, max: GROUP_PROTOCOL },
+        protocol: { min: this.#oldestProtocol, max: GROUP_PROTOCOL },
       }),
     };
+  }
+
+  /** Older nodes cannot decode a configuration with an extension, so they must not receive this node's log. */
+  get #oldestProtocol(): number {
+    return this.#context.consensus.configuration.extension === undefined
+      ? OLDEST_GROUP_PROTOCOL
+      : EXTENSION_SINCE;
   }
 
   #become(born: Born): void {
@@ -180,7 +248,8 @@ export class OwnCluster {
   #await(): Birth {
     const { bonds, oldestVersion, foundersOf } = this.#parts;
     return new Birth(this.#options, this.#context, {
-      founds: this.#founds,
+      founds: this.#founds || this.#discovery !== null,
+      discovered: () => this.#discovery?.founding() ?? null,
       machineVersion: oldestVersion,
       met: () => bonds.entries().map(([, bond]) => ({ peer: bond.peer, founders: foundersOf(bond) })),
       over: () => this.#parts.over(),
@@ -191,6 +260,7 @@ export class OwnCluster {
         this.#isFoundedAlone = members.length === 1 && members[0] === this.#context.self;
         this.#become(born);
         for (const [, bond] of bonds.entries()) this.tell(bond);
+        this.#discovery?.born(born.genesis.cluster);
       },
     });
   }

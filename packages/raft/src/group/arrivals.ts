@@ -8,7 +8,7 @@ import { messageOf } from './peer-wire.ts';
 /** The messages that only an initialized node can process. */
 type MemberBody = Exclude<
   GroupMessage,
-  { type: 'birth' | 'greeting' | 'mark' | 'memory' | 'question' | 'question-reply' }
+  { type: 'birth' | 'greeting' | 'mark' | 'memory' | 'presence' | 'question' | 'question-reply' }
 >;
 
 /** Handles the start and end of bonds, and routes incoming messages to the group's components. */
@@ -20,6 +20,7 @@ export class Arrivals implements BondEvents {
   }
 
   bonded(bond: Bond): void {
+    if (this.#group.presences.closeIfTooOld(bond)) return;
     if (!this.#group.greetings.greet(bond)) this.#met(bond);
   }
 
@@ -30,6 +31,7 @@ export class Arrivals implements BondEvents {
     const key = bonds.add(bond);
     marks.tell(bond);
     memory.tell(bond);
+    this.#group.presences.bonded(bond, this.#group.greetings.isEphemeral(bond));
     // The end of an older bond that this one replaces may never be reported.
     if (key === nodeState.followed) this.#group.leaderLost();
     membership.bonded(key);
@@ -68,6 +70,7 @@ export class Arrivals implements BondEvents {
     platform.logger.info(`the bond with ${peer} ended: ${detail}`, { code });
     events.emit({ type: 'unbonded', peer, incarnation, code, reason: detail });
     memory.left(key);
+    this.#group.presences.unbonded(key);
     // The peer may never return, and its pending replies would otherwise be kept for as long as this node leads.
     proposals.forget(key);
     // Another incarnation with the same id may still be connected.
@@ -76,6 +79,7 @@ export class Arrivals implements BondEvents {
     const { replica } = this.#group;
     replica?.driver.step({ type: 'unbonded', peer: key, departed: code === 'DEPARTED' });
     replica?.unbonded(key);
+    this.#group.membership.unbonded();
     ownCluster.check();
     this.#group.wake();
   }
@@ -88,6 +92,7 @@ export class Arrivals implements BondEvents {
   refused(refusal: Refusal): void {
     this.#group.bonds.refused(refusal, this.#group.platform.clock.wallNow());
     this.#group.events.emit({ type: 'refused', refusal });
+    this.#group.ownCluster.refused(refusal);
   }
 
   message(bond: Bond, lane: Lane, bytes: Uint8Array): void {
@@ -104,7 +109,10 @@ export class Arrivals implements BondEvents {
       if (body.type === 'birth') ownCluster.received(bond, body);
       else if (body.type === 'mark') marks.heard(bond, body);
       else if (body.type === 'memory') memory.heard(bond, body);
-      else if (body.type === 'question' || body.type === 'question-reply')
+      else if (body.type === 'presence') {
+        this.#group.presences.received(bond, body);
+        ownCluster.check();
+      } else if (body.type === 'question' || body.type === 'question-reply')
         this.#group.questions.heard(bond, body);
       else if (this.#group.replica !== null) this.#take(bond, body);
     }

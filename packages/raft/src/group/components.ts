@@ -20,6 +20,7 @@ import type { GroupMarks } from '../marks/group-marks.ts';
 import type { MemberMemory } from '../members/member-memory.ts';
 import type { MemberQuestions } from '../members/member-questions.ts';
 import type { Membership } from '../members/membership.ts';
+import type { Presences } from '../members/presences.ts';
 import type { Age } from '../status/age.ts';
 import type { GroupEvents } from '../status/events.ts';
 import type { Health } from '../status/health.ts';
@@ -48,6 +49,7 @@ export interface GroupComponents extends GroupContext {
   readonly marks: GroupMarks;
   readonly memory: MemberMemory;
   readonly questions: MemberQuestions;
+  readonly presences: Presences;
   readonly ownCluster: OwnCluster;
   readonly membership: Membership;
   readonly admission: Admission;
@@ -81,6 +83,8 @@ export interface ReplicaComponents {
   readonly checkpoints: Checkpointer | null;
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
+  /** Leader only: returns the members that keep a newer machine version from coming into force. */
+  versionBlockers(): readonly MemberKey[];
   bonded(peer: MemberKey): void;
   unbonded(peer: MemberKey): void;
   /** Receives a peer's report on its checkpoints and state machine. */

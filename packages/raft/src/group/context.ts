@@ -11,7 +11,7 @@ import type {
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
 import type { Platform } from '../api/options.ts';
-import type { ChangeRefusal, MemberChange } from '../engine/membership.ts';
+import type { ChangeRefusal, ConfigurationChange } from '../engine/membership.ts';
 import type { EngineView, PeerView } from '../engine/view.ts';
 
 /** This node's current view of consensus, and the requests that it can make. */
@@ -40,7 +40,7 @@ export interface Consensus {
    *
    * @param asOf set if a node asks to be added itself: the configuration index at which it learned that it is not a member, or 0.
    */
-  change(changes: readonly MemberChange[], force: boolean, asOf?: Index): ChangeRefusal | Index;
+  change(changes: readonly ConfigurationChange[], force: boolean, asOf?: Index): ChangeRefusal | Index;
   /** Starts a leadership transfer to this voter, or to the best one if null. Returns the reason for a refusal, or null. */
   transfer(to: string | null): string | null;
 }

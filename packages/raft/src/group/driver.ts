@@ -23,7 +23,7 @@ import type { Fresh } from '../engine/core-parts.ts';
 import { Engine } from '../engine/engine.ts';
 import type { Effect, EngineRole, Input, LogShape } from '../engine/io.ts';
 import { configurationOf } from '../engine/log.ts';
-import type { ChangeRefusal, MemberChange } from '../engine/membership.ts';
+import type { ChangeRefusal, ConfigurationChange } from '../engine/membership.ts';
 import type { Message } from '../engine/messages.ts';
 import type { EngineView, PeerView, SessionView } from '../engine/view.ts';
 import type { Consensus } from './context.ts';
@@ -338,7 +338,7 @@ export class Driver implements Consensus {
     return this.ask({ type: 'repair', anchor });
   }
 
-  change(changes: readonly MemberChange[], force: boolean, asOf?: Index): ChangeRefusal | Index {
+  change(changes: readonly ConfigurationChange[], force: boolean, asOf?: Index): ChangeRefusal | Index {
     const input = { type: 'change', changes, force, ...(asOf === undefined ? {} : { asOf }) } as const;
     return this.#ask<ChangeRefusal | Index>(input, { reason: 'not-leader', text: STOPPED });
   }

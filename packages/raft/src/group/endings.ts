@@ -32,7 +32,7 @@ export class Endings implements GroupEndings {
     this.#closing = new Promise((resolve, reject) => {
       over = (error) => (error === null || health.fault !== null ? resolve() : reject(error));
     });
-    this.#stopLeading(() => {
+    const finish = (): void => {
       health.close();
       this.#end(closed);
       this.#group.transportGroup?.close();
@@ -41,7 +41,9 @@ export class Endings implements GroupEndings {
         if (checkpoints === null) over(error);
         else checkpoints.store.close((later) => over(error ?? later));
       });
-    });
+    };
+    if (health.over) finish();
+    else this.#group.membership.departure.beforeClose(() => this.#stopLeading(finish));
     this.#group.wake();
     return this.#closing;
   }
@@ -51,9 +53,9 @@ export class Endings implements GroupEndings {
    * immediately if no transfer starts, and at the latest after an election timeout.
    */
   #stopLeading(then: () => void): void {
-    const { self, health, nodeState, consensus, platform, options } = this.#group;
+    const { self, health, nodeState, consensus, platform, options, membership } = this.#group;
     const { clock } = platform;
-    if (health.over || !consensus.leads || consensus.transfer(null) !== null) {
+    if (health.over || !consensus.leads || consensus.transfer(membership.successor()) !== null) {
       then();
       return;
     }
@@ -70,9 +72,12 @@ export class Endings implements GroupEndings {
   leave(at: Index): void {
     const { health, events, platform } = this.#group;
     if (health.over) return;
+    const isIntended = this.#group.membership.removed(at);
+    // A node that has left in order to close ends as closed.
+    if (isIntended && this.#closing !== null) return;
     const why = removed(at);
     health.leave(why);
-    platform.logger.warn(why.message, { code: why.code, index: at });
+    platform.logger[isIntended ? 'info' : 'warn'](why.message, { code: why.code, index: at });
     this.#end((outcome, id) => wasRemoved(why, outcome, id));
     this.#depart();
     events.emit({ type: 'removed', error: why });
@@ -140,6 +145,8 @@ export class Endings implements GroupEndings {
     sync?.close();
     this.#group.sync = null;
     membership.close(why);
+    this.#group.presences.close();
+    this.#group.ownCluster.close();
     replica?.checkpoints?.close(why());
     replica?.close(why());
     retry.close();

@@ -12,25 +12,25 @@ const GREETING_SINCE = 2;
  */
 export class Greetings {
   readonly #wire: Pick<PeerWire, 'sendControl'>;
-  readonly #founders: () => readonly string[];
+  readonly #own: () => Pick<Greeting, 'founders' | 'ephemeral'>;
   readonly #marks: Pick<GroupMarks, 'greeting'>;
   readonly #heard = new WeakMap<Bond, Greeting>();
 
-  /** @param founders returns the sorted ids with which this node would bootstrap. */
+  /** @param own returns the fields that describe this node. */
   constructor(
     wire: Pick<PeerWire, 'sendControl'>,
-    founders: () => readonly string[],
+    own: () => Pick<Greeting, 'founders' | 'ephemeral'>,
     marks: Pick<GroupMarks, 'greeting'>,
   ) {
     this.#marks = marks;
     this.#wire = wire;
-    this.#founders = founders;
+    this.#own = own;
   }
 
   /** @returns true if the peer will send a greeting too. Older releases do not. */
   greet(bond: Bond): boolean {
     if (bond.protocol < GREETING_SINCE) return false;
-    const greeting = { type: 'greeting', ...this.#marks.greeting(bond), founders: this.#founders() } as const;
+    const greeting = { type: 'greeting', ...this.#marks.greeting(bond), ...this.#own() } as const;
     if (!this.#wire.sendControl(bond, greeting)) bond.close('LINK_LOST', 'there was no room for a greeting');
     return true;
   }
@@ -45,6 +45,10 @@ export class Greetings {
   /** Returns true if the peer has sent its greeting, or never will. */
   areOver(bond: Bond): boolean {
     return bond.protocol < GREETING_SINCE || this.#heard.has(bond);
+  }
+
+  isEphemeral(bond: Bond): boolean {
+    return this.#heard.get(bond)?.ephemeral ?? false;
   }
 
   /** Returns the initial members that the peer lists, or null if it does not report them. */

@@ -19,7 +19,13 @@ export function clusterTag(cluster: ClusterId, hasher: Hasher): number {
 }
 
 /** The messages that are valid while either side belongs to no cluster. */
-const BEFORE_BIRTH: ReadonlySet<GroupMessage['type']> = new Set(['birth', 'greeting', 'mark', 'memory']);
+const BEFORE_BIRTH: ReadonlySet<GroupMessage['type']> = new Set([
+  'birth',
+  'greeting',
+  'mark',
+  'memory',
+  'presence',
+]);
 
 /** A newer message of these types supersedes older ones that are still queued for the same peer. */
 const TOPICS: ReadonlySet<Message['type']> = new Set(['heartbeat', 'heartbeat-reply', 'read-index']);

@@ -266,6 +266,10 @@ export class Replica implements ReplicaComponents {
     }
   }
 
+  versionBlockers(): readonly MemberKey[] {
+    return this.#versions.blockers();
+  }
+
   bonded(peer: MemberKey): void {
     this.#reports.bonded(peer);
   }

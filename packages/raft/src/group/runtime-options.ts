@@ -2,6 +2,7 @@ import type {
   AnyStateMachine,
   BootNonce,
   ClusterId,
+  Discovery,
   GroupId,
   GroupLog,
   NetworkId,
@@ -42,6 +43,12 @@ export interface RuntimeOptions {
   readonly contacts: readonly string[];
   /** True if this node may join a cluster of which it is not a member. */
   readonly joins: boolean;
+  readonly discovery: Discovery | null;
+  /** True if discovered nodes may bootstrap without `members.init()`. */
+  readonly autoInit: boolean;
+  /** The target number of voters for a group that has none, or null. */
+  readonly voters: number | null;
+  readonly ephemeral: boolean;
   readonly preference: Preference;
   /** The leader's automatic membership policy, or null. */
   readonly policy: MembershipPolicy | null;

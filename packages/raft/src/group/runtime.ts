@@ -1,5 +1,6 @@
 import {
   type AnyStateMachine,
+  type Bond,
   type ClusterId,
   type Cursor,
   type Entry,
@@ -9,7 +10,7 @@ import {
   memberKey,
   ORIGIN,
   type PeerId,
-  type SmaltiError,
+  SmaltiError,
   type TransportGroup,
   versionsOf,
 } from '@smalti/core';
@@ -37,6 +38,7 @@ import { absenceIn } from '../members/absence.ts';
 import { MemberMemory } from '../members/member-memory.ts';
 import { MemberQuestions } from '../members/member-questions.ts';
 import { Membership } from '../members/membership.ts';
+import { Presences } from '../members/presences.ts';
 import { runAudited } from '../members/run-audited.ts';
 import { Age } from '../status/age.ts';
 import { GroupEvents, type GroupNow } from '../status/events.ts';
@@ -75,6 +77,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
   readonly marks: GroupMarks;
   readonly memory: MemberMemory;
   readonly questions: MemberQuestions;
+  readonly presences: Presences;
   readonly greetings: Greetings;
   readonly ownCluster: OwnCluster;
   readonly membership: Membership;
@@ -113,7 +116,9 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     });
     this.memory = new MemberMemory(this, this.bonds, this.wire, () => this.replica?.checkpoints?.spare());
     this.questions = new MemberQuestions(this, this.bonds, this.wire);
-    this.greetings = new Greetings(this.wire, () => this.ownCluster.founders, this.marks);
+    this.presences = new Presences(this, this.bonds, options.timing.heartbeatMs);
+    const greeting = () => ({ founders: this.ownCluster.founders, ephemeral: options.ephemeral });
+    this.greetings = new Greetings(this.wire, greeting, this.marks);
     this.retry = new Retry(clock, options.timing.heartbeatMs / 2, () => this.release());
     this.nodeState = new NodeState(this.events, log.last);
     this.backlog = new Backlog(clock, limits);
@@ -127,6 +132,10 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     this.membership = new Membership(options, this, {
       bonds: this.bonds,
       memory: this.memory,
+      presences: this.presences,
+      init: (call) => this.ownCluster.init(call),
+      safe: () => this.events.emit({ type: 'safe' }),
+      left: (at) => this.endings.leave(at),
       refusal: () => this.health.overRefusal('not-applied'),
       removed: (at) => platform.scheduler.endOfTurn(() => this.endings.leave(at)),
     });
@@ -135,6 +144,13 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     this.ownCluster = new OwnCluster(options, this, {
       bonds: this.bonds,
       wire: this.wire,
+      presences: this.presences,
+      nodeAt: (address) => this.#nodeAt(address),
+      dial: (addresses) => this.membership.discovered(addresses),
+      suspend: (reason) => {
+        this.replica?.driver.step({ type: 'suspend', reason });
+        this.wake();
+      },
       oldestVersion: versionsOf(machine).oldest,
       foundersOf: (bond) => this.greetings.foundersOf(bond),
       begin: (born) => this.#begin(born),
@@ -148,7 +164,17 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     this.ownCluster.start(bornOf(restored));
     this.transportGroup = this.options.transport.attach(this.ownCluster.credentials(), new Arrivals(this));
     this.membership.open(this.transportGroup);
-    this.ownCluster.check();
+    this.ownCluster.open();
+  }
+
+  /** Returns the node that answers at an address: this node, a connected peer, or null. */
+  #nodeAt(address: string): MemberKey | null {
+    if (address === this.options.transport.address) return this.self;
+    const dialled = this.transportGroup?.nodeAt?.(address) ?? null;
+    if (dialled === this.self) return dialled;
+    const isThere = (key: MemberKey, bond: Bond): boolean =>
+      dialled === null ? bond.peer.address === address : key === dialled;
+    return this.bonds.entries().find(([key, bond]) => isThere(key, bond))?.[0] ?? null;
   }
 
   // The context for components
@@ -162,6 +188,8 @@ export class GroupRuntime implements GroupComponents, GroupNow {
   }
 
   offlineReason(): SmaltiError | null {
+    const unsafe = this.online ? this.membership.readiness.reason : this.ownCluster.foreignPeers.suspension;
+    if (unsafe !== null) return new SmaltiError('OFFLINE', unsafe, { retryable: true });
     if (this.online) return null;
     const isThere = (key: MemberKey): boolean => key === this.self || this.bonds.get(key) !== undefined;
     const absence = absenceIn(this.consensus.configuration, isThere);
@@ -231,6 +259,10 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     return this.nodeState.online;
   }
 
+  get safe(): boolean {
+    return this.online && this.membership.readiness.isSafe;
+  }
+
   get machineFailure(): SmaltiError | null {
     return this.health.machineFailure;
   }
@@ -293,6 +325,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     replica.look();
     driver.arm();
     if (health.answers && !nodeState.online) nodeState.catchUp(driver.view);
+    if (nodeState.online) this.membership.readiness.update();
     this.age.note(driver.fresh, this.applied().index);
     if (this.events.heard) this.#news.look(driver.view, this.sync?.status() ?? null);
     else this.#news.forget();
@@ -322,6 +355,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     for (const { id } of bonds.byId) this.sync.bonded(id);
     nodeState.plays(this.role, replica.driver.term);
     nodeState.moved('log', options.log.last);
+    this.ownCluster.foreignPeers.begin();
     this.marks.begin(born.entry);
     bonds.tell((bonded) => replica.driver.step(bonded));
     replica.begin(restored);

@@ -1,4 +1,12 @@
-import { EntryKind, encodeMachineVersion, type Index, keyOf, membersOf, type Term } from '@smalti/core';
+import {
+  EntryKind,
+  encodeMachineVersion,
+  type Index,
+  keyOf,
+  type MemberKey,
+  membersOf,
+  type Term,
+} from '@smalti/core';
 import type { Reports } from '../checkpoints/reports.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { Retry } from '../group/retry.ts';
@@ -52,6 +60,16 @@ export class VersionRaiser {
     }
     this.#written = { index: entry.index, term: entry.term };
     context.note('info', `every member knows version ${version} of the state machine: it comes into force`);
+  }
+
+  /** Leader only: returns the members that have not reported support for this node's newest version, unless it is in force. */
+  blockers(): MemberKey[] {
+    const { self, consensus } = this.#context;
+    const { now, known } = this.#version;
+    if (!consensus.leads || now >= known.newest) return [];
+    return membersOf(consensus.configuration)
+      .map(keyOf)
+      .filter((key) => key !== self && (this.#reports.present(key)?.machine ?? 0) < known.newest);
   }
 
   /** Returns the newest version that all members support, or 0 if one has not reported. */

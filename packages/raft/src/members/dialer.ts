@@ -4,8 +4,8 @@ import { type Configuration, membersOf, type PeerId, type TransportGroup } from 
 const MAX_HEARD = 64;
 
 /**
- * Dials the members' addresses from the log, the configured addresses, and those that peers report while there is no leader. An address
- * implies no identity: the handshake establishes that.
+ * Dials the members' addresses from the log, the configured addresses, and those that discovery or peers report while there is no
+ * leader. An address implies no identity: the handshake establishes that.
  */
 export class Dialer {
   readonly #transportGroup: Pick<TransportGroup, 'dial' | 'undial'>;
@@ -15,6 +15,7 @@ export class Dialer {
   readonly #fixed: ReadonlySet<string>;
   #members: ReadonlySet<string> = new Set();
   readonly #heard = new Set<string>();
+  #discovered: ReadonlySet<string> = new Set();
 
   constructor(
     transportGroup: Pick<TransportGroup, 'dial' | 'undial'>,
@@ -55,12 +56,22 @@ export class Dialer {
     }
   }
 
+  /** Replaces the addresses from discovery. */
+  discovered(addresses: readonly string[]): void {
+    const before = this.#discovered;
+    this.#discovered = new Set(addresses);
+    for (const address of addresses) {
+      if (!this.#members.has(address) && !this.#fixed.has(address)) this.#dial(address, true);
+    }
+    for (const address of before) if (!this.#members.has(address)) this.#undial(address);
+  }
+
   #dial(address: string, mayBeAbsent = false): void {
     if (address !== this.#own()) this.#transportGroup.dial(address, { mayBeAbsent });
   }
 
   #undial(address: string): void {
     if (this.#fixed.has(address) || this.#heard.has(address) || address === this.#own()) return;
-    this.#transportGroup.undial(address);
+    if (!this.#discovered.has(address)) this.#transportGroup.undial(address);
   }
 }

@@ -12,11 +12,11 @@ import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
 import { callError } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import { waitFor } from '../api/wait-for.ts';
-import type { ChangeRefusal, MemberChange } from '../engine/membership.ts';
+import { type ChangeRefusal, isNamed, type MemberChange } from '../engine/membership.ts';
 import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';
+import type { ChangePlanner, Retirement } from './change-planner.ts';
 import { bodyOfChange, changeOfBody } from './member-codec.ts';
-import { type AuditCallback, describeChanges } from './run-audited.ts';
 
 type RequestBody = Extract<GroupMessage, { type: 'member-request' }>;
 type ReplyBody = Extract<GroupMessage, { type: 'member-reply' }>;
@@ -33,11 +33,26 @@ export type MemberRequest =
        */
       readonly asOf?: Index;
     }
-  | { readonly type: 'transfer'; readonly to: string | null };
+  | { readonly type: 'transfer'; readonly to: string | null }
+  /** The sender gives up its vote. The leader chooses the replacement, because two senders could choose the same one. */
+  | ({ readonly type: 'retire' } & Retirement)
+  | { readonly type: 'set-voters'; readonly count: number }
+  /** The sender, a learner, asks whether it could replace a voter now. */
+  | { readonly type: 'check-reserve' };
+
+/** Options for a request to the leader. */
+export interface RequestOptions extends CallOptions {
+  /** Further refusals after which the request is retried. */
+  readonly retryAfter?: readonly ChangeRefusal['reason'][];
+  /** Receives the reason for each refusal after which the request is retried. */
+  readonly delayed?: (why: string) => void;
+}
 
 /** Provides member addresses to the requests, and receives those found in replies. */
 export interface MemberPlaces {
   bonded(): readonly MemberKey[];
+  /** Returns true if this connected peer runs a release that knows only changes and transfers. */
+  isOlder(key: MemberKey): boolean;
   /** Returns the known member addresses, those of connected members first. */
   places(): readonly string[];
   /** Receives member addresses that a peer reported. */
@@ -52,6 +67,7 @@ export interface MemberPlaces {
 interface Asked {
   readonly id: number;
   readonly request: MemberRequest;
+  readonly retryAfter: readonly string[];
   /** Records the reason why the request has not succeeded yet. */
   readonly delayed: (why: string) => void;
   /** The leader at the time of the request, or the first one after it. */
@@ -91,7 +107,7 @@ const MAX_BEGUN = 1_024;
 export class MemberRequests {
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>;
   readonly #places: MemberPlaces;
-  readonly #audit: AuditCallback;
+  readonly #planner: Pick<ChangePlanner, 'serve' | 'successor'>;
   readonly #retry: Retry;
   readonly #asked = new Map<number, Asked>();
   #begun: Begun[] = [];
@@ -101,11 +117,11 @@ export class MemberRequests {
     context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>,
     everyMs: number,
     places: MemberPlaces,
-    audit: AuditCallback,
+    planner: Pick<ChangePlanner, 'serve' | 'successor'>,
   ) {
     this.#context = context;
     this.#places = places;
-    this.#audit = audit;
+    this.#planner = planner;
     this.#retry = new Retry(context.platform.clock, everyMs, () => {
       this.#look();
       for (const asked of [...this.#asked.values()]) this.#pursue(asked);
@@ -119,7 +135,7 @@ export class MemberRequests {
    *
    * @throws SmaltiError `MEMBERSHIP_REFUSED`, `TIMEOUT`, `ABORTED` or `GROUP_CLOSED`.
    */
-  ask(request: MemberRequest, options: CallOptions = {}): Promise<Index> {
+  ask(request: MemberRequest, options: RequestOptions = {}): Promise<Index> {
     const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
     let last = 'no leader has answered';
     const late = (): SmaltiError =>
@@ -131,8 +147,10 @@ export class MemberRequests {
         id: this.#ids,
         request,
         ledBy: null,
+        retryAfter: options.retryAfter ?? [],
         delayed: (why) => {
           last = why;
+          options.delayed?.(why);
         },
         settle: (error, index) => {
           this.#asked.delete(asked.id);
@@ -149,14 +167,7 @@ export class MemberRequests {
 
   /** Asks all connected peers for the members' addresses. Used while this node has no leader, because its log may be out of date. */
   search(): void {
-    const body: RequestBody = {
-      type: 'member-request',
-      id: SEARCH,
-      changes: [],
-      force: false,
-      transfer: false,
-      to: null,
-    };
+    const body = bodyOfRequest(SEARCH, { type: 'change', changes: [], force: false });
     for (const to of this.#places.bonded()) this.#context.send(to, body);
   }
 
@@ -166,12 +177,26 @@ export class MemberRequests {
       this.#reply(from, SEARCH, 'not-a-member', `the group has no member ${memberId(from)}`, 0 as Index);
       return;
     }
+    this.#serve(from, body.id, this.#requestOf(body));
+  }
+
+  #requestOf(body: RequestBody): MemberRequest {
+    const { force, remove = false, targetVoters } = body;
+    if (body.transfer) return { type: 'transfer', to: body.to };
+    if (body.retire) return { type: 'retire', remove, force };
+    if (body.checkReserve) return { type: 'check-reserve' };
+    if (targetVoters !== undefined) return { type: 'set-voters', count: targetVoters };
     const changes = body.changes.map(changeOfBody).map((change) => this.#placed(change));
     const own = body.own === true ? { asOf: body.asOf ?? (0 as Index) } : {};
-    const request: MemberRequest = body.transfer
-      ? { type: 'transfer', to: body.to }
-      : { type: 'change', changes, force: body.force, ...own };
-    this.#serve(from, body.id, request);
+    return { type: 'change', changes, force, ...own };
+  }
+
+  /** Resolves the local requests that remove this node, whose reply may arrive after the removal notice. Returns true if there was one. */
+  removed(at: Index): boolean {
+    const { self } = this.#context;
+    const own = [...this.#asked.values()].filter(({ request }) => removes(request, self));
+    for (const asked of own) asked.settle(null, at);
+    return own.length > 0;
   }
 
   /** Drops a wildcard address, which a node of an older release may send. */
@@ -189,7 +214,7 @@ export class MemberRequests {
   /** Completes the requests that a committed, non-joint configuration fulfils. */
   changed(configuration: Configuration, index: Index, committed: boolean): void {
     if (!committed || configuration.outgoing.length > 0) return;
-    const done = this.#begun.filter((begun) => begun.request.type === 'change' && begun.index <= index);
+    const done = this.#begun.filter((begun) => begun.request.type !== 'transfer' && begun.index <= index);
     this.#begun = this.#begun.filter((begun) => !done.includes(begun));
     for (const begun of done) this.#reply(begun.from, begun.id, '', '', index);
   }
@@ -241,16 +266,14 @@ export class MemberRequests {
         this.#serve(null, id, request);
       return;
     }
-    const body: RequestBody = {
-      type: 'member-request',
-      id,
-      changes: request.type === 'change' ? request.changes.map(bodyOfChange) : [],
-      force: request.type === 'change' && request.force,
-      transfer: request.type === 'transfer',
-      to: request.type === 'transfer' ? request.to : null,
-      ...(request.type === 'change' && request.asOf !== undefined ? { own: true, asOf: request.asOf } : {}),
-    };
-    for (const to of this.#whomToAsk(asked)) this.#context.send(to, body);
+    for (const to of this.#whomToAsk(asked)) {
+      const sent = this.#places.isOlder(to) ? forOlderRelease(request, this.#context.self) : request;
+      if (sent !== null) this.#context.send(to, bodyOfRequest(id, sent));
+      else if (to === this.#context.consensus.leader) {
+        const text = `the leader, ${memberId(to)}, runs release 0.2.0 or older: upgrade it first`;
+        this.#answer(id, 'older-member', text, 0 as Index);
+      }
+    }
   }
 
   #whomToAsk({ request, ledBy }: Asked): readonly MemberKey[] {
@@ -277,7 +300,10 @@ export class MemberRequests {
 
   #serve(from: MemberKey | null, id: number, request: MemberRequest): void {
     if (this.#begun.some((begun) => begun.from === from && begun.id === id)) return;
-    const answer = request.type === 'change' ? this.#change(request) : this.#transfer(request.to);
+    const answer =
+      request.type === 'transfer'
+        ? this.#transfer(request.to)
+        : this.#planner.serve(from ?? this.#context.self, request);
     if (typeof answer !== 'number') {
       this.#reply(from, id, answer.reason, answer.text, answer.at ?? (0 as Index));
       return;
@@ -304,29 +330,10 @@ export class MemberRequests {
     return membersOf(this.#context.consensus.configuration).some((member) => member.id === id);
   }
 
-  #change({ changes, force, asOf }: Extract<MemberRequest, { type: 'change' }>): ChangeRefusal | Index {
-    const { consensus } = this.#context;
-    const before = consensus.view?.configurationIndex ?? 0;
-    const answer = consensus.change(changes, force, asOf);
-    const isNews = typeof answer === 'number' && answer > before;
-    if (isNews && asOf !== undefined) this.#auditOwnRequest(changes);
-    return answer;
-  }
-
-  /** Audits a node's own request to join or to update its address or preference, which no operator made. */
-  #auditOwnRequest(changes: readonly MemberChange[]): void {
-    for (const change of changes) {
-      if (change.type !== 'add') continue;
-      const { id, address } = change.member;
-      const by = `${id} itself${address === '' ? '' : `, from ${address}`}`;
-      this.#audit?.({ order: 'members', detail: describeChanges([change]), by, error: null });
-    }
-  }
-
   #transfer(to: string | null): ChangeRefusal | Index {
     const leads = this.#context.consensus.leads;
     if (leads && isCalled(this.#context.self, to)) return 0 as Index;
-    const text = this.#context.consensus.transfer(to);
+    const text = this.#context.consensus.transfer(to ?? this.#planner.successor());
     return text === null ? (0 as Index) : { reason: leads ? 'no-successor' : 'not-leader', text };
   }
 
@@ -344,7 +351,7 @@ export class MemberRequests {
     const asked = this.#asked.get(id);
     if (asked === undefined) return;
     if (refusal === '') asked.settle(null, index);
-    else if (PASSING.has(refusal)) asked.delayed(text);
+    else if (PASSING.has(refusal) || asked.retryAfter.includes(refusal)) asked.delayed(text);
     else {
       const details = { reason: refusal, ...(index > 0 ? { asOf: index } : {}) };
       asked.settle(
@@ -358,4 +365,40 @@ export class MemberRequests {
 /** Returns true if `node` is this key or its id. */
 function isCalled(key: MemberKey, node: string | null): boolean {
   return key === node || memberId(key) === node;
+}
+
+function removes(request: MemberRequest, key: MemberKey): boolean {
+  if (request.type === 'retire') return request.remove;
+  if (request.type !== 'change') return false;
+  return request.changes.some((each) => each.type === 'remove' && isNamed(key, memberId(key), each.node));
+}
+
+/** Returns the equivalent request for a leader of group protocol 2, or null. Such a leader would confirm a request that it cannot read. */
+function forOlderRelease(request: MemberRequest, self: MemberKey): MemberRequest | null {
+  if (request.type === 'set-voters') return null;
+  if (request.type !== 'retire') return request;
+  if (!request.force) return null;
+  return {
+    type: 'change',
+    changes: [{ type: request.remove ? 'remove' : 'demote', node: self }],
+    force: false,
+  };
+}
+
+function bodyOfRequest(id: number, request: MemberRequest): RequestBody {
+  const body = { type: 'member-request', id, changes: [], force: false, transfer: false, to: null } as const;
+  switch (request.type) {
+    case 'change': {
+      const own = request.asOf === undefined ? {} : { own: true, asOf: request.asOf };
+      return { ...body, changes: request.changes.map(bodyOfChange), force: request.force, ...own };
+    }
+    case 'transfer':
+      return { ...body, transfer: true, to: request.to };
+    case 'retire':
+      return { ...body, retire: true, remove: request.remove, force: request.force };
+    case 'set-voters':
+      return { ...body, targetVoters: request.count };
+    case 'check-reserve':
+      return { ...body, checkReserve: true };
+  }
 }

@@ -1,4 +1,5 @@
 import {
+  type ClusterId,
   type Incarnation,
   type Index,
   isAddress,
@@ -13,6 +14,7 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { MAX_MEMBER_CHANGES } from '@smalti/wire';
+import { checkVoters } from '../api/join-options.ts';
 import type { CallOptions } from '../api/options.ts';
 import type { OrderOptions } from '../api/orders.ts';
 import { checkTimeout } from '../api/wait-for.ts';
@@ -25,6 +27,20 @@ import { type AuditCallback, describeChanges, runAudited } from './run-audited.t
 export interface ChangeOptions extends OrderOptions {
   /** Makes the change even if it is risky: the new voters are unreachable or far behind, or the leader removes itself. Default false. */
   readonly force?: boolean;
+}
+
+/** Options for {@link Members.leave}. */
+export interface LeaveOptions extends OrderOptions {
+  /** Leaves without a replacement if none is ready, so that the group has one voter fewer. Default false. */
+  readonly force?: boolean;
+  /** Called once this node has given up its vote. It is removed when the promise resolves, so it can still finish its work. */
+  readonly drain?: () => Promise<void>;
+}
+
+/** The operations of {@link Members} that take more than one request. */
+export interface MemberLifecycle {
+  leave(options: LeaveOptions): Promise<void>;
+  init(options: CallOptions): Promise<ClusterId>;
 }
 
 /** A node to add to the group. */
@@ -62,6 +78,23 @@ export interface Members {
   change(changes: readonly MemberChange[], options?: ChangeOptions): Promise<Index>;
   /** Transfers leadership to this voter, or to the best one available. Resolves when the new leader has taken over. */
   transfer(to?: string, options?: OrderOptions): Promise<void>;
+  /**
+   * Sets the number of voters that the group aims for, which must be odd. The autopilot promotes learners up to it. Lowering it demotes no
+   * running voter, but lets voters leave without a replacement. Once it is set, nodes of release 0.2.0 or older cannot connect.
+   */
+  setVoters(count: number, options?: OrderOptions): Promise<Index>;
+  /**
+   * Removes this node for good; its group then ends with `REMOVED`. A leader transfers leadership first. A voter is replaced by a caught-up
+   * learner in the same change, and waits for one unless the group has more voters than its target. After `TIMEOUT` this node keeps running,
+   * and stays a member unless the change had already begun.
+   */
+  leave(options?: LeaveOptions): Promise<void>;
+  /**
+   * Permits the nodes that discovery finds to bootstrap a cluster, and resolves with its id. Call it once, on any of them, and only if no
+   * cluster exists: discovery cannot prove that. The permission ends with the call, or when the discovered nodes change. On a node that
+   * belongs to a cluster, it only returns the id.
+   */
+  init(options?: OrderOptions): Promise<ClusterId>;
 }
 
 /** Implements {@link Members} with requests to the leader. */
@@ -71,6 +104,7 @@ export class GroupMembers implements Members {
   readonly #transport: Pick<Transport, 'isPlace'>;
   readonly #refusal: () => SmaltiError | null;
   readonly #audit: AuditCallback;
+  readonly #lifecycle: MemberLifecycle;
 
   constructor(
     requests: MemberRequests,
@@ -78,7 +112,9 @@ export class GroupMembers implements Members {
     transport: Pick<Transport, 'isPlace'>,
     refusal: () => SmaltiError | null,
     audit: AuditCallback,
+    lifecycle: MemberLifecycle,
   ) {
+    this.#lifecycle = lifecycle;
     this.#requests = requests;
     this.#context = context;
     this.#transport = transport;
@@ -121,6 +157,28 @@ export class GroupMembers implements Members {
       this.#check(options);
       if (to !== undefined) checkName(to);
       await this.#requests.ask({ type: 'transfer', to: to ?? null }, options);
+    });
+  }
+
+  async setVoters(count: number, options: OrderOptions = {}): Promise<Index> {
+    return this.#order(`set the voters to ${count}`, options, () => {
+      checkVoters(count);
+      return this.#requests.ask({ type: 'set-voters', count }, options);
+    });
+  }
+
+  async leave(options: LeaveOptions = {}): Promise<void> {
+    return this.#order('leave', options, () => this.#lifecycle.leave(options));
+  }
+
+  async init(options: OrderOptions = {}): Promise<ClusterId> {
+    return this.#order('init', options, () => this.#lifecycle.init(options));
+  }
+
+  #order<T>(detail: string, options: OrderOptions, work: () => Promise<T>): Promise<T> {
+    return runAudited(this.#audit, { order: 'members', detail, by: options.by }, async () => {
+      this.#check(options);
+      return work();
     });
   }
 

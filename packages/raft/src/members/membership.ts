@@ -1,4 +1,5 @@
 import {
+  type ClusterId,
   type Index,
   keyOf,
   type MemberKey,
@@ -8,32 +9,47 @@ import {
   type TransportGroup,
 } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
+import type { CallOptions } from '../api/options.ts';
 import type { Bonds } from '../group/bonds.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { ConfigurationEvent } from '../group/driver.ts';
 import { Retry } from '../group/retry.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
+import { ChangePlanner } from './change-planner.ts';
+import { Departure } from './departure.ts';
 import { Dialer } from './dialer.ts';
 import { Joiner } from './joiner.ts';
 import type { MemberMemory } from './member-memory.ts';
 import { type MemberPlaces, MemberRequests } from './member-requests.ts';
 import { GroupMembers, isPlace } from './members.ts';
-import { PolicyRunner } from './policy-runner.ts';
+import { type MemberFacts, PolicyRunner } from './policy-runner.ts';
+import type { Presences } from './presences.ts';
+import { Readiness } from './readiness.ts';
 
 /** The other dependencies of {@link Membership}. */
 export interface MembershipDeps {
   readonly bonds: Bonds;
   readonly memory: MemberMemory;
+  readonly presences: Presences;
+  init(options: CallOptions): Promise<ClusterId>;
+  /** Called once, when it has become safe to stop another node. */
+  safe(): void;
+  /** Ends the group, because the configuration at `at` has removed this node at its own request. */
+  left(at: Index): void;
   /** Returns why the group rejects calls, or null. */
   refusal(): SmaltiError | null;
   /** Called if this node was a member and the configuration at `at` has removed it, even if its own log never included it. */
   removed(at: Index): void;
 }
 
-/** Connects the membership components on this node: requests, the joiner, the policy and the dialer. */
+/** Connects the membership components on this node: requests, joining, leaving, readiness, the policy and the dialer. */
 export class Membership {
   readonly members: GroupMembers;
+  readonly departure: Departure;
+  readonly readiness: Readiness;
   readonly #requests: MemberRequests;
+  readonly #planner: ChangePlanner;
+  readonly #presences: Presences;
   readonly #context: GroupContext;
   readonly #options: RuntimeOptions;
   readonly #bonds: Bonds;
@@ -47,7 +63,7 @@ export class Membership {
 
   constructor(options: RuntimeOptions, context: GroupContext, parts: MembershipDeps) {
     const { timing, platform, transport, policy } = options;
-    const { bonds, memory } = parts;
+    const { bonds, memory, presences } = parts;
     const everyMs = Math.max(timing.heartbeatMs, timing.electionMinMs / 4);
     const unknown = (): void => {
       this.#isUnknown = true;
@@ -57,18 +73,32 @@ export class Membership {
     this.#bonds = bonds;
     const places: MemberPlaces = {
       bonded: () => bonds.entries().map(([key]) => key),
+      isOlder: (key) => presences.isOlder(key),
       places: () => this.#places(),
       found: (addresses) => this.#dialer?.found(addresses),
       isPlace: (address) => isPlace(transport, address),
       unknown,
     };
-    this.#requests = new MemberRequests(context, everyMs, places, options.ordered);
+    const facts: MemberFacts = {
+      isFull: (key) => {
+        const use = memory.useOf(key);
+        return use !== null && use.used >= use.limit;
+      },
+      isLeaving: (key) => presences.of(key).leaving,
+      targetVoters: () => context.consensus.configuration.extension?.targetVoters ?? options.voters,
+    };
+    this.#presences = presences;
+    this.#planner = new ChangePlanner(options, context, presences, facts, everyMs);
+    this.#requests = new MemberRequests(context, everyMs, places, this.#planner);
+    this.departure = new Departure(options, context, this.#requests, { ...parts, facts });
+    this.readiness = new Readiness(options, context, this.#requests, () => parts.safe());
     this.members = new GroupMembers(
       this.#requests,
       context,
       transport,
       () => parts.refusal(),
       options.ordered,
+      { leave: (call) => this.departure.leave(call), init: (call) => parts.init(call) },
     );
     const joining = { unknown, removed: (at: Index) => parts.removed(at) };
     this.#joiner = new Joiner(options, context, this.#requests, everyMs, joining);
@@ -79,13 +109,7 @@ export class Membership {
     this.#policyRunner =
       policy === null
         ? null
-        : new PolicyRunner(
-            context,
-            policy,
-            timing.electionMinMs,
-            (key) => memory.useOf(key),
-            options.ordered,
-          );
+        : new PolicyRunner(context, policy, timing.electionMinMs, facts, options.ordered);
   }
 
   /** Returns true while this node knows no leader. */
@@ -116,8 +140,30 @@ export class Membership {
     this.#dialer = new Dialer(transportGroup, identity.node, () => transport.address, fixed);
   }
 
+  /** Replaces the dialled addresses that come from discovery. */
+  discovered(addresses: readonly string[]): void {
+    this.#dialer?.discovered(addresses);
+  }
+
+  /** Returns the voter that should lead next if another one is leaving; otherwise null, which leaves the choice to the engine. */
+  successor(): MemberKey | null {
+    return this.#planner.successor();
+  }
+
+  /** Leader only: returns the members that keep `voters` or `ephemeral` from being stored. */
+  settingsBlockers(): readonly MemberKey[] {
+    return this.#planner.settingsBlockers();
+  }
+
+  /** Handles this node's removal. Returns true if it asked for that itself. */
+  removed(at: Index): boolean {
+    return this.#requests.removed(at) || this.#presences.own.leaving;
+  }
+
   /** Called when this node belongs to a cluster. */
   begin(): void {
+    this.#presences.configured();
+    this.readiness.configured();
     this.#dialer?.follow(this.#context.consensus.configuration);
     this.#joiner.begin();
     this.#look();
@@ -128,6 +174,12 @@ export class Membership {
     this.#requests.rebonded(peer);
     // The handshake may have revealed this node's own address.
     this.#joiner.changed();
+    this.#planner.storeSettings();
+  }
+
+  /** Handles the end of a bond. */
+  unbonded(): void {
+    this.#policyRunner?.checkNow();
   }
 
   /** Handles a configuration change. Called after the engine step in which it happened. */
@@ -135,6 +187,9 @@ export class Membership {
     this.#dialer?.follow(configuration);
     this.#requests.changed(configuration, index, committed);
     this.#joiner.changed();
+    this.#presences.configured();
+    this.readiness.configured();
+    this.#planner.storeSettings();
   }
 
   /** Handles a change of role, leader or term. */
@@ -144,6 +199,7 @@ export class Membership {
     // A change that began in an earlier term may have been truncated.
     if (!leads || term !== this.#term) this.#requests.deposed();
     this.#term = term;
+    this.#planner.storeSettings();
     // A leader replicates to this node only if it knows its id.
     if (leads || leader !== null) this.#isUnknown = false;
     this.#joiner.changed();
@@ -158,6 +214,7 @@ export class Membership {
 
   close(make: () => SmaltiError): void {
     this.#policyRunner?.close();
+    this.#planner.close();
     this.#joiner.close();
     this.#search.close();
     this.#requests.close(make);

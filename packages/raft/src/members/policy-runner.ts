@@ -1,7 +1,6 @@
 import { keyOf, type MemberKey, membersOf, type Timer } from '@smalti/core';
-import type { MemoryUse } from '../api/memory.ts';
 import { isVoter } from '../engine/quorum.ts';
-import type { EngineView } from '../engine/view.ts';
+import type { EngineView, PeerView } from '../engine/view.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { MembershipPolicy, MemberView } from './policy.ts';
 import { type AuditCallback, describeChanges } from './run-audited.ts';
@@ -12,13 +11,26 @@ const MAX_LAG_ENTRIES = 1_000;
 /** The factor by which checks slow down while the membership is stable. */
 const STABLE_INTERVAL_FACTOR = 5;
 
+/** Facts about the members that the engine does not track. */
+export interface MemberFacts {
+  /** Returns true if the member has reported reaching its memory limit. */
+  isFull(key: MemberKey): boolean;
+  isLeaving(key: MemberKey): boolean;
+  /** Returns the number of voters that the group aims for, or null. */
+  targetVoters(): number | null;
+}
+
+/** Returns true if a follower responds, and has nearly the whole committed log. */
+export function isCaughtUp(view: EngineView, peer: PeerView | null): boolean {
+  return peer?.heard === true && peer.mode === 'replicate' && view.commit - peer.match <= MAX_LAG_ENTRIES;
+}
+
 /** Periodically runs the membership policy on the leader, and makes the changes that it returns. */
 export class PolicyRunner {
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>;
   readonly #policy: MembershipPolicy;
   readonly #everyMs: number;
-  /** Returns a member's reported memory use, or null. */
-  readonly #memoryOf: (key: MemberKey) => MemoryUse | null;
+  readonly #facts: MemberFacts;
   readonly #audit: AuditCallback;
   /** Since when each member has been silent, and since when it has been caught up. */
   readonly #silent = new Map<MemberKey, number>();
@@ -30,13 +42,13 @@ export class PolicyRunner {
     context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>,
     policy: MembershipPolicy,
     everyMs: number,
-    memoryOf: (key: MemberKey) => MemoryUse | null,
+    facts: MemberFacts,
     audit: AuditCallback,
   ) {
     this.#context = context;
     this.#policy = policy;
     this.#everyMs = everyMs;
-    this.#memoryOf = memoryOf;
+    this.#facts = facts;
     this.#audit = audit;
   }
 
@@ -48,6 +60,13 @@ export class PolicyRunner {
       this.#silent.clear();
       this.#close.clear();
     } else if (this.#timer === null) this.#arm();
+  }
+
+  /** Runs the next check at once. Called when a bond ends, so that the member's silence counts from that moment. */
+  checkNow(): void {
+    if (this.#timer === null) return;
+    this.#timer.cancel();
+    this.#arm(0);
   }
 
   #arm(afterMs = this.#everyMs): void {
@@ -69,10 +88,13 @@ export class PolicyRunner {
 
   #look(view: EngineView, others: readonly MemberView[]): void {
     if (view.changing || view.transferTo !== null) return;
+    const targetVoters = this.#facts.targetVoters();
     const wanted = this.#policy.decide({
       self: this.#context.self,
       configuration: view.configuration,
       others,
+      leaving: this.#facts.isLeaving(this.#context.self),
+      ...(targetVoters === null ? {} : { targetVoters }),
     });
     if (wanted === null || wanted.length === 0) return;
     const answer = this.#context.consensus.change(wanted, false);
@@ -98,19 +120,21 @@ export class PolicyRunner {
       const peer = view.peerOf(key);
       const lag = Math.max(0, view.commit - (peer?.match ?? 0));
       const isHeard = peer?.heard === true;
-      const isClose = isHeard && peer.mode === 'replicate' && lag <= MAX_LAG_ENTRIES;
+      const isClose = isCaughtUp(view, peer);
       const role = isVoter(view.configuration, key) ? 'voter' : 'learner';
       const silentMs = lasting(this.#silent, key, !isHeard, now);
       const closeMs = lasting(this.#close, key, isClose, now);
-      const memory = this.#memoryOf(key);
-      const full = memory !== null && memory.used >= memory.limit;
-      others.push({ key, member, role, silentMs, lag, closeMs, full });
+      const [full, leaving] = [this.#facts.isFull(key), this.#facts.isLeaving(key)];
+      const ephemeral = view.configuration.extension?.ephemeral.includes(key) ?? false;
+      const departed = peer?.departed ?? false;
+      others.push({ key, member, role, silentMs, lag, closeMs, full, ephemeral, departed, leaving });
     }
     return others;
   }
 
   close(): void {
     this.#timer?.cancel();
+    this.#timer = null;
   }
 }
 

@@ -14,6 +14,12 @@ export interface MemberView {
   readonly closeMs: number;
   /** True if it has reported reaching its memory limit. As a voter it would block writes that grow the state. */
   readonly full?: boolean;
+  /** True if its data directory does not outlive its process, so that it is unlikely to return once it is silent. */
+  readonly ephemeral?: boolean;
+  /** True if it is silent because it stopped cleanly. */
+  readonly departed?: boolean;
+  /** True if it has announced that it is about to stop. */
+  readonly leaving?: boolean;
 }
 
 /** The input of a membership policy. */
@@ -22,6 +28,10 @@ export interface MembershipView {
   readonly configuration: Configuration;
   /** All members except the leader, which is a voter. */
   readonly others: readonly MemberView[];
+  /** The number of voters that the group aims for, if one is set. */
+  readonly targetVoters?: number;
+  /** True if the leader itself is about to stop. */
+  readonly leaving?: boolean;
 }
 
 /**
@@ -46,11 +56,16 @@ export interface MembershipView {
 export interface MembershipPolicy {
   /** Returns the changes to make now, or null. */
   decide(view: MembershipView): readonly MemberChange[] | null;
+  /**
+   * True if the policy promotes learners in place of lost voters, as {@link autopilot} does. A closing voter then hands its vote to a
+   * learner, `when.safe()` waits for promotions, and a full group evicts a silent learner for a new one. Default false.
+   */
+  readonly replacesVoters?: boolean;
 }
 
 /** Options for {@link autopilot}. */
 export interface AutopilotOptions {
-  /** The maximum number of voters, which must be odd. Further nodes stay learners. Default 5. */
+  /** The maximum number of voters, which must be odd. Further nodes stay learners. The group's target overrides it. Default 5. */
   readonly maxVoters?: number;
   /** How long a learner must keep up before it is promoted, in milliseconds. Default 2,000. */
   readonly promoteAfterMs?: number;
@@ -63,10 +78,11 @@ export interface AutopilotOptions {
 /**
  * The default membership policy:
  *
- * - Learners that keep up are promoted, as long as the number of voters stays odd.
- * - A voter that has long been silent swaps roles with a learner.
+ * - Learners that keep up are promoted, as long as the number of voters stays odd and every voter responds.
+ * - A silent voter swaps roles with a learner: after `promoteAfterMs` if it is ephemeral or stopped cleanly, else after `replaceAfterMs`.
+ * - Above the target number of voters, silent voters are demoted.
  * - A node that lost its disk replaces its old incarnation once it has caught up.
- * - Observers that have long been silent are removed.
+ * - Silent observers and ephemeral learners are removed.
  *
  * @throws SmaltiError `BAD_OPTION` if `maxVoters` is even, because one voter fewer tolerates as many failures.
  */
@@ -82,10 +98,12 @@ export function autopilot(options: AutopilotOptions = {}): MembershipPolicy {
     throw new SmaltiError('BAD_OPTION', `option maxVoters is ${maxVoters}, and must be an odd number from 1`);
   }
   return {
+    replacesVoters: true,
     decide: (view) =>
       retire(view) ??
       restore(view, settings) ??
-      replace(view, settings) ??
+      swap(view, settings) ??
+      shrink(view, settings) ??
       grow(view, settings) ??
       evenOut(view) ??
       forget(view, settings),
@@ -94,6 +112,9 @@ export function autopilot(options: AutopilotOptions = {}): MembershipPolicy {
 
 type Settings = Required<AutopilotOptions>;
 
+/** An ephemeral learner is removed when it has been silent for this multiple of `promoteAfterMs`. */
+const EPHEMERAL_SILENCE_FACTOR = 5;
+
 function votersOf(view: MembershipView): MemberView[] {
   return view.others.filter((other) => other.role === 'voter');
 }
@@ -101,8 +122,8 @@ function votersOf(view: MembershipView): MemberView[] {
 /** Returns the learners that could be promoted now, best first. */
 function reserve(view: MembershipView, settings: Settings): MemberView[] {
   return view.others
-    .filter(({ role, member, closeMs, full = false }) => {
-      const mayVote = role === 'learner' && member.preference !== 'observer' && !full;
+    .filter(({ role, member, closeMs, full = false, leaving = false }) => {
+      const mayVote = role === 'learner' && member.preference !== 'observer' && !full && !leaving;
       return mayVote && closeMs >= settings.promoteAfterMs;
     })
     .sort((a, b) => rank(a) - rank(b) || (a.key < b.key ? -1 : 1));
@@ -128,11 +149,34 @@ function restore(view: MembershipView, settings: Settings): MemberChange[] | nul
   return null;
 }
 
-/** Replaces a voter that has long been silent with a learner. */
-function replace(view: MembershipView, settings: Settings): MemberChange[] | null {
-  const gone = votersOf(view).find((voter) => voter.silentMs >= settings.replaceAfterMs);
+/** Returns the learners that could be promoted without displacing a voter of the same id. */
+function newcomers(view: MembershipView, settings: Settings): MemberView[] {
   const voters = new Set(view.configuration.voters.map((member) => member.id));
-  const next = reserve(view, settings).find(({ member }) => !voters.has(member.id));
+  return reserve(view, settings).filter(({ member }) => !voters.has(member.id));
+}
+
+/** Returns a voter that is not expected back. With `isImpatient`, a short silence is enough for any voter. */
+function lostVoter(view: MembershipView, settings: Settings, isImpatient = false): MemberView | undefined {
+  const { promoteAfterMs, replaceAfterMs } = settings;
+  return votersOf(view).find(({ silentMs, ephemeral = false, departed = false }) => {
+    const isSoon = isImpatient || ephemeral || departed;
+    return silentMs > 0 && silentMs >= (isSoon ? Math.min(promoteAfterMs, replaceAfterMs) : replaceAfterMs);
+  });
+}
+
+/** Returns the learners that would bring the voters to the largest odd number that is allowed. */
+function growth(view: MembershipView, settings: Settings): MemberView[] {
+  const now = view.configuration.voters.length;
+  const ready = newcomers(view, settings);
+  const all = now + ready.length;
+  const wanted = Math.min(view.targetVoters ?? settings.maxVoters, all % 2 === 1 ? all : all - 1);
+  return ready.slice(0, Math.max(0, wanted - now));
+}
+
+/** Replaces a lost voter with a learner. It does not wait long if the silent voter is all that keeps the group from growing. */
+function swap(view: MembershipView, settings: Settings): MemberChange[] | null {
+  const gone = lostVoter(view, settings, growth(view, settings).length > 0);
+  const [next] = newcomers(view, settings);
   if (gone === undefined || next === undefined) return null;
   return [
     { type: 'promote', node: next.key },
@@ -140,16 +184,22 @@ function replace(view: MembershipView, settings: Settings): MemberChange[] | nul
   ];
 }
 
-/** Promotes learners, keeping the number of voters odd. */
+/** Demotes a lost voter while there are more than the target. A running voter stays, because it may be one that the operator keeps. */
+function shrink(view: MembershipView, settings: Settings): MemberChange[] | null {
+  const { configuration, targetVoters = Number.POSITIVE_INFINITY } = view;
+  const gone = configuration.voters.length > targetVoters ? lostVoter(view, settings) : undefined;
+  return gone === undefined ? null : [{ type: 'demote', node: gone.key }];
+}
+
+/** Promotes learners, but not while a voter is silent or leaving: that would raise the quorum just as a voter is lost. */
 function grow(view: MembershipView, settings: Settings): MemberChange[] | null {
-  const now = view.configuration.voters.length;
-  const ready = reserve(view, settings).filter(
-    ({ member }) => !view.configuration.voters.some((voter) => voter.id === member.id),
-  );
-  const all = now + ready.length;
-  const wanted = Math.min(settings.maxVoters, all % 2 === 1 ? all : all - 1);
-  if (wanted <= now) return null;
-  return ready.slice(0, wanted - now).map(({ key }) => ({ type: 'promote', node: key }));
+  if (view.leaving || votersOf(view).some(({ silentMs, leaving }) => silentMs > 0 || leaving)) return null;
+  const ready = growth(view, settings);
+  return ready.length === 0 ? null : ready.map(({ key }) => ({ type: 'promote', node: key }));
+}
+
+function leavingFirst(a: MemberView, b: MemberView): number {
+  return Number(b.leaving ?? false) - Number(a.leaving ?? false);
 }
 
 /**
@@ -160,15 +210,25 @@ function evenOut(view: MembershipView): MemberChange[] | null {
   const now = view.configuration.voters.length;
   if (now % 2 === 1 || now < 4) return null;
   const [last] = votersOf(view).sort(
-    (a, b) => b.silentMs - a.silentMs || rank(b) - rank(a) || b.lag - a.lag || (a.key < b.key ? 1 : -1),
+    (a, b) =>
+      b.silentMs - a.silentMs ||
+      leavingFirst(a, b) ||
+      rank(b) - rank(a) ||
+      b.lag - a.lag ||
+      (a.key < b.key ? 1 : -1),
   );
   return last === undefined ? null : [{ type: 'demote', node: last.key }];
 }
 
-/** Removes observers that have long been silent, since they are expected to come and go. */
+/** Removes silent observers and ephemeral learners, which are expected to come and go. A voter is always replaced first. */
 function forget(view: MembershipView, settings: Settings): MemberChange[] | null {
-  const gone = view.others.filter(({ role, member, silentMs }) => {
-    return role === 'learner' && member.preference === 'observer' && silentMs >= settings.forgetAfterMs;
+  const { forgetAfterMs, promoteAfterMs } = settings;
+  const ephemeralMs = Math.max(1, Math.min(forgetAfterMs, EPHEMERAL_SILENCE_FACTOR * promoteAfterMs));
+  const gone = view.others.filter(({ role, member, silentMs, ephemeral }) => {
+    if (role !== 'learner') return false;
+    return ephemeral
+      ? silentMs >= ephemeralMs
+      : member.preference === 'observer' && silentMs >= forgetAfterMs;
   });
   return gone.length === 0 ? null : gone.map(({ key }) => ({ type: 'remove', node: key }));
 }

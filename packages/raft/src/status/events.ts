@@ -7,6 +7,7 @@ import { Stream } from './stream.ts';
 /** An internal event: a public event or a change of position. Positions change too often to be public events. */
 export type Happening =
   | GroupNews
+  | { readonly type: 'safe' }
   | { readonly type: 'position'; readonly position: Position; readonly from: Cursor; readonly to: Cursor };
 
 /** The current values of the state that {@link Happening}s report. */
@@ -15,6 +16,8 @@ export interface GroupNow {
   readonly leads: boolean;
   readonly role: Role;
   readonly online: boolean;
+  /** True if this node is online and it is safe to stop another one. */
+  readonly safe: boolean;
   /** Returns the likely reason why this node is offline; null if it is online, or the reason is unknown. */
   offlineReason(): SmaltiError | null;
   /** The error that stopped the state machine, or null. */
@@ -87,7 +90,7 @@ export function eventStream(
         return () => {};
       }
       return events.listen((news) => {
-        if (news.type !== 'position') give({ ...news, time: clock.wallNow() });
+        if (news.type !== 'position' && news.type !== 'safe') give({ ...news, time: clock.wallNow() });
       }, end);
     },
   });

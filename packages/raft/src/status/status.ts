@@ -25,6 +25,8 @@ export function statusOf(group: GroupComponents): GroupStatus {
   // A stopped or removed node reports no leader, whatever its last state was.
   const isOver = health.fault !== null || health.left !== null;
   const leader = view === null || isOver ? null : view.leader;
+  const versionBlockers = (replica?.versionBlockers() ?? []).map(memberId);
+  const settingsBlockers = group.membership.settingsBlockers().map(memberId);
   const role = view !== null && isOver ? 'follower' : view?.role;
   return {
     id: memberId(self),
@@ -52,6 +54,9 @@ export function statusOf(group: GroupComponents): GroupStatus {
     founding: ownCluster.founding,
     refusals: bonds.refusals,
     voter: view !== null && isVoter(view.configuration, self),
+    targetVoters: view?.configuration.extension?.targetVoters ?? null,
+    ...(settingsBlockers.length === 0 ? {} : { settingsBlockedBy: settingsBlockers }),
+    unsafe: group.nodeState.online ? group.membership.readiness.reason : null,
     trouble: troubleOf(group, machineFailure),
     doubt: view?.doubt ?? log.hardState.doubt,
     ageMs: group.ageMs(),
@@ -59,7 +64,11 @@ export function statusOf(group: GroupComponents): GroupStatus {
     pending: { commands: commands.size, commandBytes: commands.bytes, reads: reads.size },
     sync: sync?.status() ?? null,
     checkpoints: replica?.checkpoints?.status() ?? null,
-    machineVersion: { inForce: replica?.applier.version.now ?? 1, newest: versionsOf(machine).newest },
+    machineVersion: {
+      inForce: replica?.applier.version.now ?? 1,
+      newest: versionsOf(machine).newest,
+      ...(versionBlockers.length === 0 ? {} : { blockedBy: versionBlockers }),
+    },
     machineFailure,
     skipped: replica?.skips.skipped ?? [],
   };
@@ -77,11 +86,13 @@ function troubleOf(group: GroupComponents, machineFailure: MachineFailureStatus 
     return uncounted === null ? failed : `${uncounted}; and ${failed}`;
   }
   if (view === null) return `blank: ${ownCluster.founding?.why ?? unmetText(group.options)}`;
+  const { suspension, alarm } = ownCluster.foreignPeers;
+  if (suspension !== null) return suspension;
   if (view.full) return 'the disk is full';
   const failure = group.sync?.status().failure ?? null;
   if (failure !== null) return `cannot catch up: ${failure.message}`;
   const doubt = doubtOf(group);
-  return doubt ?? uncountedText(group) ?? view.slowness;
+  return doubt ?? uncountedText(group) ?? view.slowness ?? alarm;
 }
 
 /** Describes what an uninitialized node that does not bootstrap is waiting for. */
@@ -158,6 +169,7 @@ function membersStatus(
       address,
       preference,
       role,
+      ephemeral: view.configuration.extension?.ephemeral.includes(key) ?? false,
       bonded: isBonded(key),
       heard: key === self || (peer?.heard ?? isBonded(key)),
       match,

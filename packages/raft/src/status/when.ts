@@ -66,6 +66,10 @@ export class GroupWhen implements When {
     return this.#until(() => !this.#now.online, options);
   }
 
+  safe(options: CallOptions = {}): Promise<void> {
+    return this.#until(() => this.#now.safe, options);
+  }
+
   reaches(position: Position, index: Reached, options: CallOptions = {}): Promise<Cursor> {
     const wanted = typeof index === 'number' ? index : index.last;
     const now = this.#now.position(position);

@@ -13,6 +13,8 @@ it('replies to a disconnected follower are dropped, since it may never return', 
     nodeState: { followed: null },
     platform: { logger: { info: nothing } },
     memory: { left: nothing },
+    presences: { unbonded: nothing },
+    membership: { unbonded: nothing },
     events: { emit: nothing },
     ownCluster: { check: nothing },
     questions: { left: nothing },
@@ -56,6 +58,7 @@ it('a refusal is emitted, and kept for the status', () => {
   const parts = {
     bonds,
     platform: { clock: { wallNow: () => 7 } },
+    ownCluster: { refused: () => {} },
     events: { emit: (event: unknown) => told.push(event) },
   };
   const arrivals = new Arrivals(parts as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
@@ -71,7 +74,8 @@ it('calls that wait for a leader are retried as soon as a peer connects', () => 
   const parts = {
     bonds: new Bonds(),
     nodeState: { followed: null },
-    greetings: { greet: () => false },
+    greetings: { greet: () => false, isEphemeral: () => false },
+    presences: { closeIfTooOld: () => false, bonded: nothing },
     proposals: { forget: nothing },
     platform: { logger: { info: nothing } },
     marks: { tell: nothing },
@@ -95,7 +99,7 @@ it('late messages on a replaced bond are ignored, as is a second greeting', () =
   const heard: string[] = [];
   const hear = (what: string) => () => heard.push(what);
   const bonds = new Bonds();
-  const greetings = new Greetings({} as never, () => [], {} as never);
+  const greetings = new Greetings({} as never, () => ({ founders: [] }), {} as never);
   const bodies = [{ type: 'greeting' }, { type: 'forward' }];
   const parts = {
     health: { over: false },

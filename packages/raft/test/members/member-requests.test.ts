@@ -1,4 +1,4 @@
-import { type MemberKey, SmaltiError } from '@smalti/core';
+import { type Index, type MemberKey, SmaltiError } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import type { GroupMessage } from '@smalti/wire';
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -47,12 +47,13 @@ function requestsOf(first: MemberKey | null): MemberRequests {
   };
   const places = {
     bonded: () => bonded,
+    isOlder: () => false,
     places: () => [],
     found: () => {},
     isPlace: () => true,
     unknown: () => {},
   };
-  return new MemberRequests(context, EVERY_MS, places, null as never);
+  return new MemberRequests(context, EVERY_MS, places, { serve: () => 0 as Index, successor: () => null });
 }
 
 describe('a request about the members', () => {
@@ -125,7 +126,7 @@ it.each([
 ])('a node that is to be added cannot have %j, and nobody is asked', async (wrong, why) => {
   const transport = { isPlace: (address: string) => address !== '0.0.0.0:1' };
   const consensus = { consensus: BLANK };
-  const members = new GroupMembers(requestsOf(key('b')), consensus, transport, () => null, null);
+  const members = new GroupMembers(requestsOf(key('b')), consensus, transport, () => null, null, {} as never);
   const added = members.add({ ...member('d'), ...wrong });
   await expect(added).rejects.toMatchObject({ code: 'BAD_OPTION', message: expect.stringMatching(why) });
   expect(said).toEqual([]);

@@ -7,6 +7,7 @@ import { BLANK } from '../../src/group/context.ts';
 import { Dialer } from '../../src/members/dialer.ts';
 import { Membership } from '../../src/members/membership.ts';
 import { PolicyRunner } from '../../src/members/policy-runner.ts';
+import { Presences } from '../../src/members/presences.ts';
 import { configuration, key, member, TIMING } from '../engine/support/members.ts';
 
 /** Node a, which b leads, as the log says. */
@@ -32,7 +33,9 @@ class World {
     };
     const transport = { address: 'a:1' };
     const options = { timing: TIMING, platform, transport, policy: null, preference: 'normal', joins: false };
-    const parts = { bonds: new Bonds(), memory: {}, refusal: () => null, removed: () => {} };
+    const bonds = new Bonds();
+    const presences = new Presences(context as never, bonds, 10);
+    const parts = { bonds, presences, memory: {}, refusal: () => null, removed: () => {} };
     this.membership = new Membership(options as never, context as never, parts as never);
   }
 }
@@ -106,7 +109,8 @@ it('a policy makes no decision between losing leadership and being notified of i
     decisions += 1;
     return null;
   };
-  const runner = new PolicyRunner(context as never, { decide }, 10, () => null, null);
+  const facts = { isFull: () => false, isLeaving: () => false, targetVoters: () => null };
+  const runner = new PolicyRunner(context as never, { decide }, 10, facts, null);
   runner.led(true);
   await sim.runFor(35);
   expect(decisions).toBe(0);

@@ -7,6 +7,7 @@ import { BLANK } from '../../src/group/context.ts';
 import { bodyOfChange } from '../../src/members/member-codec.ts';
 import { MemberRequests } from '../../src/members/member-requests.ts';
 import { GroupMembers } from '../../src/members/members.ts';
+import { ChangePlanner } from '../../src/members/change-planner.ts';
 import { configuration, key, member } from '../engine/support/members.ts';
 
 const n4 = { id: 'n4', incarnation: 'd4'.repeat(16), address: '10.0.0.4:9001' };
@@ -27,6 +28,7 @@ it('membership changes and transfers are audited with their requester, whatever 
     {},
     () => null,
     (order) => told.push(order),
+    {} as never,
   );
   expect(await members.add(n4, { by: 'me' })).toBe(7);
   await expect(members.remove('n3')).rejects.toMatchObject({ code: 'TIMEOUT' });
@@ -57,12 +59,15 @@ it('the leader audits a node’s own request once, but not an operation from ano
   const context = { self: key('a'), platform: ports as never, consensus, send: () => true };
   const places = {
     bonded: () => [],
+    isOlder: () => false,
     places: () => [],
     found: () => {},
     isPlace: (address: string) => address !== '0.0.0.0:1',
     unknown: () => {},
   };
-  const requests = new MemberRequests(context, 100, places, (order) => told.push(order));
+  const options = { voters: null, ephemeral: false, policy: null, ordered: (order: Order) => told.push(order) };
+  const planner = new ChangePlanner(options, { ...context, note: () => {} }, {} as never, {} as never, 100);
+  const requests = new MemberRequests(context, 100, places, planner);
   const request = (id: number, own: boolean, { address } = member('d')): void => {
     const changes = [bodyOfChange({ type: 'add', member: { ...member('d'), address } })];
     const body = { type: 'member-request', id, changes, force: false, transfer: false, to: null } as const;

@@ -80,11 +80,12 @@ export const smalti = $root.smalti = (() => {
                 GroupMessage.prototype.memory = null;
                 GroupMessage.prototype.question = null;
                 GroupMessage.prototype.questionReply = null;
+                GroupMessage.prototype.presence = null;
 
                 let $oneOfFields;
 
                 $Object.defineProperty(GroupMessage.prototype, "body", {
-                    get: $util.oneOfGetter($oneOfFields = ["append", "appendReply", "heartbeat", "heartbeatReply", "preVote", "preVoteReply", "vote", "voteReply", "readIndex", "readIndexReply", "forward", "forwardReply", "birth", "catchUp", "sync", "syncOffers", "timeoutNow", "removed", "memberRequest", "memberReply", "checkpointReport", "greeting", "mark", "memory", "question", "questionReply"]),
+                    get: $util.oneOfGetter($oneOfFields = ["append", "appendReply", "heartbeat", "heartbeatReply", "preVote", "preVoteReply", "vote", "voteReply", "readIndex", "readIndexReply", "forward", "forwardReply", "birth", "catchUp", "sync", "syncOffers", "timeoutNow", "removed", "memberRequest", "memberReply", "checkpointReport", "greeting", "mark", "memory", "question", "questionReply", "presence"]),
                     set: $oneOfSetter($oneOfFields)
                 });
 
@@ -153,6 +154,8 @@ export const smalti = $root.smalti = (() => {
                         $root.smalti.group.v1.Question.encode(message.question, writer.uint32(266).fork(), _depth + 1).ldelim();
                     if (message.questionReply != null && $Object.hasOwnProperty.call(message, "questionReply"))
                         $root.smalti.group.v1.QuestionReply.encode(message.questionReply, writer.uint32(274).fork(), _depth + 1).ldelim();
+                    if (message.presence != null && $Object.hasOwnProperty.call(message, "presence"))
+                        $root.smalti.group.v1.Presence.encode(message.presence, writer.uint32(322).fork(), _depth + 1).ldelim();
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -377,6 +380,13 @@ export const smalti = $root.smalti = (() => {
                                 message.body = "questionReply";
                                 continue;
                             }
+                        case 40: {
+                                if (wireType !== 2)
+                                    break;
+                                message.presence = $root.smalti.group.v1.Presence.decode(reader, reader.size(), $undefined, _depth + 1, message.presence);
+                                message.body = "presence";
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -411,6 +421,7 @@ export const smalti = $root.smalti = (() => {
                 Greeting.prototype.knownNonce = $util.newBuffer([]);
                 Greeting.prototype.term = 0;
                 Greeting.prototype.founders = $util.emptyArray;
+                Greeting.prototype.ephemeral = false;
 
                 Greeting.create = function(properties) {
                     return new Greeting(properties);
@@ -432,6 +443,8 @@ export const smalti = $root.smalti = (() => {
                     if (message.founders != null && message.founders.length)
                         for (let i = 0; i < message.founders.length; ++i)
                             writer.uint32(34).string(message.founders[i]);
+                    if (message.ephemeral != null && $Object.hasOwnProperty.call(message, "ephemeral") && message.ephemeral !== false)
+                        writer.uint32(40).bool(message.ephemeral);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -500,6 +513,15 @@ export const smalti = $root.smalti = (() => {
                                 message.founders.push(reader.stringVerify());
                                 continue;
                             }
+                        case 5: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.ephemeral = value;
+                                else
+                                    delete message.ephemeral;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -518,6 +540,129 @@ export const smalti = $root.smalti = (() => {
                 };
 
                 return Greeting;
+            })();
+
+            v1.Presence = (function() {
+
+                const Presence = function (properties) {
+                    this.discovered = [];
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                Presence.prototype.leaving = false;
+                Presence.prototype.discovered = $util.emptyArray;
+                Presence.prototype.permitted = false;
+                Presence.prototype.observer = false;
+
+                Presence.create = function(properties) {
+                    return new Presence(properties);
+                };
+
+                Presence.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.leaving != null && $Object.hasOwnProperty.call(message, "leaving") && message.leaving !== false)
+                        writer.uint32(8).bool(message.leaving);
+                    if (message.discovered != null && message.discovered.length)
+                        for (let i = 0; i < message.discovered.length; ++i)
+                            writer.uint32(18).string(message.discovered[i]);
+                    if (message.permitted != null && $Object.hasOwnProperty.call(message, "permitted") && message.permitted !== false)
+                        writer.uint32(24).bool(message.permitted);
+                    if (message.observer != null && $Object.hasOwnProperty.call(message, "observer") && message.observer !== false)
+                        writer.uint32(32).bool(message.observer);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                Presence.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.smalti.group.v1.Presence();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.leaving = value;
+                                else
+                                    delete message.leaving;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.discovered && message.discovered.length))
+                                    message.discovered = [];
+                                message.discovered.push(reader.stringVerify());
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.permitted = value;
+                                else
+                                    delete message.permitted;
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.observer = value;
+                                else
+                                    delete message.observer;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return Presence;
             })();
 
             v1.Mark = (function() {
@@ -1904,6 +2049,10 @@ export const smalti = $root.smalti = (() => {
                 MemberRequest.prototype.to = "";
                 MemberRequest.prototype.own = false;
                 MemberRequest.prototype.asOf = 0;
+                MemberRequest.prototype.retire = false;
+                MemberRequest.prototype.remove = false;
+                MemberRequest.prototype.targetVoters = 0;
+                MemberRequest.prototype.checkReserve = false;
 
                 MemberRequest.create = function(properties) {
                     return new MemberRequest(properties);
@@ -1931,6 +2080,14 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(48).bool(message.own);
                     if (message.asOf != null && $Object.hasOwnProperty.call(message, "asOf") && (typeof message.asOf === "object" ? message.asOf.low || message.asOf.high : message.asOf !== 0))
                         writer.uint32(56).uint64(message.asOf);
+                    if (message.retire != null && $Object.hasOwnProperty.call(message, "retire") && message.retire !== false)
+                        writer.uint32(64).bool(message.retire);
+                    if (message.remove != null && $Object.hasOwnProperty.call(message, "remove") && message.remove !== false)
+                        writer.uint32(72).bool(message.remove);
+                    if (message.targetVoters != null && $Object.hasOwnProperty.call(message, "targetVoters") && message.targetVoters !== 0)
+                        writer.uint32(80).uint32(message.targetVoters);
+                    if (message.checkReserve != null && $Object.hasOwnProperty.call(message, "checkReserve") && message.checkReserve !== false)
+                        writer.uint32(88).bool(message.checkReserve);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -2024,6 +2181,42 @@ export const smalti = $root.smalti = (() => {
                                     message.asOf = value;
                                 else
                                     delete message.asOf;
+                                continue;
+                            }
+                        case 8: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.retire = value;
+                                else
+                                    delete message.retire;
+                                continue;
+                            }
+                        case 9: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.remove = value;
+                                else
+                                    delete message.remove;
+                                continue;
+                            }
+                        case 10: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.uint32())
+                                    message.targetVoters = value;
+                                else
+                                    delete message.targetVoters;
+                                continue;
+                            }
+                        case 11: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.checkReserve = value;
+                                else
+                                    delete message.checkReserve;
                                 continue;
                             }
                         }

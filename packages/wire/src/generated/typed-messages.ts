@@ -34,7 +34,8 @@ export type GroupMessage =
   | ({ readonly type: 'mark' } & Mark)
   | ({ readonly type: 'memory' } & Memory)
   | ({ readonly type: 'question' } & Question)
-  | ({ readonly type: 'question-reply' } & QuestionReply);
+  | ({ readonly type: 'question-reply' } & QuestionReply)
+  | ({ readonly type: 'presence' } & Presence);
 
 /** What a decoded message holds. @param body which of its fields that is. */
 export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: NonNullable<smalti.group.v1.GroupMessage['body']>): GroupMessage {
@@ -230,6 +231,10 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         to: raw.to || null,
         own: raw.own || undefined,
         asOf: (raw.asOf || undefined) as Index | undefined,
+        retire: raw.retire || undefined,
+        remove: raw.remove || undefined,
+        targetVoters: raw.targetVoters || undefined,
+        checkReserve: raw.checkReserve || undefined,
       };
     }
     case 'memberReply': {
@@ -261,6 +266,7 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         known: raw.knownMark > 0 ? { number: raw.knownMark, nonce: toHex(raw.knownNonce) as string } : null,
         term: raw.term as Term,
         founders: raw.founders,
+        ephemeral: raw.ephemeral || undefined,
       };
     }
     case 'mark': {
@@ -295,6 +301,16 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         type: 'question-reply',
         id: raw.id,
         bytes: raw.bytes,
+      };
+    }
+    case 'presence': {
+      const raw = message.presence as smalti.group.v1.Presence;
+      return {
+        type: 'presence',
+        leaving: raw.leaving,
+        discovered: raw.discovered as unknown as readonly MemberKey[],
+        permitted: raw.permitted,
+        observer: raw.observer,
       };
     }
   }
@@ -347,7 +363,7 @@ export function writeGroupMessage(body: GroupMessage, cluster: number, writer: W
     case 'checkpoint-report':
       return smalti.group.v1.CheckpointReport.encode({ marker: body.cut?.marker, root: bytesOf(body.cut?.root), format: body.format, machine: body.machine, wanted: body.wanted, failedIndex: body.failed?.index, failedTerm: body.failed?.term, failedChecksum: body.failed?.checksum } as object, writer.uint32(194).fork()).ldelim();
     case 'greeting':
-      return smalti.group.v1.Greeting.encode({ knownMark: body.known?.number, knownNonce: bytesOf(body.known?.nonce), term: body.term, founders: body.founders } as object, writer.uint32(242).fork()).ldelim();
+      return smalti.group.v1.Greeting.encode({ knownMark: body.known?.number, knownNonce: bytesOf(body.known?.nonce), term: body.term, founders: body.founders, ephemeral: body.ephemeral } as object, writer.uint32(242).fork()).ldelim();
     case 'mark':
       return smalti.group.v1.Mark.encode({ number: body.number, nonce: bytesOf(body.nonce), of: body.of } as object, writer.uint32(250).fork()).ldelim();
     case 'memory':
@@ -356,6 +372,8 @@ export function writeGroupMessage(body: GroupMessage, cluster: number, writer: W
       return smalti.group.v1.Question.encode(body as object, writer.uint32(266).fork()).ldelim();
     case 'question-reply':
       return smalti.group.v1.QuestionReply.encode(body as object, writer.uint32(274).fork()).ldelim();
+    case 'presence':
+      return smalti.group.v1.Presence.encode(body as object, writer.uint32(322).fork()).ldelim();
   }
 }
 
@@ -370,6 +388,23 @@ export interface Greeting {
    * already belongs to a cluster, or has no configured peers.
    */
   readonly founders: readonly string[];
+  /** Since version 3: true if the sender's data directory does not outlive its process. */
+  readonly ephemeral?: boolean | undefined;
+}
+
+/** Since version 3: the state of the sender's process, sent whenever it changes. Until the first one, all fields are zero. */
+export interface Presence {
+  /** True if the sender is about to stop, so that it must not be promoted or chosen as the next leader. */
+  readonly leaving: boolean;
+  /**
+   * While the sender belongs to no cluster: the sorted keys of the nodes at its discovered addresses, including itself. Empty
+   * unless an uninitialized node has answered at every address.
+   */
+  readonly discovered: readonly MemberKey[];
+  /** With `discovered`: true if the sender holds the operator's permission to bootstrap a cluster of exactly these nodes. */
+  readonly permitted: boolean;
+  /** With `discovered`: true if the sender never votes. */
+  readonly observer: boolean;
 }
 
 /**
@@ -515,6 +550,14 @@ export interface MemberRequest {
   readonly own?: boolean | undefined;
   /** With `own`: the index of the committed configuration that the sender was notified excludes it, or 0 if it was not notified. */
   readonly asOf?: Index | undefined;
+  /** Since version 3: the sender gives up its vote, and the leader chooses the replacement. `force` makes the replacement optional. */
+  readonly retire?: boolean | undefined;
+  /** With `retire`: the sender gives up its membership too. */
+  readonly remove?: boolean | undefined;
+  /** Since version 3: the new target number of voters, or 0. */
+  readonly targetVoters?: number | undefined;
+  /** Since version 3: the sender, a learner, asks whether it could replace a voter now. Nothing is changed. */
+  readonly checkReserve?: boolean | undefined;
 }
 
 export interface MemberChange {

@@ -96,6 +96,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'what a directory is protected by: with fewer marks an older copy of it passes for the newest': [
     'raft/mark-record',
   ],
+  'bounds a discovery plugin, which no run has': ['core/discovery', 'raft/discovered-addresses'],
   'a guard against what no member does': [
     'core/bond-table',
     'core/link-session:MAX_FAILURES_OF_A_STRANGER',

@@ -56,6 +56,11 @@ export class AttachedGroup implements TransportGroup {
     this.#board.refusals.allowAbsence(this, address, false);
   }
 
+  nodeAt(address: string): MemberKey | null {
+    const node = this.#dials.get(address)?.node ?? null;
+    return node === 'self' ? keyOfPeer(this.credentials.local()) : node;
+  }
+
   close(): void {
     if (this.#closed) return;
     this.#closed = true;

@@ -28,6 +28,7 @@ export class Dial {
   #stopped = false;
   /** The peer whose bond makes redialling unnecessary, or null. */
   #rest: MemberKey | null = null;
+  #isOwn = false;
 
   constructor(parts: DialParts) {
     this.address = parts.address;
@@ -38,12 +39,18 @@ export class Dial {
     return this.#stopped;
   }
 
+  /** The bonded peer at this address, `self` if the address leads to this node, or null. */
+  get node(): MemberKey | 'self' | null {
+    return this.#isOwn ? 'self' : this.#rest;
+  }
+
   start(): void {
     if (!this.#stopped) this.#parts.attempt(this);
   }
 
   /** Schedules a retry after a failed attempt. */
   failed(): void {
+    this.#isOwn = false;
     this.#rest = null;
     const { limits, random } = this.#parts;
     const longest = Math.min(limits.redialMaxMs, limits.redialMinMs * 2 ** Math.min(this.#failures, 20));
@@ -53,6 +60,7 @@ export class Dial {
 
   /** Pauses dialling, because there is a bond with the node at this address, made by this dial or otherwise. */
   rests(key: MemberKey): void {
+    this.#isOwn = false;
     this.#rest = key;
     this.#parts.reached();
     this.#bondedAt = this.#parts.clock.now();
@@ -69,6 +77,7 @@ export class Dial {
 
   /** Called when the address leads to this node itself. */
   reachedOneself(): void {
+    this.#isOwn = true;
     this.#rest = null;
     this.#again(RECHECK_ADDRESS_MS);
   }

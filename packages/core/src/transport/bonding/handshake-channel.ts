@@ -168,7 +168,9 @@ export class HandshakeChannel {
       if (!this.#dial) refusals.came(this.#group, refusal);
       else if (this.#group && !this.#dial.stopped) refusals.dialled(this.#group, refusal);
     }
-    this.#rest(claimed);
+    // The only quiet refusal before a challenge is that of an acceptor which has recognized its own process.
+    if (quiet && code === 'ALREADY_BONDED' && claimed === null) this.#dial?.reachedOneself();
+    else this.#rest(claimed);
     this.#session.failed(this);
   }
 

@@ -1,0 +1,87 @@
+import { type Clock, type Discovery, isAddress, MAX_DISCOVERED_ADDRESSES, type Timer } from '@smalti/core';
+import type { GroupContext } from '../group/context.ts';
+
+/** The timeout of one lookup, in milliseconds. */
+const LOOKUP_TIMEOUT_MS = 5_000;
+
+/** Queries a discovery plugin periodically while this node knows no leader. A node with a leader has the members' addresses in its log. */
+export class DiscoveredAddresses {
+  readonly #discovery: Discovery;
+  readonly #context: Pick<GroupContext, 'consensus' | 'note'>;
+  readonly #clock: Clock;
+  readonly #everyMs: number;
+  readonly #changed: () => void;
+  /** The result of the last successful lookup. */
+  addresses: readonly string[] = [];
+  /** Why `addresses` may be out of date, or null if the last lookup succeeded. */
+  problem: string | null = 'the first lookup has not finished';
+  /** Either the delay until the next lookup, or the timeout of the current one. */
+  #timer: Timer | null = null;
+  #lookup: AbortController | null = null;
+
+  /** @param changed called after each lookup. */
+  constructor(
+    discovery: Discovery,
+    context: Pick<GroupContext, 'consensus' | 'note'>,
+    clock: Clock,
+    everyMs: number,
+    changed: () => void,
+  ) {
+    this.#discovery = discovery;
+    this.#context = context;
+    this.#clock = clock;
+    this.#everyMs = everyMs;
+    this.#changed = changed;
+  }
+
+  /** Looks the addresses up now, and then periodically. */
+  poll(): void {
+    const { leads, leader } = this.#context.consensus;
+    if (leads || leader !== null) {
+      this.#finish([], null);
+      return;
+    }
+    const lookup = new AbortController();
+    const finish = (addresses: readonly string[], problem: string | null): void => {
+      if (this.#lookup === lookup) this.#finish(addresses, problem);
+    };
+    const fail = (why: string): void =>
+      finish(this.addresses, `discovery by ${this.#discovery.descriptor.name} failed: ${why}`);
+    this.#lookup = lookup;
+    this.#timer = this.#clock.setTimer(LOOKUP_TIMEOUT_MS, () => {
+      fail(`timed out after ${LOOKUP_TIMEOUT_MS} ms`);
+      lookup.abort();
+    });
+    this.#lookUp(lookup.signal).then(
+      (addresses) => finish(addresses, null),
+      (error: unknown) => fail(error instanceof Error ? error.message : String(error)),
+    );
+  }
+
+  close(): void {
+    const lookup = this.#lookup;
+    this.#lookup = null;
+    this.#timer?.cancel();
+    lookup?.abort();
+  }
+
+  async #lookUp(signal: AbortSignal): Promise<readonly string[]> {
+    const found: unknown = await this.#discovery.lookup(signal);
+    const isValid = (each: unknown): each is string =>
+      typeof each === 'string' && each !== '' && isAddress(each);
+    if (!Array.isArray(found) || !found.every(isValid))
+      throw new TypeError('its result is not a list of addresses');
+    // Sorting makes all nodes keep the same ones.
+    return [...new Set(found)].sort().slice(0, MAX_DISCOVERED_ADDRESSES);
+  }
+
+  #finish(addresses: readonly string[], problem: string | null): void {
+    if (problem !== null && problem !== this.problem) this.#context.note('warn', problem);
+    this.#lookup = null;
+    this.#timer?.cancel();
+    this.#timer = this.#clock.setTimer(this.#everyMs, () => this.poll());
+    this.addresses = addresses;
+    this.problem = problem;
+    this.#changed();
+  }
+}

@@ -1,0 +1,125 @@
+import { DEFAULT_BOND_LIMITS, type MemberKey, type Refusal, SmaltiError } from '@smalti/core';
+import { hasQuorum } from '../engine/quorum.ts';
+import type { GroupContext } from '../group/context.ts';
+import { Retry } from '../group/retry.ts';
+import type { RuntimeOptions } from '../group/runtime-options.ts';
+
+type Options = Pick<RuntimeOptions, 'named' | 'identity' | 'platform' | 'timing'>;
+type Context = Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>;
+
+/** The other dependencies of {@link ForeignPeers}. */
+export interface ForeignPeersDeps {
+  nodeAt(address: string): MemberKey | null;
+  /** Stops this node from leading, or lets it lead again if `reason` is null. */
+  suspend(reason: string | null): void;
+}
+
+/**
+ * Detects configured peers that belong to another cluster. Processes that each once ran alone are separate clusters of one, and would all
+ * grant the same lock. A node that is a quorum by itself therefore probes its peers before it campaigns. Any other node only raises an
+ * alarm, because the stranger may sit at a reused address.
+ *
+ * `WRONG_CLUSTER` is not authenticated. It counts only in answer to this node's own dial, and stops the node only at startup. Later it
+ * suspends the node for as long as the refusals continue.
+ */
+export class ForeignPeers {
+  readonly #options: Options;
+  readonly #context: Context;
+  readonly #deps: ForeignPeersDeps;
+  readonly #addresses: readonly string[];
+  /** The last refusal of each configured address that has not connected since. */
+  readonly #refusals = new Map<string, Refusal>();
+  readonly #retry: Retry;
+  /** When the probe at startup gives up on silent peers; null before and after the probe. */
+  #probeUntil: number | null = null;
+  #hasBegun = false;
+  #suspension: string | null = null;
+
+  constructor(options: Options, context: Context, deps: ForeignPeersDeps) {
+    const { named, identity, platform, timing } = options;
+    this.#options = options;
+    this.#context = context;
+    this.#deps = deps;
+    this.#addresses = [...named].filter(([id]) => id !== identity.node).map(([, address]) => address);
+    this.#retry = new Retry(platform.clock, timing.heartbeatMs, () => this.check());
+  }
+
+  /** The reason why this node must not lead, or null. */
+  get suspension(): string | null {
+    return this.#suspension;
+  }
+
+  /** Describes a configured peer of another cluster, or is null. */
+  get alarm(): string | null {
+    const foreign = [...this.#refusals.values()].find(({ code }) => code === 'WRONG_CLUSTER');
+    return foreign === undefined ? null : `the peer at ${foreign.address} belongs to another cluster`;
+  }
+
+  /** Starts the probe. Called when the engine exists, before it can campaign. */
+  begin(): void {
+    if (this.#addresses.length === 0) return;
+    this.#hasBegun = true;
+    if (this.#isSoleVoter())
+      this.#probeUntil = this.#options.platform.clock.now() + DEFAULT_BOND_LIMITS.handshakeMs;
+    this.#retry.later();
+    this.#suspend(this.#probeUntil === null ? null : 'this node is the only voter, and is probing its peers');
+  }
+
+  refused(refusal: Refusal): void {
+    if (!this.#addresses.includes(refusal.address)) return;
+    this.#refusals.set(refusal.address, refusal);
+    this.check();
+  }
+
+  /** Called whenever a bond starts or ends. */
+  check(): void {
+    if (!this.#hasBegun) return;
+    const unconnected = this.#addresses.filter((address) => this.#deps.nodeAt(address) === null);
+    for (const address of this.#refusals.keys())
+      if (!unconnected.includes(address)) this.#refusals.delete(address);
+    const { alarm } = this;
+    const conflict = alarm !== null && this.#isSoleVoter() ? conflictText(alarm) : null;
+    if (this.#probeUntil === null) {
+      this.#suspend(conflict);
+      return;
+    }
+    if (conflict !== null) {
+      this.#context.fail(new SmaltiError('WRONG_CLUSTER', conflict, { retryable: false }));
+      return;
+    }
+    const isWaiting = unconnected.some((address) => !this.#refusals.has(address));
+    if (isWaiting && this.#options.platform.clock.now() < this.#probeUntil) {
+      this.#retry.later();
+      return;
+    }
+    this.#probeUntil = null;
+    if (unconnected.length > 0) {
+      const text = `this node is the only voter of its cluster, and cannot reach its peers at ${unconnected.join(', ')}. It opens without them, although they may be running a separate cluster`;
+      this.#context.note('warn', text);
+    }
+    this.#suspend(null);
+  }
+
+  close(): void {
+    this.#hasBegun = false;
+    this.#retry.close();
+  }
+
+  #isSoleVoter(): boolean {
+    const { self, consensus } = this.#context;
+    return hasQuorum(consensus.configuration, (key) => key === self);
+  }
+
+  #suspend(reason: string | null): void {
+    if (reason === this.#suspension) return;
+    this.#suspension = reason;
+    this.#deps.suspend(reason);
+  }
+}
+
+function conflictText(alarm: string): string {
+  return (
+    `this node is the only voter of its cluster, and ${alarm}, so both would grant the same locks. Keep the data of one node, and start ` +
+    'the others with empty directories and join (--join); or correct the address in peers'
+  );
+}

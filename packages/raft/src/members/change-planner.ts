@@ -1,0 +1,295 @@
+import {
+  type ConfigurationExtension,
+  DEFAULT_BOND_LIMITS,
+  type Index,
+  keyOf,
+  type Member,
+  type MemberKey,
+  memberId,
+  membersOf,
+} from '@smalti/core';
+import { isVoterCount } from '../api/join-options.ts';
+import {
+  type ChangeRefusal,
+  type ConfigurationChange,
+  type MemberChange,
+  targetOf,
+} from '../engine/membership.ts';
+import { hasQuorum, isVoter } from '../engine/quorum.ts';
+import type { EngineView } from '../engine/view.ts';
+import type { GroupContext } from '../group/context.ts';
+import { Retry } from '../group/retry.ts';
+import type { RuntimeOptions } from '../group/runtime-options.ts';
+import type { MemberRequest } from './member-requests.ts';
+import { isCaughtUp, type MemberFacts } from './policy-runner.ts';
+import type { Presences } from './presences.ts';
+import { describeChanges } from './run-audited.ts';
+
+/** A member's request to give up its vote. */
+export interface Retirement {
+  /** True if it gives up its membership too. */
+  readonly remove: boolean;
+  /** True if it goes without a replacement when none is ready. */
+  readonly force: boolean;
+}
+
+type Options = Pick<RuntimeOptions, 'voters' | 'ephemeral' | 'policy' | 'ordered'>;
+type Context = Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>;
+type Answer = ChangeRefusal | Index;
+
+const NO_EXTENSION: ConfigurationExtension = { targetVoters: null, ephemeral: [] };
+
+/**
+ * Turns requests into configuration changes on the leader. Each change is planned and started in one synchronous step, so it is based on
+ * the configuration that it replaces.
+ */
+export class ChangePlanner {
+  readonly #options: Options;
+  readonly #context: Context;
+  readonly #presences: Presences;
+  readonly #facts: MemberFacts;
+  readonly #retry: Retry;
+  /** The stored target about which this node has last warned. */
+  #warnedTarget: number | null = null;
+
+  constructor(options: Options, context: Context, presences: Presences, facts: MemberFacts, retryMs: number) {
+    this.#options = options;
+    this.#context = context;
+    this.#presences = presences;
+    this.#facts = facts;
+    this.#retry = new Retry(context.platform.clock, retryMs, () => this.storeSettings());
+  }
+
+  /** Starts the change that a request needs. Returns a refusal, or the index of the configuration that fulfils the request. */
+  serve(from: MemberKey, request: Exclude<MemberRequest, { type: 'transfer' }>): Answer {
+    const { consensus } = this.#context;
+    if (request.type === 'change') {
+      const { changes, force, asOf } = request;
+      return asOf === undefined ? consensus.change(changes, force) : this.#admit(changes, force, asOf);
+    }
+    // An empty change succeeds only on a leader that could start a change now.
+    const idle = consensus.change([], false);
+    const { view } = consensus;
+    if (typeof idle !== 'number' || view === null) return idle;
+    if (request.type === 'retire') return this.#retire(view, from, request);
+    if (request.type === 'set-voters') return this.#setVoters(request.count);
+    const text = this.#whyNoReserve(view, from);
+    return text === null ? idle : { reason: 'not-caught-up', text };
+  }
+
+  /** Returns the voter that should lead next if another voter is leaving; otherwise null, which leaves the choice to the engine. */
+  successor(): MemberKey | null {
+    const { self, consensus } = this.#context;
+    const { view } = consensus;
+    const isLeaving = (key: MemberKey): boolean => key !== self && this.#facts.isLeaving(key);
+    if (view === null || view.transferTo !== null) return null;
+    return view.configuration.voters.map(keyOf).some(isLeaving) ? this.#bestSuccessor(view) : null;
+  }
+
+  /** On the leader, stores its `voters` option if the group has no target, and which members are ephemeral. */
+  storeSettings(): void {
+    const { consensus } = this.#context;
+    this.#warnOfOtherTarget();
+    const extension = this.#unstoredSettings();
+    if (extension === null || this.#olderMembers().length > 0) return;
+    if (typeof this.#extend(extension) !== 'number' && consensus.leads) this.#retry.later();
+  }
+
+  /** Returns the members that keep this leader from storing its settings. */
+  settingsBlockers(): MemberKey[] {
+    return this.#unstoredSettings() === null ? [] : this.#olderMembers();
+  }
+
+  close(): void {
+    this.#retry.close();
+  }
+
+  /** Adds or updates a node at its own request, which no operator made. */
+  #admit(changes: readonly MemberChange[], force: boolean, asOf: Index): Answer {
+    const { consensus } = this.#context;
+    const { extension } = consensus.configuration;
+    const member = changes.find((change) => change.type === 'add')?.member;
+    if (member === undefined) return consensus.change(changes, force, asOf);
+    // Flag an ephemeral node in the same entry, so that it is removed however early it crashes.
+    const flag: ConfigurationChange[] =
+      extension !== undefined && this.#presences.isEphemeral(keyOf(member))
+        ? [
+            {
+              type: 'extend',
+              extension: { ...extension, ephemeral: [...extension.ephemeral, keyOf(member)] },
+            },
+          ]
+        : [];
+    const all = [...this.#evictionFor(changes), ...changes];
+    const before = consensus.view?.configurationIndex ?? 0;
+    const answer = consensus.change([...all, ...flag], force, asOf);
+    if (typeof answer === 'number' && answer > before) {
+      this.#audit(all, `${member.id} itself${member.address === '' ? '' : `, from ${member.address}`}`);
+    }
+    return answer;
+  }
+
+  /** Returns the removal of a disconnected learner, if the changes would exceed the maximum number of members. */
+  #evictionFor(changes: readonly MemberChange[]): MemberChange[] {
+    const { consensus, platform } = this.#context;
+    const { configuration } = consensus;
+    if (!consensus.leads || !this.#options.policy?.replacesVoters) return [];
+    const target = targetOf(configuration, changes);
+    if (!('reason' in target) || target.reason !== 'too-many') return [];
+    const now = platform.clock.now();
+    const [evicted] = configuration.learners
+      .map((member) => {
+        const key = keyOf(member);
+        const isEphemeral = configuration.extension?.ephemeral.includes(key) ?? false;
+        const rank = isEphemeral ? 0 : member.preference === 'observer' ? 1 : 2;
+        return { key, rank, silentMs: now - (consensus.peerOf(key)?.heardAt ?? now) };
+      })
+      // A running learner may need a redial to reach a new leader.
+      .filter(
+        ({ key, silentMs }) =>
+          !this.#presences.isConnected(key) && silentMs > DEFAULT_BOND_LIMITS.redialMaxMs,
+      )
+      .sort((a, b) => a.rank - b.rank || b.silentMs - a.silentMs);
+    return evicted === undefined ? [] : [{ type: 'remove', node: evicted.key }];
+  }
+
+  /** Takes a member's vote. Unless it is forced, the number of voters does not fall below the target, or at all if none is set. */
+  #retire(view: EngineView, key: MemberKey, { remove, force }: Retirement): Answer {
+    const { self, consensus } = this.#context;
+    const { configuration } = view;
+    const own: MemberChange = { type: remove ? 'remove' : 'demote', node: key };
+    if (!isVoter(configuration, key)) return this.#start(key, remove ? [own] : [], false);
+    const count = configuration.voters.length;
+    const isSurplus = count > (this.#facts.targetVoters() ?? count);
+    const candidates = isSurplus ? [] : this.#candidates(view);
+    const next = candidates.find((member) => isCaughtUp(view, view.peerOf(keyOf(member))));
+    if (next === undefined && !isSurplus && !force) {
+      const [behind] = candidates;
+      if (behind !== undefined)
+        return { reason: 'not-caught-up', text: `its replacement, ${behind.id}, is still catching up` };
+      const text = `no learner can replace ${memberId(key)} as a voter: start a replacement first, lower voters, or leave with force`;
+      return { reason: 'no-replacement', text };
+    }
+    const changes: MemberChange[] =
+      next === undefined ? [own] : [{ type: 'promote', node: keyOf(next) }, own];
+    if (key !== self) return this.#start(key, changes, false);
+    const target = targetOf(configuration, changes);
+    if ('reason' in target) return target;
+    if (!hasQuorum(target, (voter) => view.peerOf(voter)?.heard === true)) {
+      return {
+        reason: 'quorum-at-risk',
+        text: `without ${memberId(key)}, too few voters would respond for a quorum`,
+      };
+    }
+    const successor = this.#bestSuccessor(view);
+    if (successor !== null && consensus.transfer(successor) === null) {
+      return { reason: 'leader-leaves', text: 'the leader is transferring leadership first' };
+    }
+    // No other voter can lead, so this leader commits its own replacement and then steps down. The risks are checked above.
+    return this.#start(key, changes, true);
+  }
+
+  #start(by: MemberKey, changes: readonly MemberChange[], force: boolean): Answer {
+    const { consensus } = this.#context;
+    const before = consensus.view?.configurationIndex ?? 0;
+    const answer = consensus.change(changes, force);
+    if (typeof answer === 'number' && answer > before)
+      this.#audit(changes, `${memberId(by)} itself, which stops`);
+    return answer;
+  }
+
+  /** Returns the responding learners that may take a vote without displacing another voter, best first. */
+  #candidates(view: EngineView): Member[] {
+    const { voters, learners } = view.configuration;
+    const fit = learners.filter((member) => {
+      const key = keyOf(member);
+      if (member.preference === 'observer' || voters.some(({ id }) => id === member.id)) return false;
+      return view.peerOf(key)?.heard === true && !this.#facts.isFull(key) && !this.#facts.isLeaving(key);
+    });
+    return bestFirst(view, fit);
+  }
+
+  #bestSuccessor(view: EngineView): MemberKey | null {
+    const fit = view.configuration.voters.filter(
+      (member) => isCaughtUp(view, view.peerOf(keyOf(member))) && !this.#facts.isLeaving(keyOf(member)),
+    );
+    const [best] = bestFirst(view, fit);
+    return best === undefined ? null : keyOf(best);
+  }
+
+  /** Returns why stopping a voter would be unsafe although this learner is online, or null. */
+  #whyNoReserve(view: EngineView, key: MemberKey): string | null {
+    const silent = view.configuration.voters.filter(
+      (voter) => keyOf(voter) !== this.#context.self && view.peerOf(keyOf(voter))?.heard !== true,
+    );
+    if (silent.length > 0)
+      return `the leader cannot reach the voters ${silent.map(({ id }) => id).join(', ')}`;
+    const isCandidate = this.#candidates(view).some((member) => keyOf(member) === key);
+    return isCandidate && isCaughtUp(view, view.peerOf(key)) ? null : 'this node cannot replace a voter yet';
+  }
+
+  #setVoters(count: number): Answer {
+    if (!isVoterCount(count)) return { reason: 'invalid', text: `${count} is not a valid number of voters` };
+    const older = this.#olderMembers().map(memberId);
+    if (older.length > 0) {
+      const text = `voters cannot be stored, because these members are older or absent: ${older.join(', ')}. Upgrade, start or remove them`;
+      return { reason: 'older-member', text };
+    }
+    return this.#extend({
+      ...(this.#context.consensus.configuration.extension ?? NO_EXTENSION),
+      targetVoters: count,
+    });
+  }
+
+  #extend(extension: ConfigurationExtension): Answer {
+    // An older node that is not a member may still be receiving the log, for example under the id of a member.
+    this.#presences.closeOlderBonds();
+    return this.#context.consensus.change([{ type: 'extend', extension }], false);
+  }
+
+  /** Returns the members that may be unable to decode the first configuration with an extension. */
+  #olderMembers(): MemberKey[] {
+    const { configuration } = this.#context.consensus;
+    if (configuration.extension !== undefined) return [];
+    return membersOf(configuration)
+      .map(keyOf)
+      .filter((key) => this.#presences.isOlder(key));
+  }
+
+  /** Returns the extension that this leader should store, or null if the stored one is right. */
+  #unstoredSettings(): ConfigurationExtension | null {
+    const { self, consensus } = this.#context;
+    if (!consensus.leads) return null;
+    const stored = consensus.configuration.extension ?? NO_EXTENSION;
+    const isEphemeral = (key: MemberKey): boolean =>
+      key === self
+        ? this.#options.ephemeral
+        : (this.#presences.isEphemeral(key) ?? stored.ephemeral.includes(key));
+    const { voters, learners } = consensus.configuration;
+    const ephemeral = [...voters, ...learners].map(keyOf).filter(isEphemeral).sort();
+    const targetVoters = this.#facts.targetVoters();
+    const isStored = targetVoters === stored.targetVoters && ephemeral.join() === stored.ephemeral.join();
+    return isStored ? null : { targetVoters, ephemeral };
+  }
+
+  #warnOfOtherTarget(): void {
+    const { voters } = this.#options;
+    const stored = this.#context.consensus.configuration.extension?.targetVoters ?? null;
+    if (!this.#context.consensus.leads || voters === null || stored === null) return;
+    if (stored === voters || stored === this.#warnedTarget) return;
+    this.#warnedTarget = stored;
+    const text = `the option voters is ${voters}, but the group's target is ${stored}, which applies: change it with smalti voters or members.setVoters()`;
+    this.#context.note('warn', text);
+  }
+
+  #audit(changes: readonly MemberChange[], by: string): void {
+    this.#options.ordered?.({ order: 'members', detail: describeChanges(changes), by, error: null });
+  }
+}
+
+/** Sorts members for a promotion or a leadership transfer: those with preference `normal` first, then by match index. */
+function bestFirst(view: EngineView, members: readonly Member[]): Member[] {
+  const rank = ({ preference }: Member): number => (preference === 'normal' ? 0 : 1);
+  const match = (member: Member): number => view.matchOf(keyOf(member)) ?? 0;
+  return members.toSorted((a, b) => rank(a) - rank(b) || match(b) - match(a));
+}

@@ -1,0 +1,134 @@
+import { type Bond, keyOf, type MemberKey, membersOf } from '@smalti/core';
+import type { Presence } from '@smalti/wire';
+import { type Bonds, keyOfBond } from '../group/bonds.ts';
+import type { GroupContext } from '../group/context.ts';
+import { Retry } from '../group/retry.ts';
+
+/** The first group protocol version that has presences and can decode a configuration's extension. */
+export const EXTENSION_SINCE = 3;
+
+/** The state of a node's process. */
+export type PresenceState = Omit<Presence, 'type'>;
+
+const INITIAL: PresenceState = { leaving: false, discovered: [], permitted: false, observer: false };
+
+/** The facts about a peer that hold for its whole process. */
+interface Program {
+  readonly protocol: number;
+  readonly ephemeral: boolean;
+}
+
+/** Tracks what is known about each peer's process outside the log, and announces this node's own state. */
+export class Presences {
+  readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>;
+  readonly #bonds: Pick<Bonds, 'entries' | 'get'>;
+  readonly #retry: Retry;
+  /** The states of connected peers. A state ends with its bond, so a restarted peer is no longer leaving. */
+  readonly #states = new Map<MemberKey, PresenceState>();
+  /** The programs of connected peers, and the last ones of disconnected members. */
+  readonly #programs = new Map<MemberKey, Program>();
+  #own = INITIAL;
+
+  constructor(
+    context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>,
+    bonds: Pick<Bonds, 'entries' | 'get'>,
+    retryMs: number,
+  ) {
+    this.#context = context;
+    this.#bonds = bonds;
+    this.#retry = new Retry(context.platform.clock, retryMs, () => this.#broadcast());
+  }
+
+  get own(): PresenceState {
+    return this.#own;
+  }
+
+  /** Changes this node's state, and sends it to all peers if it differs. */
+  announce(change: Partial<PresenceState>): void {
+    const next = { ...this.#own, ...change };
+    if (JSON.stringify(next) === JSON.stringify(this.#own)) return;
+    this.#own = next;
+    this.#broadcast();
+  }
+
+  /** Returns the state of a peer or of this node. */
+  of(key: MemberKey): PresenceState {
+    return key === this.#context.self ? this.#own : (this.#states.get(key) ?? INITIAL);
+  }
+
+  isConnected(key: MemberKey): boolean {
+    return key === this.#context.self || this.#bonds.get(key) !== undefined;
+  }
+
+  /** Returns whether a peer was started as ephemeral, or undefined if it has not been connected to this process. */
+  isEphemeral(key: MemberKey): boolean | undefined {
+    return this.#programs.get(key)?.ephemeral;
+  }
+
+  /** Returns true unless a peer is known to decode a configuration's extension. */
+  isOlder(key: MemberKey): boolean {
+    return key !== this.#context.self && (this.#programs.get(key)?.protocol ?? 0) < EXTENSION_SINCE;
+  }
+
+  bonded(bond: Bond, ephemeral: boolean): void {
+    const key = keyOfBond(bond);
+    this.#states.delete(key);
+    this.#programs.set(key, { protocol: bond.protocol, ephemeral });
+    if (this.#own !== INITIAL) this.#send(key, bond);
+    this.closeIfTooOld(bond);
+  }
+
+  received(bond: Bond, state: PresenceState): void {
+    const key = keyOfBond(bond);
+    if (this.#bonds.get(key) === bond) this.#states.set(key, state);
+  }
+
+  unbonded(key: MemberKey): void {
+    this.#states.delete(key);
+    this.#forgetStrangers();
+  }
+
+  /** Handles a new configuration. */
+  configured(): void {
+    this.#forgetStrangers();
+    if (this.#context.consensus.configuration.extension !== undefined) this.closeOlderBonds();
+  }
+
+  /** Closes the bond if the peer cannot decode this node's log. Returns true in that case. */
+  closeIfTooOld(bond: Bond): boolean {
+    const isExtended = this.#context.consensus.configuration.extension !== undefined;
+    return isExtended && closeIfOlder(bond);
+  }
+
+  /** Disconnects the peers that cannot decode a configuration's extension. */
+  closeOlderBonds(): void {
+    for (const [, bond] of this.#bonds.entries()) closeIfOlder(bond);
+  }
+
+  close(): void {
+    this.#retry.close();
+  }
+
+  #forgetStrangers(): void {
+    const members = new Set(membersOf(this.#context.consensus.configuration).map(keyOf));
+    for (const key of this.#programs.keys()) {
+      if (!members.has(key) && !this.isConnected(key)) this.#programs.delete(key);
+    }
+  }
+
+  #broadcast(): void {
+    for (const [key, bond] of this.#bonds.entries()) this.#send(key, bond);
+  }
+
+  #send(key: MemberKey, bond: Bond): void {
+    if (bond.protocol < EXTENSION_SINCE) return;
+    if (!this.#context.send(key, { type: 'presence', ...this.#own })) this.#retry.later();
+  }
+}
+
+function closeIfOlder(bond: Bond): boolean {
+  if (bond.protocol >= EXTENSION_SINCE) return false;
+  const text = `this group uses voters or ephemeral, which ${bond.peer.id} cannot read: upgrade it to a release after 0.2.0`;
+  bond.close('VERSION_MISMATCH', text);
+  return true;
+}

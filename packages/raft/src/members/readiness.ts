@@ -1,0 +1,104 @@
+import { keyOf, memberId } from '@smalti/core';
+import { isVoter, votersOf } from '../engine/quorum.ts';
+import type { GroupContext } from '../group/context.ts';
+import type { RuntimeOptions } from '../group/runtime-options.ts';
+import type { MemberRequests } from './member-requests.ts';
+
+type Options = Pick<RuntimeOptions, 'ephemeral' | 'policy' | 'preference' | 'timing'>;
+type Context = Pick<GroupContext, 'self' | 'consensus' | 'wake'>;
+
+/**
+ * Decides when it is safe to stop the next node of a rollout. A node that is ephemeral or has lost its disk takes over from another one,
+ * so it must first vote, or be a reserve that the leader can promote.
+ *
+ * The decision is final for this process. Otherwise the loss of one voter would take every reserve out of the load balancer.
+ */
+export class Readiness {
+  readonly #options: Options;
+  readonly #context: Context;
+  readonly #requests: Pick<MemberRequests, 'ask'>;
+  readonly #onSafe: () => void;
+  #isSafe = false;
+  /** True once a configuration has shown an earlier incarnation of this node as a voter. */
+  #hasLostDisk = false;
+  #isAsking = false;
+  #leaderReason = 'the leader has not confirmed that this node can replace a voter';
+
+  constructor(options: Options, context: Context, requests: Pick<MemberRequests, 'ask'>, onSafe: () => void) {
+    this.#options = options;
+    this.#context = context;
+    this.#requests = requests;
+    this.#onSafe = onSafe;
+  }
+
+  get isSafe(): boolean {
+    return this.#isSafe;
+  }
+
+  /** Why it is not safe yet to stop another node, or null. */
+  get reason(): string | null {
+    if (this.#isSafe || !this.#isGated()) return null;
+    return this.#ownReason() ?? this.#leaderReason;
+  }
+
+  /** Handles a new configuration. */
+  configured(): void {
+    this.#hasLostDisk ||= this.#earlierIncarnationVotes();
+  }
+
+  /** Called at the end of each turn while this node is online. */
+  update(): void {
+    if (this.#isSafe) return;
+    const { self, consensus } = this.#context;
+    this.configured();
+    if (!this.#isGated()) this.#becomeSafe();
+    else if (this.#ownReason() !== null) return;
+    else if (isVoter(consensus.configuration, self)) this.#becomeSafe();
+    else if (!this.#isAsking) this.#askLeader();
+  }
+
+  /** Without the autopilot, nothing would promote this node while the program waits for it to open. */
+  #isGated(): boolean {
+    const { ephemeral, policy, preference } = this.#options;
+    return policy?.replacesVoters === true && preference !== 'observer' && (ephemeral || this.#hasLostDisk);
+  }
+
+  #ownReason(): string | null {
+    const { self, consensus } = this.#context;
+    const { configuration } = consensus;
+    // A joint configuration still needs a majority of the old voters, which this node cannot help with.
+    if (consensus.changing) return 'a membership change is in progress';
+    if (this.#earlierIncarnationVotes()) return 'this node lost its data, and has not regained its vote yet';
+    const isMember = [...configuration.voters, ...configuration.learners].some(
+      (each) => keyOf(each) === self,
+    );
+    return isMember ? null : 'this node is not a member yet';
+  }
+
+  #earlierIncarnationVotes(): boolean {
+    const { self, consensus } = this.#context;
+    return votersOf(consensus.configuration).some((key) => key !== self && memberId(key) === memberId(self));
+  }
+
+  /** Only the leader knows which voters respond to it. */
+  #askLeader(): void {
+    this.#isAsking = true;
+    const delayed = (why: string): void => {
+      this.#leaderReason = why;
+    };
+    const call = { timeoutMs: this.#options.timing.electionMaxMs, delayed };
+    this.#requests.ask({ type: 'check-reserve' }, call).then(
+      () => this.#becomeSafe(),
+      () => {
+        this.#isAsking = false;
+        this.#context.wake();
+      },
+    );
+  }
+
+  #becomeSafe(): void {
+    if (this.#isSafe) return;
+    this.#isSafe = true;
+    this.#onSafe();
+  }
+}
