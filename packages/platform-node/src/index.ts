@@ -3,6 +3,7 @@ export { findHolder, type LockHolder } from './disk/directory-lock.ts';
 export { type NodeDiskOptions, openDisk } from './disk/node-disk.ts';
 export type { SyncMode } from './disk/node-file.ts';
 export { retryFileCall } from './disk/until-granted.ts';
+export { dnsDiscovery } from './dns-discovery.ts';
 export { nodeHasher } from './hasher.ts';
 export {
   adaptLogger,

@@ -64,6 +64,7 @@ export {
   type ApplyContext,
   bytesCodec,
   type Codec,
+  type Discovery,
   jsonCodec,
   RejectCommand,
   SmaltiError,
@@ -85,4 +86,4 @@ export type { MemberOptions as SmaltiOptions, NodeMachine, Plugins } from '@smal
 export type { DefinedMember, MachineMember } from './machine-member.ts';
 export { type CollectionsPlatform, openCollections } from './open-collections.ts';
 export { openSmalti } from './open-smalti.ts';
-export type { Smalti, SmaltiServers } from './smalti.ts';
+export type { LeaveOptions, Smalti, SmaltiServers } from './smalti.ts';

@@ -11,6 +11,17 @@ export interface SmaltiServers {
   readonly http: string | null;
 }
 
+/** Options for {@link Smalti.leave}. */
+export interface LeaveOptions {
+  /** How long to wait for a replacement, in milliseconds. Default 10,000. */
+  readonly timeoutMs?: number;
+  /** Leaves without a replacement if none is ready, so that the group has one voter fewer. Default false. */
+  readonly force?: boolean;
+  readonly signal?: AbortSignal;
+  /** How long locks and jobs may then take to drain, as `timeoutMs` of `close`. */
+  readonly drainMs?: number;
+}
+
 /** This process's membership in a group, with the typed API. */
 export class Smalti extends Collections implements AsyncDisposable {
   /** The Raft group: members, status, events and checkpoints. */
@@ -33,11 +44,24 @@ export class Smalti extends Collections implements AsyncDisposable {
 
   /**
    * Drains locks and jobs as {@link Collections.close} describes. It then transfers leadership if this process leads, answers the pending
-   * requests of its servers, and closes all ports and files. The process stays a member, and acknowledged writes are kept.
+   * requests of its servers, and closes all ports and files. If a caught-up learner is there, it takes over this process's vote. The
+   * process stays a member unless it is `ephemeral`, and acknowledged writes are kept.
    */
   override async close(options?: CloseOptions): Promise<void> {
     await super.close(options);
     await this.#member.close();
+  }
+
+  /**
+   * Leaves the group for good, and closes. A voter first hands its vote to a caught-up learner, and waits for one unless the group has more
+   * voters than its target. Locks and jobs then drain as for `close`. To return, the process needs an empty directory.
+   *
+   * @throws SmaltiError `TIMEOUT` if no replacement was ready in time. The process then stays a member, and stays open.
+   */
+  async leave({ drainMs, ...options }: LeaveOptions = {}): Promise<void> {
+    const drain = () => super.close(drainMs === undefined ? {} : { timeoutMs: drainMs });
+    await this.#member.leave({ ...options, drain });
+    await this.close();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

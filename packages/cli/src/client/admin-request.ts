@@ -23,6 +23,10 @@ export function requestOf({ command, force, timeoutMs }: ClientSettings): AdminR
       return { method: 'POST', path: `/admin/members?${query}`, body: newMember(command) };
     case 'remove':
       return { method: 'DELETE', path: `/admin/members/${command.nodes.join()}?${query}`, body: null };
+    case 'init':
+      return { method: 'POST', path: `/admin/init?${query}`, body: null };
+    case 'voters':
+      return { method: 'POST', path: `/admin/voters/${command.count}?${query}`, body: null };
     case 'transfer':
       if (command.to !== null) query.set('to', command.to);
       return { method: 'POST', path: `/admin/transfer?${query}`, body: null };

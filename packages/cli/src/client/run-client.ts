@@ -106,6 +106,10 @@ function summary(command: ClientCommand, body: Readonly<Record<string, unknown>>
       return `${command.nodes.join(', ')}: promoted to voter\n`;
     case 'demote':
       return `${command.nodes.join(', ')}: demoted to learner\n`;
+    case 'init':
+      return `cluster ${String(body.cluster)} ${body.created ? 'is initialized' : 'already exists; nothing was changed'}\n`;
+    case 'voters':
+      return `the group aims for ${command.count} voters\n`;
     case 'transfer':
       return body.leader === null ? 'leadership was transferred\n' : `${String(body.leader)} is the leader\n`;
     case 'skip':

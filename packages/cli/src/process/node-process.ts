@@ -112,7 +112,8 @@ async function runNode(
   const waiting = setInterval(() => reportWaitReason(node), WAITING_MS);
   const end = await Promise.race([signals.stop, node.failed, node.removed]);
   clearInterval(waiting);
-  if (typeof end !== 'string' && end.code !== 'REMOVED') {
+  // An ephemeral node fails when it is removed, so that its supervisor restarts it as a new member.
+  if (typeof end !== 'string' && (end.code !== 'REMOVED' || settings.ephemeral)) {
     const code = fail(end, output);
     await closeInTime(node, logger);
     return code;

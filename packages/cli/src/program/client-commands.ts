@@ -32,6 +32,8 @@ export function addClientCommands(program: Command, run: Run): void {
   forced('remove', ' <nodes...>', 'Remove members in one membership change. The removed nodes shut down.');
   forced('promote', ' <nodes...>', 'Promote learners to voters.');
   forced('demote', ' <nodes...>', 'Demote voters to learners.');
+  change('voters', ' <count>', 'Set the odd number of voters that the group aims for.');
+  change('init', '', 'Create the cluster of nodes started with --discover. Run it once, on any of them.');
   change('transfer', ' [node]', 'Transfer leadership to the given voter, or to the most up-to-date one.');
   change(
     'skip',

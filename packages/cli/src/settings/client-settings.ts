@@ -17,7 +17,8 @@ import { START_DATA, startedNodes } from './started-nodes.ts';
 
 /** An operator's command and its arguments. */
 export type ClientCommand =
-  | { readonly name: 'status' | 'members' | 'audit' }
+  | { readonly name: 'status' | 'members' | 'audit' | 'init' }
+  | { readonly name: 'voters'; readonly count: number }
   | {
       readonly name: 'add';
       readonly id: string;
@@ -107,7 +108,10 @@ function commandOf(name: ClientCommand['name'], words: readonly string[], flags:
     case 'status':
     case 'members':
     case 'audit':
+    case 'init':
       return { name };
+    case 'voters':
+      return { name, count: checked('COUNT', first, checks.voters) };
     case 'transfer':
       return { name, to: first === undefined ? null : node(first) };
     case 'skip': {

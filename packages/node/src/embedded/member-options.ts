@@ -1,7 +1,7 @@
 import { isWildcard } from '../service/index.ts';
 import { type GroupKeys, type MemberSettings, UsageError } from '../settings/index.ts';
 import { keysIn } from '../settings/key-file.ts';
-import { commonSettings } from '../settings/node-settings.ts';
+import { commonSettings, hostId, usesDiscovery } from '../settings/node-settings.ts';
 import { SettingsSource } from '../settings/settings-source.ts';
 import type { MemberOptions, ServerOptions } from './generated/options.ts';
 
@@ -10,8 +10,10 @@ export function memberSettings(options: MemberOptions): MemberSettings {
   const source = SettingsSource.ofOptions(options);
   const common = optionSettings(source, options);
   const listen = source.require('listen', 'set the HOST:PORT at which the other processes reach this one');
-  const { id, peers } = namesOf(common.id, common.advertise ?? listen, source.get('peerAddresses'));
-  const joins = common.join.length > 0;
+  const discovers = usesDiscovery(common);
+  const ownId = common.id ?? (discovers && isWildcard(common.advertise ?? listen) ? hostId() : undefined);
+  const { id, peers } = namesOf(ownId, common.advertise ?? listen, source.get('peerAddresses'));
+  const joins = common.join.length > 0 || discovers;
   return {
     ...common,
     id,

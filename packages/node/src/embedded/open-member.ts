@@ -1,4 +1,4 @@
-import type { AnyStateMachine } from '@smalti/core';
+import { type AnyStateMachine, SmaltiError } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import { toLogger } from '@smalti/platform-node';
 import type { CallsTo } from '../gateway/index.ts';
@@ -23,6 +23,16 @@ export async function openMember<Machine extends AnyStateMachine = KvMachine>(
   options: MemberOptions,
   parts: NodeParts = {},
 ): Promise<Member<Machine>> {
+  try {
+    return await startMember(options, parts);
+  } catch (error) {
+    // An ephemeral node that was removed while it was down starts again as a new member.
+    if (error instanceof SmaltiError && error.code === 'REMOVED' && options.ephemeral) return startMember(options, parts);
+    throw error;
+  }
+}
+
+async function startMember<Machine extends AnyStateMachine>(options: MemberOptions, parts: NodeParts): Promise<Member<Machine>> {
   const [settings, { keys, comments = [], doubt }] = [memberSettings(options), keysOf(options)];
   const { signal, meter, tracer } = options;
   const quiet = new StartLogger();

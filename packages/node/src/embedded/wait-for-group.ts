@@ -40,7 +40,7 @@ interface Awaited {
   readonly waitsFor: string;
 }
 
-/** Resolves when the group can be read and written on this node. Until then, it periodically logs what it is waiting for. */
+/** Resolves when the group can be read and written on this node, and it is safe to stop another one. Until then, it periodically logs what it is waiting for. */
 export async function waitForGroup(
   member: Awaited,
   logger: Logger,
@@ -51,7 +51,7 @@ export async function waitForGroup(
     LOG_INTERVAL_MS,
   );
   try {
-    await member.group.when.online(signal === undefined ? {} : { signal });
+    await member.group.when.safe(signal === undefined ? {} : { signal });
   } finally {
     clearInterval(logTimer);
   }

@@ -4,6 +4,7 @@ import {
   type CheckpointFormat,
   type SnapshotStore,
 } from '@smalti/core';
+import { dnsDiscovery } from '@smalti/platform-node';
 import { autopilot, type JoinOptions, type Order } from '@smalti/raft';
 import type { NodePlugins } from '../plugins/index.ts';
 import type { AllSettings } from '../settings/index.ts';
@@ -33,6 +34,10 @@ export function joinOptions(
   const { id: self, bootstrap, join, preference, cluster, group, timing, limits } = settings;
   // A node that bootstraps without peers is the group's only member.
   const alone = bootstrap && Object.keys(settings.peers).length === 0;
+  const { discover, voters, autoInit = false, ephemeral = false } = settings;
+  const given = discover === undefined ? plugins.given.discovery : dnsDiscovery(discover);
+  const discovery = typeof given === 'function' ? given() : given;
+  plugins.use('discovery', [discovery]);
   return {
     keys,
     machine,
@@ -40,6 +45,9 @@ export function joinOptions(
     peers: alone ? { [self]: settings.advertise ?? settings.listen } : settings.peers,
     bootstrap,
     join,
+    ...(discovery === undefined ? {} : { discovery, autoInit }),
+    ...(voters === undefined ? {} : { voters }),
+    ephemeral,
     preference,
     policy: settings.policy === 'none' ? null : autopilot(settings.autopilot),
     ...(cluster === null ? {} : { cluster }),

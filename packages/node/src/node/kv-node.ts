@@ -1,7 +1,7 @@
 import type { AnyStateMachine, Logger, SmaltiError } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import { NodeScheduler, nodePlatform } from '@smalti/platform-node';
-import type { Order, Platform } from '@smalti/raft';
+import type { LeaveOptions, Order, Platform } from '@smalti/raft';
 import { AuditLog } from '../audit/index.ts';
 import { type CallsTo, gatewayOf, TypedCalls } from '../gateway/index.ts';
 import { NodeMemory, processHeap } from '../memory/index.ts';
@@ -19,7 +19,7 @@ import {
   type KvTraffic,
   type NodeService,
 } from '../service/index.ts';
-import { type MemberSettings, settingName } from '../settings/index.ts';
+import { type AllSettings, type MemberSettings, settingName } from '../settings/index.ts';
 import {
   CommandTracer,
   type OpenTelemetryMeter,
@@ -40,6 +40,7 @@ import { type NodeTransport, openNode, openTransport } from './open-node.ts';
 import type { NodeParts } from './parts.ts';
 import { refuseItself } from './refuse-itself.ts';
 import { refuseUnreachable } from './refuse-unreachable.ts';
+import { markRemoved, renewIfRemoved } from './removed-directory.ts';
 import { refuseUnfinished } from './restored-directory.ts';
 import { servedCheckpoints } from './served-checkpoints.ts';
 import { WatchedLeases } from './watched-leases.ts';
@@ -105,6 +106,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   /** Cleanup functions, which run in reverse order of creation. */
   readonly #closers: (() => Promise<void>)[] = [];
   #closed: Promise<void> | null = null;
+  #isEphemeral = false;
+  #isLeaving = false;
   /** The callers that wait for the log to open. */
   readonly #early = new Set<() => void>();
 
@@ -135,7 +138,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 
   get awaitedPeers(): string | null {
-    return this.group === null ? null : awaitedPeers(this.group.status(), this.#aliveMs());
+    // A cut-off replacement must not report ready, or a rollout would go on to stop the nodes that hold the data.
+    return this.group === null || this.#isEphemeral
+      ? null
+      : awaitedPeers(this.group.status(), this.#aliveMs());
   }
 
   /** The reason why the node is not online, as far as it is known. */
@@ -190,6 +196,29 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     return this.#closed;
   }
 
+  /**
+   * Leaves the group for good, and closes this node. If its vote cannot be handed over, it rejects and the node keeps running.
+   * @param options its `drain` runs once the vote is handed over, while the node still serves.
+   */
+  async leave(options: LeaveOptions = {}): Promise<void> {
+    const { group } = this;
+    if (group === null || group.status().removed) return this.close();
+    let isDraining = false;
+    const drain = async (): Promise<void> => {
+      await options.drain?.();
+      isDraining = true;
+      await this.calls?.flush();
+      await this.#servers?.drain(DRAIN_MS);
+    };
+    this.#isLeaving = true;
+    try {
+      await group.members.leave({ ...options, drain });
+    } finally {
+      this.#isLeaving = isDraining;
+      if (isDraining) await this.close();
+    }
+  }
+
   async #close(): Promise<void> {
     for (const done of this.#early) done();
     await this.calls?.flush();
@@ -236,7 +265,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 
   async #start(
-    settings: MemberSettings,
+    settings: AllSettings,
     keys: readonly Uint8Array[],
     logger: Logger,
     events: NodeEvents<Machine>,
@@ -246,6 +275,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     await checkDirectory(settings.data, dataName);
     await refuseUnfinished(settings.data, dataName);
     await refuseGivenUp(settings.data, dataName);
+    this.#isEphemeral = settings.ephemeral ?? false;
+    const pinned = this.#isEphemeral ? await this.#renewDirectory(settings.data) : null;
+    const cluster = settings.cluster ?? pinned;
     await refuseUnreachable(settings, logger);
     await refuseItself(settings, logger);
     const servers = await this.#serve(settings, logger);
@@ -288,7 +320,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       const group = await room(() =>
         node.join(
           joinOptions(
-            { ...settings, group: groupId },
+            { ...settings, cluster, group: groupId },
             keys,
             this.machine,
             checkpoints,
@@ -303,6 +335,15 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       if (checkpoints !== null) await new Promise<void>((resolve) => checkpoints.close(() => resolve()));
       throw error;
     }
+  }
+
+  /** Moves the data of a removed member aside, and arranges the same for the next start. Returns the cluster to rejoin, or null. */
+  async #renewDirectory(data: string): Promise<string | null> {
+    this.#closers.push(async () => {
+      const status = this.group?.status();
+      if (status?.removed && status.cluster !== null) await markRemoved(data, status.cluster);
+    });
+    return renewIfRemoved(data);
   }
 
   /** The servers close after the node, so that waiting clients still receive the outcome of their commands. */
@@ -353,7 +394,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.checkpoints = store === null ? null : servedCheckpoints(group, store, platform);
     for (const done of this.#early) done();
     this.#online = new OnlineTracker(group, (online) => events.online(this, online));
-    this.removed = this.#online.removed;
+    // Leaving is not a failure, so it leaves `removed` pending.
+    this.removed = this.#online.removed.then((why) => (this.#isLeaving ? new Promise(() => {}) : why));
   }
 }
 

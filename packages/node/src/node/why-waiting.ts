@@ -5,6 +5,7 @@ import { refusalIn } from './awaited-peers.ts';
 export function whyWaiting(status: GroupStatus | null): string {
   if (status === null) return 'it is opening its log';
   const { leader, applied, committed, trouble, role } = status;
+  if (status.unsafe) return `it is online, but it is not yet safe to stop another node: ${status.unsafe}`;
   if (leader !== null) {
     const progress = `it has applied ${applied.index} of ${committed.index} entries`;
     if (trouble !== null) return `${progress}; ${trouble}`;

@@ -2,6 +2,7 @@
 import {
   type ContractName,
   checkDescriptor,
+  type Discovery,
   type Disk,
   type GroupId,
   type Incarnation,
@@ -81,6 +82,8 @@ export const PLUGIN_KINDS = {
   ),
   /** The sync strategies that a lagging node tries, in this order, before the built-in `logReplay` and `snapshotSync`. */
   strategies: { contract: 'state-sync', check: checkStrategies },
+  /** Finds the other nodes, as the option `discover` does through DNS. Default: none. */
+  discovery: { contract: 'discovery', check: checkDiscovery },
 } as const satisfies Record<string, PluginKind<unknown>>;
 
 export type PluginKindName = keyof typeof PLUGIN_KINDS;
@@ -138,4 +141,16 @@ function checkStrategies(value: unknown): readonly (AnyStateSync | (() => AnySta
   const twice = strategies.find(({ name }, at) => strategies.findIndex((each) => each.name === name) < at);
   if (twice !== undefined) throw new RangeError(`has two strategies named ${twice.name}; remove one`);
   return strategies;
+}
+
+/** Creates the plugin if it is given as a function. */
+function checkDiscovery(value: unknown): Discovery | (() => Discovery) {
+  const discovery: unknown = typeof value === 'function' ? value() : value;
+  if (typeof Reflect.get(Object(discovery), 'lookup') !== 'function') {
+    throw new RangeError(
+      'must be a discovery plugin, with a descriptor and a lookup method; for DNS, use the option discover',
+    );
+  }
+  checkDescriptor(descriptorOf(discovery), 'discovery');
+  return discovery as Discovery;
 }

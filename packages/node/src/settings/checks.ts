@@ -10,6 +10,7 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
+import { dnsDiscovery } from '@smalti/platform-node';
 import { isWildcard, splitAddress } from '../service/index.ts';
 import { mistypedIn, unreplacedIn } from './typing-hints.ts';
 
@@ -290,6 +291,17 @@ export const voters: Check<number> = (value) => {
   if (number % 2 === 0)
     throw new RangeError(`must be odd: ${number} voters tolerate no more failures than ${number - 1}`);
   return number;
+};
+
+/** Accepts a target of DNS discovery, such as `dns:app.internal:9001`. */
+export const discoveryTarget: Check<string> = (value) => {
+  const target = text(value);
+  try {
+    dnsDiscovery(target);
+  } catch (error) {
+    throw new RangeError((error as Error).message);
+  }
+  return target;
 };
 
 function splitPeers(value: string): [string, string][] {

@@ -1,11 +1,12 @@
 /** Turns the values of the schema into the settings of a node, and applies the rules that involve more than one setting. */
+import { hostname } from 'node:os';
 import { checkToken, readTokenFile } from './admin-token.ts';
 import { tlsFiles } from './certificates.ts';
 import { isTlsUrl } from './checks.ts';
 import type { Environment } from './environment.ts';
 import { passwordsIn } from './passwords.ts';
 import { SERVER_LIMITS, settingName } from './schema.ts';
-import type { MemberSettings, ProcessSettings } from './settings.ts';
+import type { AllSettings, MemberSettings, ProcessSettings } from './settings.ts';
 import { SettingsSource } from './settings-source.ts';
 import type { Flags } from './take.ts';
 import { UsageError } from './usage-error.ts';
@@ -22,7 +23,7 @@ export function nodeSettings(flags: Flags, environment: Environment = process.en
   const common = commonSettings(source);
   const settings: ProcessSettings = {
     ...common,
-    id: source.require('id', 'give the node a name, such as --id n1'),
+    id: usesDiscovery(common) ? (common.id ?? hostId()) : source.require('id', 'give the node a name, such as --id n1'),
     listen: source.require('listen', 'set the address for its peers, such as 127.0.0.1:9001'),
     resp:
       common.machine !== undefined
@@ -87,7 +88,36 @@ export function commonSettings(source: SettingsSource) {
     );
   }
   checkTiming(settings.timing, source);
+  checkDiscovery(source);
   return settings;
+}
+
+/** Returns true if a node finds its peers through DNS or a discovery plugin. */
+export function usesDiscovery({ discover, plugins }: Pick<AllSettings, 'discover' | 'plugins'>): boolean {
+  return discover !== undefined || plugins?.discovery !== undefined;
+}
+
+/** Returns an id for a node whose replicas all share one configuration: the host name, which differs between containers. */
+export function hostId(): string {
+  return hostname()
+    .replaceAll(/[^A-Za-z0-9._-]+/g, '-')
+    .slice(0, 64);
+}
+
+function checkDiscovery(source: SettingsSource): void {
+  const { discover, plugins, autoInit, bootstrap, peers, peerAddresses } = source.values();
+  if (!usesDiscovery({ discover, plugins })) {
+    if (autoInit) throw source.error('autoInit', undefined, `needs ${settingName(source, 'discover')}`);
+    return;
+  }
+  if (discover !== undefined && plugins.discovery !== undefined) {
+    throw source.error('discover', discover, 'cannot be given with plugins.discovery; give only one of them');
+  }
+  const rule =
+    'cannot be given with discovery, which finds the peers: remove it, and run smalti init once to create the cluster';
+  if (bootstrap) throw source.error('bootstrap', undefined, rule);
+  if (Object.keys(peers).length > 0) throw source.error('peers', undefined, rule);
+  if (peerAddresses.length > 0) throw source.error('peerAddresses', undefined, rule);
 }
 
 function tokenOf(source: SettingsSource): string | null {
@@ -100,7 +130,7 @@ function checkMembership(settings: ProcessSettings, source: SettingsSource): voi
   const { id, listen, peers, bootstrap, join, cluster, preference, policy, autopilot } = settings;
   const hasPeers = Object.keys(peers).length > 0;
   // A node with a cluster id can wait for the members to dial it.
-  if (!hasPeers && join.length === 0 && !bootstrap && cluster === null) {
+  if (!hasPeers && join.length === 0 && !bootstrap && cluster === null && !usesDiscovery(settings)) {
     const rule =
       'is missing: list the members of a new group, as in n1=127.0.0.1:9001,n2=127.0.0.1:9002, or join a group ' +
       'with --join, or create a single-node group with --bootstrap';

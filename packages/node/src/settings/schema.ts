@@ -132,6 +132,36 @@ export const SETTINGS = {
     default: [],
     help: 'Join the group that has a member at one of these addresses.',
   },
+  discover: {
+    flag: 'discover',
+    option: 'discover',
+    type: valueType(checks.discoveryTarget, 'target'),
+    help:
+      'Find the other nodes in DNS: dns:NAME:PORT for A and AAAA records, or dns:_SERVICE._tcp.NAME for SRV records. A new node joins ' +
+      'the cluster that it finds; smalti init creates the first one.',
+  },
+  autoInit: {
+    flag: 'auto-init',
+    option: 'autoInit',
+    type: toggle,
+    help:
+      'With discovery, create a cluster without smalti init. For development only: if all members are missing from discovery, new ' +
+      'nodes create a second, empty cluster.',
+  },
+  voters: {
+    flag: 'voters',
+    option: 'voters',
+    type: valueType(checks.voters, 'count', 'number'),
+    help: 'The odd number of voters that the group aims for. The group stores the first value; smalti voters changes it.',
+  },
+  ephemeral: {
+    flag: 'ephemeral',
+    option: 'ephemeral',
+    type: toggle,
+    help:
+      'The data directory does not outlive this process. The node leaves the group when it stops, is replaced and removed soon after ' +
+      'a crash, and is ready only when it is safe to stop the next node.',
+  },
   bootstrap: {
     flag: 'bootstrap',
     type: toggle,
@@ -366,7 +396,7 @@ export const SETTINGS = {
     option: 'plugins',
     type: { check: checks.object as checks.Check<Plugins>, fields: PLUGIN_CHECKS, ts: 'Plugins' },
     default: {},
-    help: 'Replaces the stores or the transport, and adds sync strategies.',
+    help: 'Replaces the stores or the transport, and adds sync strategies or discovery.',
   },
   logLevel: {
     flag: 'log-level',

@@ -30,6 +30,8 @@ export interface MemberSettings extends SettingsOrigin {
   readonly bootstrap: boolean;
   /** Addresses of members of the group to join. */
   readonly join: readonly string[];
+  /** True if the data directory does not outlive the process. */
+  readonly ephemeral?: boolean | undefined;
   readonly preference: Preference;
   readonly policy: 'autopilot' | 'none';
   readonly autopilot: AutopilotOptions;

@@ -53,6 +53,8 @@ export interface GroupStatus {
   readonly refusals: readonly RefusalStatus[];
   /** True if this node votes. */
   readonly voter: boolean;
+  /** True if this node has left the group, or knows that it has been removed. */
+  readonly removed?: boolean;
   /** The number of voters that the group has stored as its target; null if it has none. */
   readonly targetVoters?: number | null;
   /** On the leader: the members that keep it from storing `voters` or `ephemeral`, because they are older or absent. Missing if none do. */

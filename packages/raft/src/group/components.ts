@@ -96,6 +96,8 @@ export interface ReplicaComponents {
 
 /** The ways in which a group, or only its state machine, stops on this node. */
 export interface GroupEndings {
+  /** True once this node knows that it has been removed. */
+  readonly isRemoved: boolean;
   /** Ends the group because this node was removed. The log is kept for inspection. */
   leave(at: Index): void;
   /** Stops applying. This node keeps replicating and voting, but steps down, because another node may be able to apply. */

@@ -18,9 +18,14 @@ const LOOK_MS = 10;
 export class Endings implements GroupEndings {
   readonly #group: GroupComponents;
   #closing: Promise<void> | null = null;
+  #isRemoved = false;
 
   constructor(group: GroupComponents) {
     this.#group = group;
+  }
+
+  get isRemoved(): boolean {
+    return this.#isRemoved;
   }
 
   /** Closes the group on this node. */
@@ -72,6 +77,7 @@ export class Endings implements GroupEndings {
   leave(at: Index): void {
     const { health, events, platform } = this.#group;
     if (health.over) return;
+    this.#isRemoved = true;
     const isIntended = this.#group.membership.removed(at);
     // A node that has left in order to close ends as closed.
     if (isIntended && this.#closing !== null) return;

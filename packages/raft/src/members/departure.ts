@@ -86,6 +86,7 @@ export class Departure {
     const call = { timeoutMs: CLOSE_ELECTION_TIMEOUTS * timing.electionMinMs, signal: noQuorum.signal };
     void this.#requests
       .ask({ type: 'retire', remove: ephemeral, force: false }, call)
+      .then((at) => ephemeral && this.#deps.left(at))
       .catch((error: SmaltiError) =>
         this.#context.note('info', `closes without a membership change: ${error.message}`),
       )

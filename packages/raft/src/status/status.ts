@@ -54,6 +54,7 @@ export function statusOf(group: GroupComponents): GroupStatus {
     founding: ownCluster.founding,
     refusals: bonds.refusals,
     voter: view !== null && isVoter(view.configuration, self),
+    removed: group.endings.isRemoved,
     targetVoters: view?.configuration.extension?.targetVoters ?? null,
     ...(settingsBlockers.length === 0 ? {} : { settingsBlockedBy: settingsBlockers }),
     unsafe: group.nodeState.online ? group.membership.readiness.reason : null,

@@ -10,6 +10,7 @@ import { noHead } from './no-head.ts';
 import { flagOf, timeoutOf } from './query.ts';
 import { type HttpEnv, rawPath } from './raw-path.ts';
 import { readSkip } from './skip-request.ts';
+import { wholeNumber } from './whole-number.ts';
 
 const PREFIX = '/admin/';
 /** The maximum number of nodes in one membership change. */
@@ -67,6 +68,20 @@ export function adminRoutes(service: NodeService, token: string | null, logger: 
     );
   }
 
+  app.post('/admin/voters/:count', async (context) => {
+    const group = groupOf(service);
+    const count = wholeNumber('count', context.req.param('count'), MAX_NODES, 'the number of voters');
+    await group.members.setVoters(count, { timeoutMs: timeoutOf(context), by: askerOf(context) });
+    return context.json({ ...(await membersView(group)), targetVoters: count });
+  });
+
+  app.post('/admin/init', async (context) => {
+    const group = groupOf(service);
+    const created = group.status().cluster === null;
+    await group.members.init({ timeoutMs: timeoutOf(context), by: askerOf(context) });
+    return context.json({ ...(await membersView(group)), created });
+  });
+
   app.post('/admin/transfer', async (context) => {
     const group = groupOf(service);
     const to = context.req.query('to');
@@ -100,7 +115,8 @@ export function adminRoutes(service: NodeService, token: string | null, logger: 
       404,
       'NOT_FOUND',
       `${context.req.method} ${context.req.path}: no such route; use GET and POST /admin/members, DELETE ` +
-        '/admin/members/{ids}, POST /admin/members/{ids}/promote and /demote, POST /admin/transfer, POST ' +
+        '/admin/members/{ids}, POST /admin/members/{ids}/promote and /demote, POST /admin/voters/{count}, ' +
+        'POST /admin/init, POST /admin/transfer, POST ' +
         '/admin/skip/{index}, POST /admin/checkpoint, or GET /admin/backup',
     );
   });
@@ -147,9 +163,9 @@ async function done(context: Context<HttpEnv>, group: AnyGroup): Promise<Respons
 
 async function membersView(of: AnyGroup): Promise<Record<string, unknown>> {
   const known = await membersAsLed(of);
-  const { id, role, leader, term, group, cluster, committed } = of.status();
+  const { id, role, leader, term, group, cluster, committed, targetVoters } = of.status();
   const members = known.toSorted((a, b) => byName(a.id, b.id));
-  return { id, role, leader, term, group, cluster, committed: committed.index, members };
+  return { id, role, leader, term, group, cluster, committed: committed.index, targetVoters, members };
 }
 
 /** Parses the comma-separated node names, which form one change. */

@@ -126,6 +126,19 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
   },
   {
     method: 'POST',
+    path: '/admin/voters/{count}',
+    needs: 'token',
+    answer: 'Sets the odd number of voters that the group aims for.',
+  },
+  {
+    method: 'POST',
+    path: '/admin/init',
+    needs: 'token',
+    answer:
+      'Permits the discovered nodes to create a cluster. `created` is false if this node already belonged to one.',
+  },
+  {
+    method: 'POST',
     path: '/admin/transfer',
     needs: 'token',
     answer: 'Transfers leadership to `?to=ID`, or to the most up-to-date voter.',

@@ -29,6 +29,8 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
     if (!service.online) {
       throw new HttpError(503, 'NOT_READY', 'this node has no leader, or has not caught up yet');
     }
+    const { unsafe } = service.group.status();
+    if (unsafe) throw new HttpError(503, 'NOT_READY', `it is not yet safe to stop another node: ${unsafe}`);
     return context.json({ status: 'ready' });
   };
   app.on(['GET', 'OPTIONS'], '/readyz', readiness);
@@ -75,7 +77,7 @@ interface NodeFacts {
   readonly listen: string;
   /** Where this one speaks the Redis protocol; empty if it does not. */
   readonly resp: string;
-  /** True while the node leads or follows a leader, once it has applied what was committed before: `/readyz` answers 200 then. */
+  /** True while the node leads or follows a leader, once it has applied what was committed before. `/readyz` answers 200 then, unless `unsafe` is set. */
   readonly online: boolean;
   /** The ports that serve other machines without a password; null for none. */
   readonly exposed: string | null;
