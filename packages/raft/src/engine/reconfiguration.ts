@@ -183,6 +183,6 @@ export function handleRemoved(core: Core, { term, at }: Removed): void {
   const known = isRemoved(core);
   core.removed = { at: Math.max(at, core.removed?.at ?? 0) as Index, term };
   if (known) return;
-  note(core, 'warn', `was removed from the group by entry ${at}`);
+  note(core, 'info', `was removed from the group by entry ${at}`);
   core.effects.push({ type: 'removed', at });
 }

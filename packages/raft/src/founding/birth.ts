@@ -91,6 +91,8 @@ export class Birth {
   /** The genesis entry received from a peer, until it is written. */
   #told: Born | null = null;
   #founding: FoundingStatus | null = null;
+  /** True once a cluster has been found that has no member with this node's id. */
+  #isUnlisted = false;
 
   constructor(
     options: RuntimeOptions,
@@ -105,7 +107,9 @@ export class Birth {
 
   /** The reason why this node has not bootstrapped yet; null if it is not meant to. */
   get founding(): FoundingStatus | null {
-    return this.#founding;
+    const founding = this.#founding;
+    if (founding === null || founding.missing !== null || !this.#isUnlisted) return founding;
+    return { ...founding, why: `${founding.why}; to add this node, start it with join (--join) in place of peers` };
   }
 
   /** Bootstraps if the conditions are met. Called whenever a bond starts or ends. */
@@ -213,6 +217,7 @@ export class Birth {
         this.#context.fail(alreadyBorn(memberId(self), sender, genesis.cluster));
         return;
       }
+      this.#isUnlisted = true;
       this.#context.note(
         'warn',
         `cluster ${genesis.cluster} of ${sender} does not name this node, which stays uninitialized: peers only bootstrap a new cluster. ` +

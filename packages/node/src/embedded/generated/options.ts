@@ -20,6 +20,14 @@ export interface MemberOptions extends ServerOptions {
   readonly peers?: readonly string[];
   /** Join the group that has a member at one of these addresses. */
   readonly join?: readonly string[];
+  /** Find the other nodes in DNS: dns:NAME:PORT for A and AAAA records, or dns:_SERVICE._tcp.NAME for SRV records. A new node joins the cluster that it finds; smalti init creates the first one. */
+  readonly discover?: string;
+  /** With discovery, create a cluster without smalti init. For development only: if all members are missing from discovery, new nodes create a second, empty cluster. */
+  readonly autoInit?: boolean;
+  /** The odd number of voters that the group aims for. The group stores the first value; smalti voters changes it. */
+  readonly voters?: number;
+  /** The data directory does not outlive this process. The node leaves the group when it stops, is replaced and removed soon after a crash, and is ready only when it is safe to stop the next node. */
+  readonly ephemeral?: boolean;
   /** The group key: a random secret of 16 bytes or more, the same for all members. The content of a key file works too, with several keys and comments. */
   readonly key: string | Uint8Array | undefined;
   /** Belong only to the cluster with this id, and never bootstrap a new one. The id is `cluster` in the status. */
@@ -38,7 +46,7 @@ export interface MemberOptions extends ServerOptions {
   readonly checkpoints?: Section<'checkpoints'>;
   /** A custom state machine: the result of `defineMachine`, or a function that returns a new `StateMachine`. Default: the built-in keyspace. */
   readonly machine?: MachineFactory;
-  /** Replaces the stores or the transport, and adds sync strategies. */
+  /** Replaces the stores or the transport, and adds sync strategies or discovery. */
   readonly plugins?: Plugins;
   /** Receives the log: `console`, pino, winston, or any object with some of their methods. Default: warnings and errors on stderr. */
   readonly logger?: LoggerLike;

@@ -1,0 +1,140 @@
+import { type Discovery, silentLogger, type Transport } from '@smalti/core';
+import type { GroupStatus } from '@smalti/raft';
+import { Clients } from '../clients.ts';
+import { LedgerMachine } from '../ledger.ts';
+import { type JoinExtras, type Member, SimCluster } from '../sim-cluster.ts';
+
+export type Replica = Member<number, void, number, LedgerMachine>;
+
+/** @throws Error with this message unless the condition holds. */
+export function check(condition: boolean, message: string): asserts condition {
+  if (!condition) throw new Error(message);
+}
+
+/** A simulated orchestrator: it starts and stops replicas, and publishes their addresses for discovery. */
+export class Fleet extends SimCluster<number, void, number, LedgerMachine> {
+  /** The addresses that discovery returns. */
+  readonly listed = new Set<string>();
+  /** The warnings of all replicas, each with the id of its replica. */
+  readonly warnings: string[];
+  /** The replicas that advertise the group protocol of release 0.2.0. */
+  readonly older: Set<string>;
+  /** Makes every lookup fail. */
+  isDiscoveryDown = false;
+  readonly discovery: Discovery = {
+    descriptor: { name: 'fleet', version: '0.0.0', contract: 'discovery', contractVersion: 1 },
+    lookup: async () => {
+      check(!this.isDiscoveryDown, 'the registry is down');
+      return [...this.listed];
+    },
+  };
+  #started = 0;
+
+  constructor(seed: number) {
+    const [warnings, older]: [string[], Set<string>] = [[], new Set()];
+    super({
+      size: 3,
+      machine: () => new LedgerMachine(),
+      simulation: { seed },
+      tap: (transport, id) => (older.has(id) ? asOlderRelease(transport) : transport),
+      logger: (id) => ({ ...silentLogger, warn: (text) => void warnings.push(`${id}: ${text}`) }),
+    });
+    this.warnings = warnings;
+    this.older = older;
+  }
+
+  /** Starts n1, n2 and n3, which list each other as peers. */
+  async withPeers(options: JoinExtras = {}): Promise<this> {
+    for (const id of this.ids) await this.boot(id, options);
+    this.#started = this.ids.length;
+    await this.untilLeader();
+    await this.converge();
+    return this;
+  }
+
+  /** Starts a replica with a new id, a new address and an empty disk. */
+  async add(options: JoinExtras): Promise<Replica> {
+    const id = `n${++this.#started}`;
+    this.listed.add(id);
+    return this.boot(id, { peers: {}, ...options });
+  }
+
+  /** Starts a replica that joins through the running ones, and waits until it is a member that has caught up. */
+  async addJoiner(options: JoinExtras = {}): Promise<Replica> {
+    const replica = await this.add({ join: this.running.map(({ address }) => address), ...options });
+    await this.until(`${replica.id} is a member`, () => this.view.members.some(({ id }) => id === replica.id));
+    await this.sim.runFor(500);
+    return replica;
+  }
+
+  /** Stops a replica's process, and takes its address out of discovery. */
+  async stop(replica: Replica, how: 'leave' | 'close' | 'kill'): Promise<void> {
+    if (how === 'leave') await replica.group.members.leave();
+    if (how !== 'kill') await replica.group.close();
+    this.kill(replica.id);
+    this.listed.delete(replica.id);
+  }
+
+  /** Waits as an orchestrator waits for `/readyz`. */
+  async untilReady(replica: Replica): Promise<void> {
+    await this.sim.complete(replica.group.when.safe({ timeoutMs: 60_000 }));
+  }
+
+  /** The status of the leader, or else of the running replica with the longest log. */
+  get view(): GroupStatus {
+    const all = this.running.map(({ group }) => group.status()).sort((a, b) => b.log.last - a.log.last);
+    return this.leader?.group.status() ?? (all[0] as GroupStatus);
+  }
+
+  get voters(): string[] {
+    return this.view.members.flatMap(({ id, role }) => (role === 'voter' ? [id] : [])).sort();
+  }
+
+  get clusters(): string[] {
+    return [...new Set([...this.members.values()].flatMap(({ group }) => group.status().cluster ?? []))];
+  }
+
+  /** @throws Error unless the group commits a write. */
+  async checkWrites(when: string): Promise<void> {
+    const [replica] = this.running as [Replica];
+    const written = replica.group.execute(1e9 + Math.floor(this.sim.now), { timeoutMs: 15_000 });
+    const error = await this.sim.complete(written.then(() => null).catch((thrown: Error) => thrown));
+    check(error === null, `the group is blocked ${when}: ${error?.message}`);
+  }
+
+  /** Runs `work` while clients write and read. @throws Error if a write is lost, or the number of voters leaves the given range. */
+  async underLoad(range: () => readonly [number, number], work: () => Promise<void>): Promise<void> {
+    const clients = new Clients(this, { clients: 2, pauseMs: 300, timeoutMs: 6_000 });
+    const over = clients.start();
+    const problems: string[] = [];
+    let isRunning = true;
+    const sample = (): void => {
+      const [[min, max], { length }] = [range(), this.voters];
+      if (this.leader !== null && (length < min || length > max)) problems.push(`the group has ${length} voters`);
+      if (isRunning) this.sim.schedule(50, 'sample', sample);
+    };
+    sample();
+    await work().catch((error: Error) => problems.push(error.message));
+    isRunning = false;
+    clients.stop();
+    check(problems.length === 0, problems[0] ?? '');
+    await this.sim.complete(over);
+    await this.checkWrites('at the end');
+    await this.converge();
+    const [lost] = clients.check();
+    check(lost === undefined, lost ?? '');
+    check(clients.acknowledged.size > 0, 'no write was acknowledged');
+  }
+}
+
+/** Makes a node advertise group protocol 2, so that its peers treat it as release 0.2.0. */
+function asOlderRelease(transport: Transport): Transport {
+  return {
+    descriptor: transport.descriptor,
+    address: transport.address,
+    maxMessageBytes: transport.maxMessageBytes,
+    attach: (credentials, events) =>
+      transport.attach({ ...credentials, local: () => ({ ...credentials.local(), protocol: { min: 1, max: 2 } }) }, events),
+    close: () => transport.close(),
+  };
+}

@@ -1,0 +1,382 @@
+/** Deploys of whole nodes on virtual time. Each scenario throws an error that names the broken rule. */
+import type { SmaltiError } from '@smalti/core';
+import type { JoinExtras } from '../sim-cluster.ts';
+import { check, type Fleet, type Replica } from './fleet.ts';
+
+type Scenario = (fleet: Fleet) => Promise<void>;
+
+const THREE = () => [3, 3] as const;
+
+const discovering = (fleet: Fleet, more: JoinExtras = {}): JoinExtras => ({ discovery: fleet.discovery, voters: 3, ...more });
+
+async function failureOf(fleet: Fleet, call: Promise<unknown>): Promise<SmaltiError | null> {
+  return fleet.sim.complete(call.then(() => null).catch((error: SmaltiError) => error));
+}
+
+async function addThree(fleet: Fleet, options: JoinExtras): Promise<[Replica, Replica, Replica]> {
+  return [await fleet.add(options), await fleet.add(options), await fleet.add(options)];
+}
+
+async function initialized(fleet: Fleet, options: JoinExtras): Promise<void> {
+  const replicas = await addThree(fleet, options);
+  await fleet.sim.complete(replicas[2].group.members.init());
+  for (const replica of replicas) await fleet.untilReady(replica);
+}
+
+async function checkNoDeadMember(fleet: Fleet): Promise<void> {
+  const ids = (all: readonly { id: string }[]): string => all.map(({ id }) => id).sort().join();
+  const isClean = await fleet.sim.runUntil(() => ids(fleet.view.members) === ids(fleet.running), 30_000);
+  check(isClean, `a dead member is left among ${ids(fleet.view.members)}`);
+}
+
+function followersOf(fleet: Fleet): Replica[] {
+  return fleet.running.filter((replica) => replica !== fleet.leader && replica.group.status().voter);
+}
+
+const ROLLOUTS = {
+  'ephemeral replicas are replaced three times over, and scaled from 3 to 5 to 3': async (fleet) => {
+    const options = discovering(fleet, { ephemeral: true });
+    await initialized(fleet, options);
+    const { random } = fleet.sim;
+    let range: readonly [number, number] = [3, 3];
+    const setVoters = (count: number) => fleet.sim.complete((fleet.running[0] as Replica).group.members.setVoters(count));
+    await fleet.underLoad(
+      () => range,
+      async () => {
+        for (let step = 0; step < 9; step++) {
+          await fleet.untilReady(await fleet.add(options));
+          const how = (['leave', 'close', 'kill'] as const)[random.below(3)] ?? 'kill';
+          await fleet.sim.complete(fleet.stop(fleet.running[0] as Replica, how));
+        }
+        range = [3, 5];
+        await setVoters(5);
+        for (const _ of [4, 5]) await fleet.untilReady(await fleet.add(options));
+        await fleet.until('five running voters', () => fleet.running.every(({ id }) => fleet.voters.includes(id)));
+        await setVoters(3);
+        await fleet.sim.complete(Promise.all(fleet.running.slice(0, 2).map((each) => fleet.stop(each, 'close'))));
+      },
+    );
+    await checkNoDeadMember(fleet);
+    check(fleet.voters.length === 3, `the group has ${fleet.voters.length} voters`);
+    check(fleet.clusters.length === 1, 'there is a second cluster');
+  },
+
+  'a rollout that only calls close() hands each vote to the new replica': async (fleet) => {
+    await fleet.withPeers();
+    await fleet.underLoad(THREE, async () => {
+      for (const id of fleet.ids) {
+        const next = await fleet.addJoiner();
+        await fleet.sim.complete(fleet.stop(fleet.member(id), 'close'));
+        await fleet.untilLeader();
+        check(fleet.voters.includes(next.id), `${id} closed without handing over its vote`);
+      }
+    });
+    check(fleet.view.members.length === 6, 'close() removed a member');
+  },
+
+  'close() moves no vote without the autopilot': async (fleet) => {
+    await fleet.withPeers({ policy: null });
+    await fleet.addJoiner({ policy: null });
+    await fleet.sim.complete(fleet.stop(followersOf(fleet)[0] as Replica, 'close'));
+    check(fleet.voters.join() === 'n1,n2,n3', 'a vote moved without a policy');
+  },
+
+  'of two voters that leave at once with one reserve, one stays and says why': async (fleet) => {
+    await fleet.withPeers();
+    await fleet.addJoiner();
+    await fleet.underLoad(THREE, async () => {
+      const two = fleet.sim.random.chance(0.5) ? followersOf(fleet) : [fleet.leader, followersOf(fleet)[0]];
+      const calls = (two as Replica[]).map((each) => fleet.stop(each, 'leave').catch((error: SmaltiError) => error));
+      const errors = (await fleet.sim.complete(Promise.all(calls))).filter((each) => each !== undefined);
+      check(errors.length === 1 && /no learner can replace/.test(errors[0]?.message ?? ''), `the calls ended with ${errors}`);
+    });
+  },
+
+  'a reserve that is leaving gets no vote': async (fleet) => {
+    await fleet.withPeers();
+    const reserve = await fleet.addJoiner();
+    void reserve.group.members.leave({ drain: () => new Promise(() => {}) });
+    await fleet.sim.runFor(500);
+    await fleet.sim.complete(fleet.stop(followersOf(fleet)[0] as Replica, 'close'));
+    await fleet.sim.runFor(10_000);
+    check(!fleet.voters.includes(reserve.id), 'a leaving node was promoted');
+  },
+
+  'a voter that leaves while another is down stays until the final configuration is committed': async (fleet) => {
+    await fleet.withPeers();
+    await fleet.addJoiner();
+    const [down, leaving] = followersOf(fleet) as [Replica, Replica];
+    await fleet.stop(down, 'kill');
+    await fleet.sim.complete(fleet.stop(leaving, 'leave'));
+    await fleet.stop(await fleet.addJoiner(), 'kill');
+    await fleet.checkWrites('after leave()');
+  },
+
+  'a group of one moves to a new replica, and shrinks back to one from three': async (fleet) => {
+    const first = await fleet.add({ bootstrap: true, peers: { n1: 'n1' } });
+    await fleet.untilReady(first);
+    const second = await fleet.addJoiner();
+    await fleet.sim.complete(fleet.stop(first, 'leave'));
+    await fleet.checkWrites('after its only voter has left');
+    const others = [await fleet.addJoiner(), await fleet.addJoiner()];
+    await fleet.until('three voters', () => fleet.voters.length === 3);
+    await fleet.sim.complete(second.group.members.setVoters(1));
+    await fleet.sim.runFor(10_000);
+    check(fleet.voters.length === 3, 'a running voter was demoted');
+    for (const other of others) await fleet.sim.complete(fleet.stop(other, 'leave'));
+    await fleet.checkWrites('after scaling down');
+    await checkNoDeadMember(fleet);
+    check(fleet.view.targetVoters === 1, 'the target was lost');
+  },
+
+  'a forced leave needs no replacement, and removing oneself resolves without a warning': async (fleet) => {
+    await fleet.withPeers();
+    const leader = fleet.leader as Replica;
+    await fleet.sim.complete(leader.group.members.remove(leader.id));
+    await fleet.sim.runFor(1_000);
+    fleet.kill(leader.id);
+    await fleet.sim.complete((fleet.leader as Replica).group.members.leave({ force: true }));
+    await fleet.sim.runFor(3_000);
+    check(fleet.voters.length === 1, `the group has ${fleet.voters.length} voters`);
+    check(!fleet.warnings.some((text) => /to come back|empty directory/.test(text)), `it warned: ${fleet.warnings}`);
+  },
+
+  'the autopilot swaps a silent voter before it grows': async (fleet) => {
+    await fleet.withPeers();
+    const down = followersOf(fleet)[0] as Replica;
+    await fleet.stop(down, 'kill');
+    await fleet.underLoad(THREE, async () => {
+      await fleet.addJoiner();
+      await fleet.addJoiner();
+      await fleet.sim.runFor(10_000);
+    });
+    check(!fleet.voters.includes(down.id), 'the silent voter was not replaced');
+  },
+
+  'a replica that lost its disk is ready only when the next one can be stopped': async (fleet) => {
+    await fleet.withPeers();
+    for (const id of fleet.ids) {
+      fleet.kill(id);
+      fleet.wipe(id);
+      const replica = await fleet.boot(id);
+      const error = await failureOf(fleet, replica.group.when.safe({ timeoutMs: 30_000 }));
+      check(error === null, `the group is blocked after ${id} was wiped`);
+      const { voter, members } = replica.group.status();
+      check(voter && members.every(({ role }) => role === 'voter'), `${id} was ready before its vote was final`);
+    }
+    await fleet.checkWrites('after the restarts');
+  },
+
+  'a reserve is not ready while a voter is unreachable, and stays ready once it has been': async (fleet) => {
+    await fleet.withPeers();
+    const voter = followersOf(fleet)[0] as Replica;
+    fleet.kill(voter.id);
+    await fleet.sim.runFor(2_000);
+    const reserve = await fleet.addJoiner({ ephemeral: true });
+    await fleet.sim.runFor(5_000);
+    check(reserve.group.status().unsafe?.includes(voter.id) === true, 'a reserve was ready beside a dead voter');
+    await fleet.boot(voter.id);
+    await fleet.untilReady(reserve);
+    fleet.kill(voter.id);
+    await fleet.sim.runFor(5_000);
+    check(reserve.group.status().unsafe === null, 'a reserve lost its readiness');
+  },
+
+  'a full group evicts its longest-silent learner for a new member': async (fleet) => {
+    await fleet.withPeers();
+    const down = followersOf(fleet)[0] as Replica;
+    fleet.kill(down.id);
+    await fleet.sim.runFor(1_000);
+    const { members } = (fleet.leader as Replica).group;
+    const script = (n: number) => ({ id: `s${n}`, incarnation: n.toString(16).padStart(32, '0'), address: '' });
+    await fleet.sim.complete(members.add(script(999)));
+    await fleet.sim.runFor(1_000);
+    const others = Array.from({ length: 252 }, (_, n) => ({ ...script(n), preference: 'normal' }));
+    await fleet.sim.complete(members.change(others.map((member) => ({ type: 'add', member })) as never));
+    await fleet.addJoiner();
+    const ids: string[] = fleet.view.members.map(({ id }) => id);
+    check(ids.includes(down.id), 'a voter was evicted');
+    check(ids.length === 256 && !ids.includes('s999'), 'the longest-silent learner is still a member');
+  },
+} satisfies Record<string, Scenario>;
+
+const UPGRADES = {
+  'voters is stored only when no member is older, and then keeps older nodes out': async (fleet) => {
+    fleet.older.add('n3');
+    for (const id of ['n1', 'n2']) await fleet.boot(id, { voters: 3, bootstrap: id === 'n1' });
+    await fleet.boot('n3', { preference: 'reluctant' });
+    const leader = await fleet.untilLeader();
+    await fleet.sim.runFor(3_000);
+    check(fleet.view.targetVoters === null, 'the target was stored beside an older member');
+    check(fleet.view.settingsBlockedBy?.join() === 'n3', 'the status does not name the older member');
+    const refusal = await failureOf(fleet, leader.group.members.setVoters(5));
+    check(refusal?.details.reason === 'older-member', `setVoters ended with ${refusal}`);
+    fleet.older.clear();
+    fleet.kill('n3');
+    await fleet.boot('n3');
+    await fleet.until('the target is stored', () => fleet.view.targetVoters === 3);
+    fleet.older.add('n3');
+    fleet.kill('n3');
+    fleet.wipe('n3');
+    const { group } = await fleet.boot('n3');
+    await fleet.sim.runFor(5_000);
+    const { log, refusals } = group.status();
+    check(log.last === 0 && refusals.some(({ code }) => code === 'VERSION_MISMATCH'), 'an older node got the log');
+  },
+
+  'under an older leader, leave() waits and says why unless it is forced': async (fleet) => {
+    fleet.older.add('n1');
+    await fleet.withPeers();
+    await fleet.sim.complete(fleet.member('n1').group.members.transfer('n1'));
+    await fleet.sim.runFor(1_000);
+    const { members } = fleet.member('n2').group;
+    const error = await failureOf(fleet, members.leave({ timeoutMs: 2_000 }));
+    check(/runs release 0\.2\.0 or older/.test(error?.message ?? ''), `leave() ended with ${error}`);
+    await fleet.sim.complete(members.leave({ force: true }));
+    check(fleet.voters.join() === 'n1,n3', 'the forced leave removed nothing');
+  },
+
+  "a leader's own option does not override the stored target": async (fleet) => {
+    await fleet.withPeers({ voters: 3 });
+    await fleet.sim.complete(fleet.member('n1').group.members.setVoters(5));
+    await fleet.sim.complete(fleet.member('n1').group.members.transfer());
+    await fleet.addJoiner();
+    await fleet.sim.runFor(3_000);
+    check(fleet.view.targetVoters === 5, 'the target was lost');
+    check(fleet.warnings.some((text) => text.includes("the group's target is 5")), 'no node warned of the mismatch');
+  },
+} satisfies Record<string, Scenario>;
+
+async function checkInitFails(fleet: Fleet, replica: Replica, why: RegExp): Promise<void> {
+  const error = await failureOf(fleet, replica.group.members.init({ timeoutMs: 8_000 }));
+  check(replica.group.status().cluster === null, 'a cluster was bootstrapped that must not be');
+  check(why.test(error?.message ?? ''), `init ended with ${error}`);
+}
+
+const DISCOVERY = {
+  'discovered nodes wait for init, and create one cluster if each of them receives it': async (fleet) => {
+    await fleet.add(discovering(fleet, { preference: 'observer' }));
+    await addThree(fleet, discovering(fleet));
+    await fleet.add(discovering(fleet));
+    await fleet.sim.runFor(15_000);
+    check(fleet.clusters.length === 0, 'a cluster was bootstrapped that must not be');
+    const ids = await fleet.sim.complete(Promise.all(fleet.running.map(({ group }) => group.members.init())));
+    check(new Set(ids).size === 1, 'there is a second cluster');
+    await checkNoDeadMember(fleet);
+    check(fleet.voters.join() === 'n2,n3,n4', `the voters are ${fleet.voters}`);
+    check((await fleet.sim.complete(fleet.member('n1').group.members.init())) === ids[0], 'init is not idempotent');
+  },
+
+  'init needs enough nodes, a working lookup, and an answer from every address': async (fleet) => {
+    const first = await fleet.add(discovering(fleet));
+    await checkInitFails(fleet, first, /1 of the 3 voters/);
+    await fleet.add(discovering(fleet));
+    await fleet.add(discovering(fleet));
+    const keys = [new TextEncoder().encode('the key of another group')];
+    const stranger = await fleet.add(discovering(fleet, { keys }));
+    await checkInitFails(fleet, first, /n4 has not answered, or refuses/);
+    await fleet.stop(stranger, 'kill');
+    await fleet.sim.runFor(3_000);
+    fleet.isDiscoveryDown = true;
+    await fleet.sim.runFor(2_000);
+    await checkInitFails(fleet, first, /the registry is down/);
+    fleet.isDiscoveryDown = false;
+    await fleet.sim.runFor(10_000);
+    check(fleet.clusters.length === 0, 'a cluster was bootstrapped that must not be');
+  },
+
+  'init ends when the discovered nodes change': async (fleet) => {
+    const [first, second] = await addThree(fleet, discovering(fleet));
+    await fleet.sim.runFor(3_000);
+    // The node that would bootstrap dies before the permission reaches it.
+    fleet.isolate(first.id);
+    const call = second.group.members.init({ timeoutMs: 30_000 }).catch((error: SmaltiError) => error);
+    await fleet.stop(first, 'kill');
+    fleet.heal();
+    await fleet.add(discovering(fleet));
+    await fleet.sim.runFor(31_000);
+    check(fleet.clusters.length === 0, 'a cluster was bootstrapped that must not be');
+    check(/discovered nodes changed/.test(String(await call)), `init ended with ${await call}`);
+  },
+
+  'new nodes create no second cluster while the members are missing from discovery': async (fleet) => {
+    await initialized(fleet, discovering(fleet));
+    fleet.listed.clear();
+    const replicas = await addThree(fleet, discovering(fleet));
+    await fleet.sim.runFor(20_000);
+    check(fleet.clusters.length === 1, 'there is a second cluster');
+    fleet.listed.add('n2');
+    for (const replica of replicas) await fleet.untilReady(replica);
+    check(fleet.clusters.length === 1, 'there is a second cluster');
+  },
+
+  'a node that discovers two clusters joins neither, unless one is pinned': async (fleet) => {
+    const alone = (id: string) => fleet.add({ bootstrap: true, peers: { [id]: id } });
+    const [, second] = [await alone('n1'), await alone('n2')];
+    await fleet.sim.runFor(3_000);
+    const cluster = second.group.status().cluster ?? '';
+    const [open, pinned] = [await fleet.add(discovering(fleet)), await fleet.add(discovering(fleet, { cluster }))];
+    await fleet.sim.runFor(10_000);
+    check(/different clusters/.test(open.group.status().trouble ?? ''), 'a node chose one of two clusters');
+    check(pinned.group.status().cluster === cluster, 'the pinned node did not join');
+  },
+
+  'autoInit bootstraps without init, but never with a pinned cluster': async (fleet) => {
+    const pinned = await addThree(fleet, discovering(fleet, { autoInit: true, cluster: 'c1'.repeat(16) }));
+    await checkInitFails(fleet, pinned[0], /may only join cluster/);
+    await fleet.sim.runFor(10_000);
+    check(fleet.clusters.length === 0, 'a cluster was bootstrapped that must not be');
+    for (const replica of pinned) await fleet.stop(replica, 'kill');
+    for (const replica of await addThree(fleet, discovering(fleet, { autoInit: true }))) await fleet.untilReady(replica);
+    check(fleet.clusters.length === 1, 'there is a second cluster');
+  },
+} satisfies Record<string, Scenario>;
+
+/** Runs each of these nodes as a cluster of one, and stops it. */
+async function runAlone(fleet: Fleet, ids: readonly string[]): Promise<void> {
+  for (const id of ids) {
+    await fleet.untilReady(await fleet.boot(id, { bootstrap: true, peers: { [id]: id } }));
+    fleet.kill(id);
+  }
+}
+
+const leaders = (fleet: Fleet): number => fleet.running.filter(({ group }) => group.status().role === 'leader').length;
+
+const STRANGERS = {
+  'nodes that each ran alone never lead together once they are given peers': async (fleet) => {
+    await runAlone(fleet, fleet.ids);
+    for (const id of fleet.ids) {
+      await fleet.boot(id);
+      await fleet.sim.runFor(fleet.sim.random.chance(0.5) ? 0 : fleet.sim.random.between(0, 8_000));
+    }
+    check(!(await fleet.sim.runUntil(() => leaders(fleet) > 1, 15_000)), 'two clusters lead at once');
+    const refused = [...fleet.members.values()].filter(({ faults }) => /^WRONG_CLUSTER.*join/.test(faults.join()));
+    check(refused.length >= 2, 'a node started beside a peer of another cluster');
+  },
+
+  'a sole voter is suspended while a configured peer is foreign, but not by a stranger that dials in': async (fleet) => {
+    await runAlone(fleet, ['n1', 'n2', 'n3']);
+    const { group } = await fleet.boot('n1', { peers: { n1: 'n1', n2: 'n2' } });
+    await fleet.sim.complete(group.when.online());
+    await fleet.boot('n3', { peers: {}, join: ['n1'] });
+    const isSuspended = (): boolean => group.status().role !== 'leader';
+    check(!(await fleet.sim.runUntil(isSuspended, 10_000)), 'a stranger suspended the cluster');
+    await fleet.boot('n2', { peers: {} });
+    await fleet.until('n1 is suspended', isSuspended);
+    await fleet.sim.runFor(10_000);
+    check(isSuspended() && /another cluster/.test(group.status().trouble ?? ''), 'two clusters lead at once');
+    fleet.kill('n2');
+    await fleet.sim.complete(group.when.online({ timeoutMs: 20_000 }));
+  },
+
+  'nodes that list a group of one as their peer are advised to join it': async (fleet) => {
+    await runAlone(fleet, ['n1']);
+    for (const id of fleet.ids) await fleet.boot(id);
+    await fleet.sim.runFor(10_000);
+    check(fleet.warnings.some((text) => /^n2: .*start it with join/.test(text)), `the warnings are ${fleet.warnings}`);
+    await fleet.checkWrites('beside uninitialized peers');
+  },
+} satisfies Record<string, Scenario>;
+
+export const SCENARIOS = { ...ROLLOUTS, ...UPGRADES, ...DISCOVERY, ...STRANGERS };
+export type ScenarioName = keyof typeof SCENARIOS;
