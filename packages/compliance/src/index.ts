@@ -1,3 +1,4 @@
+export { type DiscoveryHarness, discoverySuite } from './discovery/suite.ts';
 export type { LogStoreAbility, LogStoreFactory, LogStoreHarness } from './log-store/harness.ts';
 export { type SimulatedLogStore, simulatedLogStore } from './log-store/simulated.ts';
 export { type LogStoreSuiteOptions, logStoreSuite } from './log-store/suite.ts';

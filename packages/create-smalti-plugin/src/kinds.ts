@@ -1,5 +1,5 @@
 /** The kinds of plugin that can be created. */
-export type PluginKind = 'storage' | 'transport' | 'state-sync' | 'state-machine';
+export type PluginKind = 'storage' | 'transport' | 'state-sync' | 'state-machine' | 'discovery';
 
 /** The starting point for a new plugin of one kind. */
 export interface KindFacts {
@@ -41,6 +41,13 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
     needs: [],
     testsNeed: ['@smalti/compliance'],
     guide: 'docs/embedding.md',
+  },
+  discovery: {
+    title: 'how nodes find each other',
+    example: 'address-file',
+    needs: [],
+    testsNeed: ['@smalti/compliance'],
+    guide: 'docs/plugins.md',
   },
 };
 

@@ -21,7 +21,6 @@ import type { Group, GroupNames, JoinOptions, NodeOptions, SmaltiNode } from './
 import {
   acceptedKeys,
   checkDiscovery,
-  checkVoters,
   clusterOf,
   contactsOf,
   groupsOf,
@@ -37,6 +36,7 @@ import { checkSynchronous } from './machine/machine-calls.ts';
 import { checkVersions } from './machine/version-in-force.ts';
 import { DirectoryMarks } from './marks/directory-marks.ts';
 import { autopilot } from './members/policy.ts';
+import { checkVoters } from './members/voter-count.ts';
 
 /** The default interval between rollback marks while the data directory is being written, in milliseconds. */
 const MARK_EVERY_MS = 60_000;

@@ -44,6 +44,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   soak: { build: [CLUSTER, '@smalti/simulator'], args: ['tooling/chaos/src/soak/main.ts'] },
   'page-test': thoroughTests('test/processes/page'),
   'deploy-test': thoroughTests('test/deploy', '--no-file-parallelism'),
+  'replace-test': thoroughTests('test/processes/replacement'),
   site: { build: ['./packages/*'], args: ['tooling/docs-site/src/main.ts'] },
   bench: { build: [CLUSTER, '@smalti/benchmarks...'], args: ['tooling/benchmarks/src/main.ts'] },
   'old-beside-new': {

@@ -27,12 +27,16 @@ export async function openMember<Machine extends AnyStateMachine = KvMachine>(
     return await startMember(options, parts);
   } catch (error) {
     // An ephemeral node that was removed while it was down starts again as a new member.
-    if (error instanceof SmaltiError && error.code === 'REMOVED' && options.ephemeral) return startMember(options, parts);
+    if (error instanceof SmaltiError && error.code === 'REMOVED' && options.ephemeral)
+      return startMember(options, parts);
     throw error;
   }
 }
 
-async function startMember<Machine extends AnyStateMachine>(options: MemberOptions, parts: NodeParts): Promise<Member<Machine>> {
+async function startMember<Machine extends AnyStateMachine>(
+  options: MemberOptions,
+  parts: NodeParts,
+): Promise<Member<Machine>> {
   const [settings, { keys, comments = [], doubt }] = [memberSettings(options), keysOf(options)];
   const { signal, meter, tracer } = options;
   const quiet = new StartLogger();

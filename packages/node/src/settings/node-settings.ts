@@ -23,7 +23,9 @@ export function nodeSettings(flags: Flags, environment: Environment = process.en
   const common = commonSettings(source);
   const settings: ProcessSettings = {
     ...common,
-    id: usesDiscovery(common) ? (common.id ?? hostId()) : source.require('id', 'give the node a name, such as --id n1'),
+    id: usesDiscovery(common)
+      ? (common.id ?? hostId())
+      : source.require('id', 'give the node a name, such as --id n1'),
     listen: source.require('listen', 'set the address for its peers, such as 127.0.0.1:9001'),
     resp:
       common.machine !== undefined

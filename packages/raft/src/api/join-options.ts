@@ -7,7 +7,6 @@ import {
   type Hasher,
   isAddress,
   MAX_ADDRESS_BYTES,
-  MAX_MEMBERS,
   type NetworkId,
   type PeerId,
   SmaltiError,
@@ -117,17 +116,6 @@ export function contactsOf<C, Q, R>(
     }
   }
   return contacts;
-}
-
-/** @throws SmaltiError `BAD_OPTION` if `count` is not a valid target number of voters. */
-export function checkVoters(count: number): void {
-  if (isVoterCount(count)) return;
-  const text = `voters is ${count}, and must be an odd number from 1 to ${MAX_MEMBERS - 1}: an even number tolerates no more failures`;
-  throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'voters' } });
-}
-
-export function isVoterCount(count: number): boolean {
-  return Number.isInteger(count) && count % 2 === 1 && count < MAX_MEMBERS;
 }
 
 /** @throws SmaltiError `BAD_OPTION` if the options conflict with discovery or its absence; `PLUGIN_MISMATCH`. */

@@ -109,7 +109,10 @@ export class Birth {
   get founding(): FoundingStatus | null {
     const founding = this.#founding;
     if (founding === null || founding.missing !== null || !this.#isUnlisted) return founding;
-    return { ...founding, why: `${founding.why}; to add this node, start it with join (--join) in place of peers` };
+    return {
+      ...founding,
+      why: `${founding.why}; to add this node, start it with join (--join) in place of peers`,
+    };
   }
 
   /** Bootstraps if the conditions are met. Called whenever a bond starts or ends. */

@@ -8,7 +8,6 @@ import {
   memberId,
   membersOf,
 } from '@smalti/core';
-import { isVoterCount } from '../api/join-options.ts';
 import {
   type ChangeRefusal,
   type ConfigurationChange,
@@ -20,10 +19,10 @@ import type { EngineView } from '../engine/view.ts';
 import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
-import type { MemberRequest } from './member-requests.ts';
 import { isCaughtUp, type MemberFacts } from './policy-runner.ts';
 import type { Presences } from './presences.ts';
 import { describeChanges } from './run-audited.ts';
+import { isVoterCount } from './voter-count.ts';
 
 /** A member's request to give up its vote. */
 export interface Retirement {
@@ -32,6 +31,24 @@ export interface Retirement {
   /** True if it goes without a replacement when none is ready. */
   readonly force: boolean;
 }
+
+/** A request that concerns the configuration. */
+export type PlannedRequest =
+  | {
+      readonly type: 'change';
+      readonly changes: readonly MemberChange[];
+      readonly force: boolean;
+      /**
+       * Set if a node asks to be added itself: the configuration index at which it learned that it is not a member, or 0. If its id has
+       * changed since, the request is refused with `details.asOf`.
+       */
+      readonly asOf?: Index;
+    }
+  /** The sender gives up its vote. The leader chooses the replacement, because two senders could choose the same one. */
+  | ({ readonly type: 'retire' } & Retirement)
+  | { readonly type: 'set-voters'; readonly count: number }
+  /** The sender, a learner, asks whether it could replace a voter now. */
+  | { readonly type: 'check-reserve' };
 
 type Options = Pick<RuntimeOptions, 'voters' | 'ephemeral' | 'policy' | 'ordered'>;
 type Context = Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>;
@@ -61,7 +78,7 @@ export class ChangePlanner {
   }
 
   /** Starts the change that a request needs. Returns a refusal, or the index of the configuration that fulfils the request. */
-  serve(from: MemberKey, request: Exclude<MemberRequest, { type: 'transfer' }>): Answer {
+  serve(from: MemberKey, request: PlannedRequest): Answer {
     const { consensus } = this.#context;
     if (request.type === 'change') {
       const { changes, force, asOf } = request;

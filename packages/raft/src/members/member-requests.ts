@@ -15,30 +15,14 @@ import { waitFor } from '../api/wait-for.ts';
 import { type ChangeRefusal, isNamed, type MemberChange } from '../engine/membership.ts';
 import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';
-import type { ChangePlanner, Retirement } from './change-planner.ts';
+import type { ChangePlanner, PlannedRequest } from './change-planner.ts';
 import { bodyOfChange, changeOfBody } from './member-codec.ts';
 
 type RequestBody = Extract<GroupMessage, { type: 'member-request' }>;
 type ReplyBody = Extract<GroupMessage, { type: 'member-reply' }>;
 
 /** A request to the leader. */
-export type MemberRequest =
-  | {
-      readonly type: 'change';
-      readonly changes: readonly MemberChange[];
-      readonly force: boolean;
-      /**
-       * Set if a node asks to be added itself: the configuration index at which it learned that it is not a member, or 0. If its id has
-       * changed since, the request is refused with `details.asOf`.
-       */
-      readonly asOf?: Index;
-    }
-  | { readonly type: 'transfer'; readonly to: string | null }
-  /** The sender gives up its vote. The leader chooses the replacement, because two senders could choose the same one. */
-  | ({ readonly type: 'retire' } & Retirement)
-  | { readonly type: 'set-voters'; readonly count: number }
-  /** The sender, a learner, asks whether it could replace a voter now. */
-  | { readonly type: 'check-reserve' };
+export type MemberRequest = PlannedRequest | { readonly type: 'transfer'; readonly to: string | null };
 
 /** Options for a request to the leader. */
 export interface RequestOptions extends CallOptions {

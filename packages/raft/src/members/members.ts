@@ -14,7 +14,6 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { MAX_MEMBER_CHANGES } from '@smalti/wire';
-import { checkVoters } from '../api/join-options.ts';
 import type { CallOptions } from '../api/options.ts';
 import type { OrderOptions } from '../api/orders.ts';
 import { checkTimeout } from '../api/wait-for.ts';
@@ -22,6 +21,7 @@ import type { MemberChange } from '../engine/membership.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { MemberRequests } from './member-requests.ts';
 import { type AuditCallback, describeChanges, runAudited } from './run-audited.ts';
+import { checkVoters } from './voter-count.ts';
 
 /** Options for a membership change. */
 export interface ChangeOptions extends OrderOptions {

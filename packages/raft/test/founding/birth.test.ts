@@ -38,7 +38,14 @@ function blank(id: string, address = '', transport: Pick<Transport, 'isPlace'> =
   const birth = new Birth(
     options as never,
     { self, note: () => {}, fail: (error) => expect.unreachable(error.message) },
-    { founds: true, machineVersion: 1, discovered: () => null, met: () => [], over: () => false, born: (one) => born.push(one) },
+    {
+      founds: true,
+      machineVersion: 1,
+      discovered: () => null,
+      met: () => [],
+      over: () => false,
+      born: (one) => born.push(one),
+    },
   );
   birth.check();
   return { sim, birth, born };

@@ -4,10 +4,10 @@ import { expect, it } from 'vitest';
 import type { Order } from '../../src/api/orders.ts';
 import type { EngineView } from '../../src/engine/view.ts';
 import { BLANK } from '../../src/group/context.ts';
+import { ChangePlanner } from '../../src/members/change-planner.ts';
 import { bodyOfChange } from '../../src/members/member-codec.ts';
 import { MemberRequests } from '../../src/members/member-requests.ts';
 import { GroupMembers } from '../../src/members/members.ts';
-import { ChangePlanner } from '../../src/members/change-planner.ts';
 import { configuration, key, member } from '../engine/support/members.ts';
 
 const n4 = { id: 'n4', incarnation: 'd4'.repeat(16), address: '10.0.0.4:9001' };
@@ -65,7 +65,12 @@ it('the leader audits a node’s own request once, but not an operation from ano
     isPlace: (address: string) => address !== '0.0.0.0:1',
     unknown: () => {},
   };
-  const options = { voters: null, ephemeral: false, policy: null, ordered: (order: Order) => told.push(order) };
+  const options = {
+    voters: null,
+    ephemeral: false,
+    policy: null,
+    ordered: (order: Order) => told.push(order),
+  };
   const planner = new ChangePlanner(options, { ...context, note: () => {} }, {} as never, {} as never, 100);
   const requests = new MemberRequests(context, 100, places, planner);
   const request = (id: number, own: boolean, { address } = member('d')): void => {

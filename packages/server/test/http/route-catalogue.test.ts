@@ -14,7 +14,8 @@ it('every path that is served is in the catalogue, and no other', () => {
     const pattern = path
       .replace('/kv/{key}', '/kv/*')
       .replace('{ids}', ':nodes')
-      .replace('{index}', ':index').replace('{count}', ':count');
+      .replace('{index}', ':index')
+      .replace('{count}', ':count');
     return `${method} ${pattern}`;
   });
   expect([...new Set(served)].sort()).toEqual([...told].sort());

@@ -62,7 +62,9 @@ export class Fleet extends SimCluster<number, void, number, LedgerMachine> {
   /** Starts a replica that joins through the running ones, and waits until it is a member that has caught up. */
   async addJoiner(options: JoinExtras = {}): Promise<Replica> {
     const replica = await this.add({ join: this.running.map(({ address }) => address), ...options });
-    await this.until(`${replica.id} is a member`, () => this.view.members.some(({ id }) => id === replica.id));
+    await this.until(`${replica.id} is a member`, () =>
+      this.view.members.some(({ id }) => id === replica.id),
+    );
     await this.sim.runFor(500);
     return replica;
   }
@@ -110,7 +112,8 @@ export class Fleet extends SimCluster<number, void, number, LedgerMachine> {
     let isRunning = true;
     const sample = (): void => {
       const [[min, max], { length }] = [range(), this.voters];
-      if (this.leader !== null && (length < min || length > max)) problems.push(`the group has ${length} voters`);
+      if (this.leader !== null && (length < min || length > max))
+        problems.push(`the group has ${length} voters`);
       if (isRunning) this.sim.schedule(50, 'sample', sample);
     };
     sample();
@@ -134,7 +137,10 @@ function asOlderRelease(transport: Transport): Transport {
     address: transport.address,
     maxMessageBytes: transport.maxMessageBytes,
     attach: (credentials, events) =>
-      transport.attach({ ...credentials, local: () => ({ ...credentials.local(), protocol: { min: 1, max: 2 } }) }, events),
+      transport.attach(
+        { ...credentials, local: () => ({ ...credentials.local(), protocol: { min: 1, max: 2 } }) },
+        events,
+      ),
     close: () => transport.close(),
   };
 }

@@ -154,7 +154,8 @@ export const MUTANTS: readonly DeployMutant[] = [
     what: 'Nodes bootstrap without an address that refuses them',
     file: BOOTSTRAP,
     find: '      const key = this.#deps.nodeAt(address);\n',
-    replace: '      const key = this.#deps.nodeAt(address);\n      if (key === null && this.#refused.has(address)) continue;\n',
+    replace:
+      '      const key = this.#deps.nodeAt(address);\n      if (key === null && this.#refused.has(address)) continue;\n',
     scenario: 'init needs enough nodes, a working lookup, and an answer from every address',
     symptom: /bootstrapped that must not be/,
   },
@@ -195,7 +196,8 @@ export const MUTANTS: readonly DeployMutant[] = [
     file: FOREIGN,
     find: '    if (!this.#addresses.includes(refusal.address)) return;\n    this.#refusals.set(refusal.address, refusal);',
     replace: "    this.#refusals.set(this.#addresses[0] ?? '', refusal);",
-    scenario: 'a sole voter is suspended while a configured peer is foreign, but not by a stranger that dials in',
+    scenario:
+      'a sole voter is suspended while a configured peer is foreign, but not by a stranger that dials in',
     symptom: /a stranger suspended the cluster/,
   },
 ];

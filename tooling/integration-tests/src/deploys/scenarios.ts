@@ -7,7 +7,11 @@ type Scenario = (fleet: Fleet) => Promise<void>;
 
 const THREE = () => [3, 3] as const;
 
-const discovering = (fleet: Fleet, more: JoinExtras = {}): JoinExtras => ({ discovery: fleet.discovery, voters: 3, ...more });
+const discovering = (fleet: Fleet, more: JoinExtras = {}): JoinExtras => ({
+  discovery: fleet.discovery,
+  voters: 3,
+  ...more,
+});
 
 async function failureOf(fleet: Fleet, call: Promise<unknown>): Promise<SmaltiError | null> {
   return fleet.sim.complete(call.then(() => null).catch((error: SmaltiError) => error));
@@ -24,7 +28,11 @@ async function initialized(fleet: Fleet, options: JoinExtras): Promise<void> {
 }
 
 async function checkNoDeadMember(fleet: Fleet): Promise<void> {
-  const ids = (all: readonly { id: string }[]): string => all.map(({ id }) => id).sort().join();
+  const ids = (all: readonly { id: string }[]): string =>
+    all
+      .map(({ id }) => id)
+      .sort()
+      .join();
   const isClean = await fleet.sim.runUntil(() => ids(fleet.view.members) === ids(fleet.running), 30_000);
   check(isClean, `a dead member is left among ${ids(fleet.view.members)}`);
 }
@@ -39,7 +47,8 @@ const ROLLOUTS = {
     await initialized(fleet, options);
     const { random } = fleet.sim;
     let range: readonly [number, number] = [3, 3];
-    const setVoters = (count: number) => fleet.sim.complete((fleet.running[0] as Replica).group.members.setVoters(count));
+    const setVoters = (count: number) =>
+      fleet.sim.complete((fleet.running[0] as Replica).group.members.setVoters(count));
     await fleet.underLoad(
       () => range,
       async () => {
@@ -51,9 +60,13 @@ const ROLLOUTS = {
         range = [3, 5];
         await setVoters(5);
         for (const _ of [4, 5]) await fleet.untilReady(await fleet.add(options));
-        await fleet.until('five running voters', () => fleet.running.every(({ id }) => fleet.voters.includes(id)));
+        await fleet.until('five running voters', () =>
+          fleet.running.every(({ id }) => fleet.voters.includes(id)),
+        );
         await setVoters(3);
-        await fleet.sim.complete(Promise.all(fleet.running.slice(0, 2).map((each) => fleet.stop(each, 'close'))));
+        await fleet.sim.complete(
+          Promise.all(fleet.running.slice(0, 2).map((each) => fleet.stop(each, 'close'))),
+        );
       },
     );
     await checkNoDeadMember(fleet);
@@ -86,9 +99,14 @@ const ROLLOUTS = {
     await fleet.addJoiner();
     await fleet.underLoad(THREE, async () => {
       const two = fleet.sim.random.chance(0.5) ? followersOf(fleet) : [fleet.leader, followersOf(fleet)[0]];
-      const calls = (two as Replica[]).map((each) => fleet.stop(each, 'leave').catch((error: SmaltiError) => error));
+      const calls = (two as Replica[]).map((each) =>
+        fleet.stop(each, 'leave').catch((error: SmaltiError) => error),
+      );
       const errors = (await fleet.sim.complete(Promise.all(calls))).filter((each) => each !== undefined);
-      check(errors.length === 1 && /no learner can replace/.test(errors[0]?.message ?? ''), `the calls ended with ${errors}`);
+      check(
+        errors.length === 1 && /no learner can replace/.test(errors[0]?.message ?? ''),
+        `the calls ended with ${errors}`,
+      );
     });
   },
 
@@ -102,7 +120,9 @@ const ROLLOUTS = {
     check(!fleet.voters.includes(reserve.id), 'a leaving node was promoted');
   },
 
-  'a voter that leaves while another is down stays until the final configuration is committed': async (fleet) => {
+  'a voter that leaves while another is down stays until the final configuration is committed': async (
+    fleet,
+  ) => {
     await fleet.withPeers();
     await fleet.addJoiner();
     const [down, leaving] = followersOf(fleet) as [Replica, Replica];
@@ -138,7 +158,10 @@ const ROLLOUTS = {
     await fleet.sim.complete((fleet.leader as Replica).group.members.leave({ force: true }));
     await fleet.sim.runFor(3_000);
     check(fleet.voters.length === 1, `the group has ${fleet.voters.length} voters`);
-    check(!fleet.warnings.some((text) => /to come back|empty directory/.test(text)), `it warned: ${fleet.warnings}`);
+    check(
+      !fleet.warnings.some((text) => /to come back|empty directory/.test(text)),
+      `it warned: ${fleet.warnings}`,
+    );
   },
 
   'the autopilot swaps a silent voter before it grows': async (fleet) => {
@@ -162,7 +185,10 @@ const ROLLOUTS = {
       const error = await failureOf(fleet, replica.group.when.safe({ timeoutMs: 30_000 }));
       check(error === null, `the group is blocked after ${id} was wiped`);
       const { voter, members } = replica.group.status();
-      check(voter && members.every(({ role }) => role === 'voter'), `${id} was ready before its vote was final`);
+      check(
+        voter && members.every(({ role }) => role === 'voter'),
+        `${id} was ready before its vote was final`,
+      );
     }
     await fleet.checkWrites('after the restarts');
   },
@@ -174,7 +200,10 @@ const ROLLOUTS = {
     await fleet.sim.runFor(2_000);
     const reserve = await fleet.addJoiner({ ephemeral: true });
     await fleet.sim.runFor(5_000);
-    check(reserve.group.status().unsafe?.includes(voter.id) === true, 'a reserve was ready beside a dead voter');
+    check(
+      reserve.group.status().unsafe?.includes(voter.id) === true,
+      'a reserve was ready beside a dead voter',
+    );
     await fleet.boot(voter.id);
     await fleet.untilReady(reserve);
     fleet.kill(voter.id);
@@ -188,7 +217,11 @@ const ROLLOUTS = {
     fleet.kill(down.id);
     await fleet.sim.runFor(1_000);
     const { members } = (fleet.leader as Replica).group;
-    const script = (n: number) => ({ id: `s${n}`, incarnation: n.toString(16).padStart(32, '0'), address: '' });
+    const script = (n: number) => ({
+      id: `s${n}`,
+      incarnation: n.toString(16).padStart(32, '0'),
+      address: '',
+    });
     await fleet.sim.complete(members.add(script(999)));
     await fleet.sim.runFor(1_000);
     const others = Array.from({ length: 252 }, (_, n) => ({ ...script(n), preference: 'normal' }));
@@ -221,7 +254,10 @@ const UPGRADES = {
     const { group } = await fleet.boot('n3');
     await fleet.sim.runFor(5_000);
     const { log, refusals } = group.status();
-    check(log.last === 0 && refusals.some(({ code }) => code === 'VERSION_MISMATCH'), 'an older node got the log');
+    check(
+      log.last === 0 && refusals.some(({ code }) => code === 'VERSION_MISMATCH'),
+      'an older node got the log',
+    );
   },
 
   'under an older leader, leave() waits and says why unless it is forced': async (fleet) => {
@@ -243,7 +279,10 @@ const UPGRADES = {
     await fleet.addJoiner();
     await fleet.sim.runFor(3_000);
     check(fleet.view.targetVoters === 5, 'the target was lost');
-    check(fleet.warnings.some((text) => text.includes("the group's target is 5")), 'no node warned of the mismatch');
+    check(
+      fleet.warnings.some((text) => text.includes("the group's target is 5")),
+      'no node warned of the mismatch',
+    );
   },
 } satisfies Record<string, Scenario>;
 
@@ -264,7 +303,10 @@ const DISCOVERY = {
     check(new Set(ids).size === 1, 'there is a second cluster');
     await checkNoDeadMember(fleet);
     check(fleet.voters.join() === 'n2,n3,n4', `the voters are ${fleet.voters}`);
-    check((await fleet.sim.complete(fleet.member('n1').group.members.init())) === ids[0], 'init is not idempotent');
+    check(
+      (await fleet.sim.complete(fleet.member('n1').group.members.init())) === ids[0],
+      'init is not idempotent',
+    );
   },
 
   'init needs enough nodes, a working lookup, and an answer from every address': async (fleet) => {
@@ -315,7 +357,10 @@ const DISCOVERY = {
     const [, second] = [await alone('n1'), await alone('n2')];
     await fleet.sim.runFor(3_000);
     const cluster = second.group.status().cluster ?? '';
-    const [open, pinned] = [await fleet.add(discovering(fleet)), await fleet.add(discovering(fleet, { cluster }))];
+    const [open, pinned] = [
+      await fleet.add(discovering(fleet)),
+      await fleet.add(discovering(fleet, { cluster })),
+    ];
     await fleet.sim.runFor(10_000);
     check(/different clusters/.test(open.group.status().trouble ?? ''), 'a node chose one of two clusters');
     check(pinned.group.status().cluster === cluster, 'the pinned node did not join');
@@ -327,8 +372,9 @@ const DISCOVERY = {
     await fleet.sim.runFor(10_000);
     check(fleet.clusters.length === 0, 'a cluster was bootstrapped that must not be');
     for (const replica of pinned) await fleet.stop(replica, 'kill');
-    for (const replica of await addThree(fleet, discovering(fleet, { autoInit: true }))) await fleet.untilReady(replica);
-    check(fleet.clusters.length === 1, 'there is a second cluster');
+    for (const replica of await addThree(fleet, discovering(fleet, { autoInit: true })))
+      await fleet.untilReady(replica);
+    check(Number(fleet.clusters.length) === 1, 'there is a second cluster');
   },
 } satisfies Record<string, Scenario>;
 
@@ -340,7 +386,8 @@ async function runAlone(fleet: Fleet, ids: readonly string[]): Promise<void> {
   }
 }
 
-const leaders = (fleet: Fleet): number => fleet.running.filter(({ group }) => group.status().role === 'leader').length;
+const leaders = (fleet: Fleet): number =>
+  fleet.running.filter(({ group }) => group.status().role === 'leader').length;
 
 const STRANGERS = {
   'nodes that each ran alone never lead together once they are given peers': async (fleet) => {
@@ -350,11 +397,15 @@ const STRANGERS = {
       await fleet.sim.runFor(fleet.sim.random.chance(0.5) ? 0 : fleet.sim.random.between(0, 8_000));
     }
     check(!(await fleet.sim.runUntil(() => leaders(fleet) > 1, 15_000)), 'two clusters lead at once');
-    const refused = [...fleet.members.values()].filter(({ faults }) => /^WRONG_CLUSTER.*join/.test(faults.join()));
+    const refused = [...fleet.members.values()].filter(({ faults }) =>
+      /^WRONG_CLUSTER.*join/.test(faults.join()),
+    );
     check(refused.length >= 2, 'a node started beside a peer of another cluster');
   },
 
-  'a sole voter is suspended while a configured peer is foreign, but not by a stranger that dials in': async (fleet) => {
+  'a sole voter is suspended while a configured peer is foreign, but not by a stranger that dials in': async (
+    fleet,
+  ) => {
     await runAlone(fleet, ['n1', 'n2', 'n3']);
     const { group } = await fleet.boot('n1', { peers: { n1: 'n1', n2: 'n2' } });
     await fleet.sim.complete(group.when.online());
@@ -373,7 +424,10 @@ const STRANGERS = {
     await runAlone(fleet, ['n1']);
     for (const id of fleet.ids) await fleet.boot(id);
     await fleet.sim.runFor(10_000);
-    check(fleet.warnings.some((text) => /^n2: .*start it with join/.test(text)), `the warnings are ${fleet.warnings}`);
+    check(
+      fleet.warnings.some((text) => /^n2: .*start it with join/.test(text)),
+      `the warnings are ${fleet.warnings}`,
+    );
     await fleet.checkWrites('beside uninitialized peers');
   },
 } satisfies Record<string, Scenario>;

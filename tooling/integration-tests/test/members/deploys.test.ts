@@ -13,7 +13,8 @@ const SEEDS = Array.from({ length: THOROUGH ? 12 : 1 }, (_, at) => at + 1);
 
 describe('deploys', { timeout: 120_000 }, () => {
   it.each(Object.entries(SCENARIOS))('%s', async (_, scenario) => {
-    for (const seed of SEEDS) await expect(scenario(new Fleet(seed)), `seed ${seed}`).resolves.toBeUndefined();
+    for (const seed of SEEDS)
+      await expect(scenario(new Fleet(seed)), `seed ${seed}`).resolves.toBeUndefined();
   });
 });
 

@@ -56,10 +56,10 @@ export class AttachedGroup implements TransportGroup {
     this.#board.refusals.allowAbsence(this, address, false);
   }
 
-  nodeAt(address: string): MemberKey | null {
+  readonly nodeAt?: (address: string) => MemberKey | null = (address) => {
     const node = this.#dials.get(address)?.node ?? null;
     return node === 'self' ? keyOfPeer(this.credentials.local()) : node;
-  }
+  };
 
   close(): void {
     if (this.#closed) return;
