@@ -32,6 +32,8 @@ export { kept, scored } from './sorted-sets/member.ts';
 export { entryIn } from './streams/entry.ts';
 export { MAX_SEQUENCE, MAX_STREAM_ID, type StreamId, streamId } from './streams/id.ts';
 export { MAX_TRIMMED_BY_ADD, type StreamTrim } from './streams/operations.ts';
+export type { BitField } from './strings/bit-field.ts';
+export type { BitAction } from './strings/bits.ts';
 export type { KvSetIf } from './strings/set.ts';
 export {
   deadIn,

@@ -104,6 +104,19 @@ const expiry = operation({
   },
 });
 
+/** Returns the estimated memory of the key and its value in bytes, or null if the key is absent. */
+const memory = operation({
+  op: 'memory',
+  number: 196,
+  since: 4,
+  touches: readsKey,
+  fields: { key: text },
+  run(database, { key }) {
+    const value = database.memoryOf(key);
+    return value === null ? NONE : { kind: 'integer', value };
+  },
+});
+
 /** Returns keys in byte order, from the first one after `after`. It examines `count` keys, 1 or more. */
 const scan = operation({
   op: 'scan',
@@ -166,4 +179,4 @@ function count(keys: readonly string[], holds: (key: string) => boolean): KvResu
 }
 
 export const keyCommands = [del, expire, persist, flushall, expireat] as const;
-export const keyQueries = [exists, dbsize, expiry, scan] as const;
+export const keyQueries = [exists, dbsize, expiry, memory, scan] as const;

@@ -53,6 +53,9 @@ export interface Database {
   /** Returns the group time at which the key expires: null for never, undefined if the key is absent. */
   expiry(key: string): KvInteger | null | undefined;
 
+  /** Returns the key's share of the machine's memory estimate, in bytes; null if the key is absent. */
+  memoryOf(key: string): number | null;
+
   /** The number of keys. */
   readonly size: number;
 

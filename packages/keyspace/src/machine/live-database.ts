@@ -1,3 +1,4 @@
+import { collectionMemory } from '../entries/collection.ts';
 import type { Content, Draft, Type } from '../entries/types.ts';
 import { MAX_COLLECTION_KEY_BYTES } from '../limits.ts';
 import { guardsKey } from '../watch/guards.ts';
@@ -6,7 +7,7 @@ import { KvCapture } from './capture.ts';
 import type { Database } from './database.ts';
 import { type Databases, SWAPS_KEY } from './databases.ts';
 import type { KvInteger } from './integer.ts';
-import { expiryOf, type KvItem, textOf } from './item.ts';
+import { expiryOf, type KvItem, memoryOf, textOf } from './item.ts';
 import { KEY_TOO_LONG, type KvError, type KvResult, OK, WRONG_TYPE } from './result.ts';
 import type { KeyPage, KvState } from './state.ts';
 import type { Turn } from './turn.ts';
@@ -102,6 +103,13 @@ export class LiveDatabase implements Database {
 
   expiry(key: string): KvInteger | null | undefined {
     return this.#state.expiry(key);
+  }
+
+  memoryOf(key: string): number | null {
+    const item = this.#state.get(key);
+    if (item !== undefined) return memoryOf(key.length, textOf(item).length, expiryOf(item) !== null);
+    const found = this.#state.collection(key);
+    return found === undefined ? null : collectionMemory(key, found);
   }
 
   get size(): number {

@@ -2,6 +2,7 @@ import { DecodeError } from '@smalti/core';
 import { hashCommands, hashQueries } from '../hashes/operations.ts';
 import { databaseCommands } from '../keys/databases.ts';
 import { keyCommands, keyQueries } from '../keys/operations.ts';
+import { sortCommands, sortQueries } from '../keys/sort.ts';
 import { listCommands, listQueries } from '../lists/operations.ts';
 import { setCommands, setQueries } from '../sets/operations.ts';
 import { sortedSetCommands, sortedSetQueries } from '../sorted-sets/operations.ts';
@@ -9,6 +10,7 @@ import { deliveryCommands } from '../streams/delivery.ts';
 import { groupCommands } from '../streams/groups.ts';
 import { inspectionQueries } from '../streams/inspection.ts';
 import { streamCommands, streamQueries } from '../streams/operations.ts';
+import { bitCommands, bitQueries } from '../strings/bits.ts';
 import { stringCommands, stringQueries } from '../strings/operations.ts';
 import { jobCommands, jobQueries } from '../system/jobs.ts';
 import { leaseCommands, leaseQueries } from '../system/leases.ts';
@@ -22,7 +24,9 @@ import type { AnyOperation, Sent } from './operation.ts';
 const commands = [
   ...keyCommands,
   ...databaseCommands,
+  ...sortCommands,
   ...stringCommands,
+  ...bitCommands,
   ...hashCommands,
   ...listCommands,
   ...setCommands,
@@ -39,7 +43,9 @@ const commands = [
 
 const queries = [
   ...keyQueries,
+  ...sortQueries,
   ...stringQueries,
+  ...bitQueries,
   ...hashQueries,
   ...listQueries,
   ...setQueries,

@@ -28,7 +28,7 @@ function draw(row: AnyOperation, next: () => number): Record<string, unknown> | 
   }
 }
 
-const READS = ['read', 'text', 'item', 'expiry', 'typeOf'];
+const READS = ['read', 'text', 'item', 'expiry', 'typeOf', 'memoryOf'];
 const WRITES = ['change', 'put', 'remove', 'expire', 'rename'];
 const HARMLESS = ['number', 'time', 'index', 'mayAnswer', 'mayLook'];
 

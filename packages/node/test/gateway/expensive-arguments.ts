@@ -65,6 +65,16 @@ export function expensiveArguments(
     [fresh(), ['f', long()]].flatMap((fields) =>
       trims.map((trim) => ({ key, generate: 'auto', id: 0n, create: true, trim, fields }) as const),
     );
+  const sorts = [[], ['*'], times(1_000, () => '#')].map((get) => ({
+    key,
+    by: null,
+    get,
+    offset: 0,
+    count: null,
+    descending: false,
+    alpha: true,
+  }));
+  const bitRange = { key, from: 0, to: null, unit: 'byte' } as const;
   return {
     del: () => [{ keys: existing() }, { keys: [key] }],
     expire: () => [
@@ -74,11 +84,8 @@ export function expensiveArguments(
     persist: () => [{ key }],
     flushall: () => [{}],
     flushdbs: () => [{}],
-    swapdb: () => times(2, () => ({ first: 0, second: 1 })),
-    move: () => [
-      { key, target: 1 },
-      { key, target: 0, db: 1 },
-    ],
+    swapdb: () => [{ first: 1, second: 2 }],
+    move: () => [{ key: memberName(1), target: 1 }],
     copyto: () => times(8, (index) => ({ key, to, target: index + 1, when: 'always' })),
     expireat: () => [{ key, when: 'always', at: 1 }],
     exists: () => [{ keys: existing() }],
@@ -108,6 +115,21 @@ export function expensiveArguments(
     getrange: () => [{ key, from: 1, to: -1 }],
     size: () => types.map((type) => ({ key, type })),
     members: () => types.map((type) => ({ key, type, after: null, count: MAX })),
+
+    bitfield: () =>
+      [key, to].flatMap((each) =>
+        [0, 64 * MIB, 504 * MIB].map((offset) => ({
+          key: each,
+          actions: [['set', [true, 64, offset], 1, 'wrap']],
+        })),
+      ),
+    bitop: () => repeated.map((keys) => ({ how: 'xor', to, keys })),
+    bitget: () => [{ key, bitFields: times(length, (index) => [true, 64, index]) }],
+    bitcount: () => [bitRange],
+    bitpos: () => [{ ...bitRange, bit: true }],
+    sort: () => sorts,
+    sortstore: () => sorts.map((each) => ({ ...each, to })),
+    memory: () => [{ key }],
 
     hset: () => [{ key, when: 'always', expiry: 1e9, items: pairs() }],
     hdel: () => [{ key, fields: existing() }],

@@ -3,7 +3,14 @@
  * then waits to be killed. Started again on the same directory, it reports the state that it has recovered, and deletes it.
  */
 import { silentLogger } from '@smalti/core';
-import { type KvCommand, type KvResult, type KvStep, operations, TOO_MUCH_WORK } from '@smalti/keyspace';
+import {
+  isQueryNumber,
+  type KvCommand,
+  type KvResult,
+  type KvStep,
+  operations,
+  TOO_MUCH_WORK,
+} from '@smalti/keyspace';
 import { gatewayOf, guardedGroup } from '../../src/gateway/index.ts';
 import { openMember } from '../../src/index.ts';
 import { BIG, expensiveArguments, memberName, times } from './expensive-arguments.ts';
@@ -63,6 +70,25 @@ const FILLERS = {
       member,
       null,
     ]),
+  }),
+  stream: (from) => ({
+    op: 'transaction',
+    conditions: [],
+    steps: [
+      { op: 'xgroupadd', key: BIG, group: 'group', id: 0n, read: null, create: true },
+      ...times(BATCH, (index) => {
+        const id = BigInt(from + index + 1) << 64n;
+        return {
+          op: 'xadd',
+          key: BIG,
+          generate: 'no',
+          id,
+          create: true,
+          trim: null,
+          fields: ['field', 'value'],
+        } as const;
+      }),
+    ],
   }),
   jobs: () => ({ op: 'put', name: BIG, delay: 0, payloads: times(8, () => 'v'.repeat(30_000)) }),
 } satisfies Record<string, (from: number) => KvCommand>;
@@ -148,7 +174,7 @@ function* cases(): Iterable<{ step: KvStep; isCommand: boolean; isStep: boolean 
     for (const each of chosen)
       yield {
         step: { op, ...each } as KvStep,
-        isCommand: number < 16 || number > 63,
+        isCommand: !isQueryNumber(number),
         isStep: step !== false,
       };
   }
@@ -162,11 +188,19 @@ async function sendAndUndo(step: KvStep, count: number): Promise<void> {
 
 /** Long arguments are repeated less often, because the sender shares the heap with the node. */
 function repeats(step: KvStep, max: number): number {
-  return Math.max(1, Math.min(max, Math.floor(500_000 / JSON.stringify(step).length)));
+  return Math.max(
+    1,
+    Math.min(
+      max,
+      Math.floor(
+        500_000 / JSON.stringify(step, (_, each) => (typeof each === 'bigint' ? `${each}` : each)).length,
+      ),
+    ),
+  );
 }
 
 /** These empty the node, so they are sent after the restart. */
-const DELETING = ['del', 'expire', 'expireat', 'flushall', 'getdel'];
+const DELETING = ['del', 'expire', 'expireat', 'flushall', 'flushdbs', 'getdel'];
 
 function report(filledShare: number): void {
   const figures: Report = { keys: machine.size, members: membersAtBig(), filledShare, refused, slowest };
@@ -177,6 +211,7 @@ function membersAtBig(): number {
   const sizes = (['hash', 'list', 'set', 'zset'] as const).map((type) =>
     machine.query({ op: 'size', key: BIG, type }),
   );
+  sizes.push(machine.query({ op: 'xlen', key: BIG }));
   return sizes.reduce((sum, size) => sum + (size.kind === 'integer' ? Number(size.value) : 0), 0);
 }
 

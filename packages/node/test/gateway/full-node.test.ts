@@ -9,7 +9,17 @@ import type { DataType, Plan, Report } from './full-node.program.ts';
 
 const isThorough = process.env.SMALTI_THOROUGH !== undefined;
 const seed = Number(process.env.SMALTI_SEED ?? 1);
-const TYPES: readonly DataType[] = ['zset', 'set', 'list', 'hash', 'strings', 'string', 'blobs', 'jobs'];
+const TYPES: readonly DataType[] = [
+  'zset',
+  'set',
+  'list',
+  'hash',
+  'strings',
+  'string',
+  'blobs',
+  'jobs',
+  'stream',
+];
 /** The shortest election timeout. */
 const MAX_ENTRY_MS = 1_000;
 

@@ -202,3 +202,107 @@ export const streamCalls = lines(`
   XLEN long
   XTRIM long MAXLEN ~ 0
 `);
+
+export const bitCalls = lines(`
+  SETBIT b -1 1
+  SETBIT b 4294967296 1
+  SETBIT b #1 1
+  SETBIT b 1 2
+  SET b foobar EX 100
+  SETBIT b 100 0
+  TTL b
+  STRLEN b
+  GETBIT b 4294967295
+  GETBIT b x
+  BITCOUNT b 0
+  BITCOUNT b 0 x
+  BITCOUNT b 0 1 NIBBLE
+  BITCOUNT b 0 1 BIT x
+  BITCOUNT b -100 -200
+  BITCOUNT b 5 30 BIT
+  BITCOUNT b 9223372036854775807 9223372036854775807
+  BITPOS b 2
+  BITPOS b x
+  BITPOS b 1 0 1 x
+  BITOP NAND d b
+  BITOP NOT d b b
+  BITOP OR b b none
+  TTL b
+  BITOP OR b none
+  EXISTS b
+  BITFIELD b
+  BITFIELD b GET u8 0
+  EXISTS b
+  BITFIELD b GET u64 0
+  BITFIELD b GET i0 0
+  BITFIELD b GET i8
+  BITFIELD b SET i8 #-1 1
+  BITFIELD b SET i8 0 x
+  BITFIELD b OVERFLOW x
+  BITFIELD_RO b SET i8 0 1
+  RPUSH l a
+  SETBIT l 0 1
+  GETBIT l 0
+  BITCOUNT l
+  BITPOS l 0
+  BITOP AND d l
+  SETRANGE long 2000000 x
+  BITCOUNT long
+  BITPOS long 1
+  MULTI
+  SETBIT long 5 1
+  BITCOUNT long
+  EXEC
+  MEMORY USAGE none
+  MEMORY USAGE
+  MEMORY USAGE long SAMPLES -1
+  MEMORY USAGE long x
+`);
+
+export const sortCalls = lines(`
+  RPUSH l 3 10 -2.5 1e1 2 inf ''
+  SADD s 3 10 2
+  ZADD z 1 10 2 3 3 2
+  MSET w-2 30 w-3 20 w-10 20 n-2 two n-3 three
+  HSET h-2 f 9
+  HSET h-3 f 8
+  SORT l
+  SORT l DESC
+  SORT l DESC ASC LIMIT 1 3
+  SORT l LIMIT -1 -1
+  SORT l LIMIT 7 1
+  SORT l LIMIT 0 0
+  SORT l LIMIT x 1
+  SORT l LIMIT 1
+  SORT l ALPHA STORE d
+  LRANGE d 0 -1
+  SORT l BY nosort DESC LIMIT 1 2
+  SORT z BY nosort
+  SORT z BY nosort DESC LIMIT 1 5
+  SORT s BY nosort STORE d
+  LRANGE d 0 -1
+  SORT s BY w-*
+  SORT s BY w-* DESC GET # GET n-* GET h-*->f GET h-*-> GET h-* GET w-*->f GET fixed
+  SORT s BY h-*->f
+  SORT s BY n-*
+  SORT s BY n-* STORE d
+  SORT s BY n-* ALPHA
+  SORT z GET n-* STORE z
+  LRANGE z 0 -1
+  SORT none
+  SORT none STORE d
+  EXISTS d
+  SORT h-2
+  SORT w-2
+  SORT_RO s DESC
+  SORT_RO s STORE d
+  MULTI
+  SET w-2 0
+  SORT s BY w-*
+  SORT s BY n-*
+  EXEC
+  RPUSH long ${Array.from({ length: 5_000 }, (_, at) => (at * 7_919) % 5_003).join(' ')}
+  SORT long BY w-* DESC LIMIT 0 20 GET # GET n-*
+  RPUSH long x
+  SORT long
+`);

@@ -1,4 +1,5 @@
-/** Templates of calls by type: K is a key, M a member, V a value, S a score, I an index and N a number of things. For streams, T is a time, D an ID, G a group and C a consumer. */
+/** Templates of calls by type: K is a key, M a member, V a value, S a score, I an index and N a number of things. For streams, T is a time, D an ID, G a group and C a consumer.
+ * For bits, O is an offset, W a type and B an integer. */
 const TEMPLATES: Readonly<Record<string, readonly string[]>> = {
   string: templates(`
     SET K V|GETSET K V|APPEND K V|INCRBY K I|INCRBYFLOAT K S|SETRANGE K N V|GETRANGE K I I|STRLEN K|GET K|MGET K K K|GETDEL K
@@ -22,6 +23,11 @@ const TEMPLATES: Readonly<Record<string, readonly string[]>> = {
     ZUNION 2 K K WITHSCORES|ZUNION 3 K K K WEIGHTS 2 -1 0.5 AGGREGATE MAX|ZINTER 2 K K WITHSCORES|ZDIFF 3 K K K WITHSCORES
     ZINTERCARD 2 K K LIMIT N|ZUNIONSTORE K 2 K K|ZINTERSTORE K 2 K K AGGREGATE MIN|ZDIFFSTORE K 2 K K|ZRANGESTORE K K I I
     ZRANGESTORE K K (S S BYSCORE LIMIT N N|ZRANGESTORE K K I I REV`),
+  bits: templates(`
+    SETBIT K O 1|SETBIT K O 0|GETBIT K O|BITCOUNT K|BITCOUNT K I I|BITCOUNT K O I BIT|BITPOS K 1|BITPOS K 0|BITPOS K 0 I|BITPOS K 0 I I
+    BITPOS K 1 I O BIT|BITPOS K 0 O I BIT|BITOP AND K K K|BITOP OR K K K K|BITOP XOR K K K|BITOP NOT K K|BITFIELD K SET W O B GET W #1
+    BITFIELD K INCRBY W O B|BITFIELD K OVERFLOW SAT INCRBY W O B SET W O B|BITFIELD K OVERFLOW FAIL SET W O B INCRBY W #0 B
+    BITFIELD_RO K GET W O|GET K|DEL K|SET K V`),
   stream: templates(`
     XADD K D M V|XADD K D M V M V|XADD K T-* M V|XADD K T-* M V|XADD K NOMKSTREAM T-* M V|XADD K MAXLEN 8 T-* M V|XADD K MINID D T-* M V
     XTRIM K MAXLEN 5|XTRIM K MINID D|XDEL K D D D|XLEN K|XRANGE K D D|XRANGE K (D + COUNT N|XREVRANGE K T (D|XREVRANGE K + - COUNT N
@@ -44,6 +50,9 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   // Halves have the same digits in any notation.
   S: ['0', '1', '-1', '2.5', '-0.5', '10', 'inf', '-inf'],
   I: ['0', '1', '2', '5', '-1', '-2', '-3', '-9'],
+  O: ['0', '1', '7', '8', '13', '31', '70'],
+  W: ['u1', 'i1', 'u4', 'i5', 'u8', 'i16', 'u63', 'i64'],
+  B: ['0', '1', '-1', '15', '-17', '255', '40000', '4611686018427387904', '-4611686018427387904'],
   T: ['1', '2', '3', '4', '4'],
   D: ['0-1', '1', '1-1', '2-0', '2-1', '3', '3-1', '3-2', '4-0', '4-1', '4-2', '4-3', '4-5', '4-8'],
   G: ['a', 'a', 'ab', 'b'],
@@ -68,7 +77,7 @@ export function drawnCalls(
   };
   return Array.from({ length: count }, () => {
     const type = draw(types);
-    return draw(TEMPLATES[type] ?? []).replace(/(?<=[ (])[KMVSINTDGC](?=[ -]|$)/g, (kind) => {
+    return draw(TEMPLATES[type] ?? []).replace(/(?<=[ (])[KMVSINTDGCOWB](?=[ -]|$)/g, (kind) => {
       return draw(kind === 'K' ? keysOf(type) : (WORDS[kind] ?? []));
     });
   });

@@ -17,7 +17,7 @@ import {
   sortedSetCalls,
   stringCalls,
 } from './calls-of-redis.ts';
-import { databaseCalls, streamCalls } from './calls-of-version-4.ts';
+import { bitCalls, databaseCalls, sortCalls, streamCalls } from './calls-of-version-4.ts';
 import { drawnCalls } from './drawn-calls.ts';
 
 let redis: RedisServer | null;
@@ -87,6 +87,8 @@ describe('the same is answered as by Redis', () => {
   it('about sets', (context) => compare(context, setCalls));
   it('about sorted sets', (context) => compare(context, sortedSetCalls));
   it('about databases', (context) => compare(context, databaseCalls));
+  it('about bits', (context) => compare(context, [...bitCalls, ...drawnCalls(1, 1_500, ['bits'])]));
+  it('about sorting', (context) => compare(context, sortCalls));
   it('about streams', (context) => compare(context, streamCalls));
   it.for([1, 2, 3])('to random stream commands: seed %i', (seed, context) =>
     compare(context, drawnCalls(seed, 1_000, ['stream'])),

@@ -28,6 +28,7 @@ export function commandLine(): string {
 
 const GROUPS: Readonly<Record<string, string>> = {
   string: 'Strings',
+  bitmap: 'Bits',
   hash: 'Hashes',
   list: 'Lists',
   set: 'Sets',

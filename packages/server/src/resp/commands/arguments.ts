@@ -76,6 +76,11 @@ export class Arguments {
     return found;
   }
 
+  /** Reads the next argument if it is one of the options. */
+  oneOf<const Name extends string>(names: readonly Name[], values = 0): Name | undefined {
+    return names.find((name) => this.option(name, values));
+  }
+
   /** Reads all remaining arguments. */
   rest(): string[] {
     const rest = this.#words.slice(this.#at);

@@ -1,6 +1,7 @@
 import { type KvMachine, MAX_DIRECT_STEPS } from '@smalti/keyspace';
 import { array, bulk, failure, type Reply, simple } from '../reply.ts';
 import { inSlices } from '../time-slices.ts';
+import { type Arguments, parsing, reject } from './arguments.ts';
 import { submit } from './calls.ts';
 import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from './command.ts';
 import { parseDatabase, SAME_KEY } from './databases.ts';
@@ -72,6 +73,17 @@ export const keyspaceCommands: readonly RespCommand[] = [
     differs: 'Supports only `ENCODING`, which returns one fixed encoding for each type.',
     since: 3,
     run: object,
+  },
+  {
+    name: 'memory',
+    arity: -2,
+    flags: ['readonly'],
+    keys: [0, 0, 0],
+    group: 'server',
+    summary: 'Returns the memory of a key and its value.',
+    differs: 'Supports only `USAGE`, which returns the same estimate on every node and ignores `SAMPLES`.',
+    since: 4,
+    run: parsing(memoryUsage),
   },
   {
     name: 'touch',
@@ -195,6 +207,14 @@ function object(call: Call): string | null {
     if (result.kind !== 'value' || result.value === null) return plain(result);
     return bulk(ENCODINGS[result.value] ?? result.value);
   });
+}
+
+function memoryUsage(call: Call, args: Arguments): string | null {
+  if (!args.option('usage')) reject(unknownSubcommand(call));
+  if (args.left === 0) reject(wrongArity('memory|usage'));
+  const key = args.next();
+  while (args.left > 0) if (!args.option('samples', 1) || args.integer() < 0) reject();
+  return ask(call, { op: 'memory', key });
 }
 
 function rename(call: Call, when: 'always' | 'nx'): string | null {

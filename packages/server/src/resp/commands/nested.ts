@@ -5,6 +5,12 @@ import { type Item, NO_HEAD, type Shape } from './shapes.ts';
 /** The shape of a nested result, whose items are the nodes of the reply in preorder. */
 export const NESTED: Shape = { head: NO_HEAD, item: encodeToken };
 
+/** The only element of a nested array, without the array. */
+export const ONLY_ELEMENT: Shape = {
+  head: NO_HEAD,
+  item: (token, protocol, index) => (index === 0 ? '' : encodeToken(token, protocol)),
+};
+
 function encodeToken(token: Item, protocol: Protocol): string {
   if (typeof token !== 'string') return nil(protocol);
   const rest = token.slice(1);

@@ -1,4 +1,5 @@
 import { failure } from '../reply.ts';
+import { bitCommands } from './bits.ts';
 import { blockingCommands } from './blocking.ts';
 import { chanceCommands } from './by-chance.ts';
 import { combinedScoreCommands } from './combined-scores.ts';
@@ -15,6 +16,7 @@ import { scanCommands } from './scans.ts';
 import { serverCommands } from './server.ts';
 import { sessionCommands } from './sessions.ts';
 import { setCommands } from './sets.ts';
+import { sortCommands } from './sort.ts';
 import { sortedSetCommands } from './sorted-sets.ts';
 import { streamGroupCommands } from './stream-groups.ts';
 import { streamReadCommands } from './stream-reads.ts';
@@ -26,9 +28,11 @@ import { queue, spoil, transactionCommands } from './transactions.ts';
 export const TABLE: ReadonlyMap<string, RespCommand> = new Map(
   [
     ...stringCommands,
+    ...bitCommands,
     ...expiryCommands,
     ...keyspaceCommands,
     ...databaseCommands,
+    ...sortCommands,
     ...hashCommands,
     ...listCommands,
     ...setCommands,
