@@ -64,10 +64,10 @@ describe('the types of defineMachine', () => {
       machine.command('subtract', 'a');
       // @ts-expect-error a handler must be synchronous
       defineMachine({ name: 'types', state, commands: { wait: async ({ counts }) => counts.size } });
-      // @ts-expect-error the schema produces a number
       defineMachine({
         name: 'types',
         state,
+        // @ts-expect-error the schema produces a number
         commands: { a: { schema: parsed, run: (_, text: string) => text } },
       });
     };

@@ -1,0 +1,109 @@
+import { runInNewContext } from 'node:vm';
+import { DecodeError, toHex } from '@smalti/core';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { inputCodec, valueCodec } from '../src/index.ts';
+
+const { encode, decode } = valueCodec;
+const bytes = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
+const nested = (depth: number): unknown => (depth === 0 ? 0 : [nested(depth - 1)]);
+
+describe('the value encoding', () => {
+  // Logs, checkpoints and backups contain these bytes, so a row must never change.
+  it.each<[unknown, string]>([
+    [undefined, '00'],
+    [null, '01'],
+    [false, '02'],
+    [true, '03'],
+    [0, '0400'],
+    [300, '04ac02'],
+    [-1, '0501'],
+    [-0, '068000000000000000'],
+    [1.5, '063ff8000000000000'],
+    [2 ** 53, '064340000000000000'],
+    [Number.NEGATIVE_INFINITY, '06fff0000000000000'],
+    [Number.NaN, '07'],
+    [-255n, '08032d6666'],
+    ['aé€😀', '090a61c3a9e282acf09f9880'],
+    ['\ud83d', '0903eda0bd'],
+    ['\ufeff', '0903efbbbf'],
+    [new Uint8Array([1, 2]), '0a020102'],
+    [new Date(1_000), '0b04e807'],
+    [[1, undefined], '0c02040100'],
+    [{ b: undefined, a: 1 }, '0d0201610401016200'],
+  ])('encodes %o as %s', (value, hex) => {
+    expect(toHex(encode(value))).toBe(hex);
+    expect(decode(bytes(hex))).toStrictEqual(value);
+  });
+
+  it('round-trips arbitrary values', () => {
+    const unit = fc.integer({ min: 0, max: 0xffff }).map((code) => String.fromCharCode(code));
+    const text = fc.oneof(fc.string({ unit }), fc.string({ unit: fc.constantFrom('\ud83d', '\ude00', 'a') }));
+    const values = [text, fc.double(), fc.maxSafeInteger(), fc.bigInt(), fc.date(), fc.uint8Array()];
+    const property = fc.property(fc.anything({ values, key: text }), (value) => {
+      expect(decode(encode(value))).toEqual(value);
+    });
+    fc.assert(property, { seed: 1, numRuns: 300 });
+  });
+
+  it('round-trips a text that is too long for one call of fromCharCode', () => {
+    const text = 'é😀'.repeat(100_000);
+    expect(decode(encode(text))).toBe(text);
+  });
+
+  it('gives every NaN, and every order of keys, the same bytes', () => {
+    const otherNaN = new DataView(bytes('7ff8000000000123').buffer).getFloat64(0);
+    expect(encode({ b: otherNaN, a: 1 })).toEqual(encode({ a: 1, b: Number.NaN }));
+  });
+
+  it('accepts values from another realm', () => {
+    const source = '({ a: [new Date(5), new Uint8Array(1)] })';
+    expect(decode(encode(runInNewContext(source)))).toEqual({ a: [new Date(5), new Uint8Array(1)] });
+  });
+
+  it('decodes __proto__ as an own property', () => {
+    const value = decode(encode(JSON.parse('{"__proto__":{"admin":true}}'))) as object;
+    expect(Object.keys(value)).toEqual(['__proto__']);
+    expect('admin' in value).toBe(false);
+  });
+
+  it('copies decoded bytes, also out of a Buffer', () => {
+    const frame = Buffer.from(encode(new Uint8Array([7])));
+    (decode(frame) as Uint8Array).fill(0);
+    expect(decode(frame)).toEqual(new Uint8Array([7]));
+  });
+
+  it.each<[string, unknown]>([
+    ['Map', new Map()],
+    ['Point', new (class Point {})()],
+    ['Float64Array', new Float64Array(1)],
+    ['function', { method() {} }],
+    ['symbol', Symbol()],
+  ])('refuses a %s by name', (type, value) => {
+    expect(() => encode(value)).toThrow(`cannot encode a value of type ${type}`);
+  });
+
+  it('limits nesting, and leaves a handler room to wrap any input', () => {
+    expect(decode(encode(nested(64)))).toEqual(nested(64));
+    expect(() => encode(nested(65))).toThrow('too deeply nested');
+    expect(() => inputCodec.encode(nested(33))).toThrow('too deeply nested');
+    expect(() => inputCodec.decode(encode(nested(33)))).toThrow(DecodeError);
+  });
+
+  it.each([
+    ['nothing', ''],
+    ['an unknown tag', '0e'],
+    ['trailing bytes', '0000'],
+    ['a negative integer zero', '0500'],
+    ['an integer as a float', '063ff0000000000000'],
+    ['NaN as a float', '067ff8000000000000'],
+    ['a bigint with a leading zero', '08023031'],
+    ['an overlong character', '0902c080'],
+    ['a surrogate pair as two characters', '0906eda0bdedb880'],
+    ['a fractional date', '0b063ff8000000000000'],
+    ['unsorted keys', '0d02016200016100'],
+    ['an array that is longer than its bytes', '0cffffffff0f'],
+  ])('rejects %s', (_, hex) => {
+    expect(() => decode(bytes(hex))).toThrow(DecodeError);
+  });
+});
