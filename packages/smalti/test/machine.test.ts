@@ -165,6 +165,10 @@ describe('three members with a defined machine', { timeout: 90_000 }, () => {
   });
 });
 
+it('keeps the type of the collections for untyped options', () => {
+  expectTypeOf(() => openSmalti(JSON.parse('{}'))).returns.resolves.toHaveProperty('map');
+});
+
 describe('one member', { timeout: 60_000 }, () => {
   it('starts a new group at the newest version, and accepts only commands that do not grow while memory is full', async () => {
     await using member = await openSmalti({ ...optionsOf('full'), machine: shop });
