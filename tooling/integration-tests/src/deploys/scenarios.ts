@@ -116,8 +116,20 @@ const ROLLOUTS = {
     void reserve.group.members.leave({ drain: () => new Promise(() => {}) });
     await fleet.sim.runFor(500);
     await fleet.sim.complete(fleet.stop(followersOf(fleet)[0] as Replica, 'close'));
-    await fleet.sim.runFor(10_000);
+    // The autopilot replaces any silent voter within this time.
+    await fleet.sim.runFor(65_000);
     check(!fleet.voters.includes(reserve.id), 'a leaving node was promoted');
+  },
+
+  'a voter that stopped cleanly is replaced within seconds once a reserve arrives': async (fleet) => {
+    await fleet.withPeers();
+    const [stopped] = followersOf(fleet) as [Replica];
+    await fleet.sim.complete(stopped.group.close());
+    await fleet.sim.runFor(100);
+    fleet.kill(stopped.id);
+    const reserve = await fleet.addJoiner();
+    await fleet.sim.runFor(10_000);
+    check(fleet.voters.includes(reserve.id) && fleet.voters.length === 3, 'the voter was not replaced');
   },
 
   'a voter that leaves while another is down stays until the final configuration is committed': async (

@@ -1,11 +1,10 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { THOROUGH } from '@smalti/config/thorough';
 import { afterAll, expect, it } from 'vitest';
+import { DnsServer } from '../../processes/dns-server.ts';
 import { http } from '../../processes/http.ts';
 import { freePort, freePorts } from '../../processes/ports.ts';
 import { killAll, Program, runToEnd } from '../../processes/program.ts';
@@ -15,23 +14,20 @@ const SERVICE = '_smalti._tcp.app.test';
 const REPLACEMENTS = THOROUGH ? 30 : 2;
 const home = mkdtempSync(join(tmpdir(), 'smalti-replacement-'));
 const env = { SMALTI_TOKEN: 'the-admin-token-of-this-test' };
-const dnsPort = await freePort();
+const dns = new DnsServer(await freePort());
 const replicas: { id: string; port: number; http: string; program: Program }[] = [];
-let dns: ChildProcess | null = null;
 
-afterAll(() => {
+afterAll(async () => {
   killAll();
-  dns?.kill();
+  await dns.stop();
   rmSync(home, { recursive: true, force: true, maxRetries: 5 });
 });
 
-/** Restarts dnsmasq with an SRV record for each replica. */
-async function publish(): Promise<void> {
-  if (dns?.kill()) await once(dns, 'exit');
-  const flags = `-k -C /dev/null --no-resolv --no-hosts --bind-interfaces -a 127.0.0.1 -p ${dnsPort} --pid-file= --local=/test/`;
-  const records = replicas.map(({ port }) => `--srv-host=${SERVICE},host.test,${port}`);
-  dns = spawn('/usr/sbin/dnsmasq', [...flags.split(' '), '--host-record=host.test,127.0.0.1', ...records]);
-}
+const publish = () =>
+  dns.servePorts(
+    SERVICE,
+    replicas.map(({ port }) => port),
+  );
 
 async function start(): Promise<string> {
   const [port = 0, httpPort, resp] = await freePorts(3);
@@ -43,7 +39,7 @@ async function start(): Promise<string> {
     '--key-file',
     join(home, 'key'),
     '--discover',
-    `dns://127.0.0.1:${dnsPort}/${SERVICE}`,
+    `dns://127.0.0.1:${dns.port}/${SERVICE}`,
   ];
   const program = new Program([...flags.split(' '), ...places], { log: join(home, `${id}.log`), env });
   replicas.push({ id, port, http: address, program });
