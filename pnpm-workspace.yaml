@@ -17,6 +17,10 @@ nodeVersion: 24.21.0
 publicHoistPattern:
   - node-24-*
 
+# Its install script only checks the binary that an optional dependency brings.
+ignoredBuiltDependencies:
+  - esbuild
+
 saveExact: true
 catalogMode: strict
 
@@ -32,6 +36,7 @@ catalog:
   cborg: 6.2.1
   commander: 15.1.0
   dequal: 2.0.3
+  esbuild: 0.28.2
   fast-check: 4.10.2
   hono: 4.13.19
   ioredis: 6.0.0

@@ -183,6 +183,10 @@ class Node implements SmaltiNode {
       groups,
       named,
       bootstrap,
+      leadsAloneAtOnce:
+        join.leadAloneAtOnce === true &&
+        contacts.length === 0 &&
+        [...named.keys()].every((id) => id === this.id),
       listenMs: listenMsOf(store, transport),
       contacts,
       joins: contacts.length > 0 || discovery !== null || ephemeral,

@@ -85,5 +85,5 @@ export {
 export type { MemberOptions as SmaltiOptions, NodeMachine, Plugins } from '@smalti/node';
 export type { DefinedMember, MachineMember } from './machine-member.ts';
 export { type CollectionsPlatform, openCollections } from './open-collections.ts';
-export { openSmalti } from './open-smalti.ts';
+export { openSmalti, sharedSmalti } from './open-smalti.ts';
 export type { LeaveOptions, Smalti, SmaltiServers } from './smalti.ts';

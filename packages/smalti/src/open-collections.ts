@@ -1,13 +1,7 @@
 import { Collections, type KeyspaceClient, type KvMachine, type KvResult } from '@smalti/collections';
 import type { Clock, Random } from '@smalti/core';
-import {
-  adaptTracer,
-  type KvGroup,
-  type KvTracer,
-  type Member,
-  type OpenTelemetryTracer,
-} from '@smalti/node';
-import { gatewayOf, TypedCalls } from '@smalti/node/internal';
+import type { KvGroup, KvTracer, Member, OpenTelemetryTracer } from '@smalti/node';
+import { CommandTracer, gatewayOf, TypedCalls } from '@smalti/node/internal';
 import { type LoggerLike, toLogger } from '@smalti/platform-node';
 
 /** The platform services that the typed API needs. */
@@ -31,7 +25,7 @@ export function openCollections(
 ): Collections {
   machine.keepRecentChanges();
   const { tracer } = platform;
-  const spans = tracer == null ? null : adaptTracer(tracer, group.status().id);
+  const spans = tracer == null ? null : new CommandTracer(tracer, null, group.status().id);
   const calls = new TypedCalls(group, gatewayOf({ group, machine }), platform.clock);
   return new Collections(clientOf({ group, machine, calls, tracer: spans }, platform));
 }

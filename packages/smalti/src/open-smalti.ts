@@ -1,4 +1,6 @@
-import type { AnyStateMachine } from '@smalti/core';
+import { resolve } from 'node:path';
+import type { CloseOptions } from '@smalti/collections';
+import type { AnyStateMachine, Logger } from '@smalti/core';
 import { isMachineDefinition, type MachineDefinition } from '@smalti/machine';
 import { type Member, type MemberOptions, type NodeMachine, openMember } from '@smalti/node';
 import { toLogger } from '@smalti/platform-node';
@@ -13,22 +15,69 @@ const loadProtocols = async () => (await import('@smalti/server')).protocols;
  * Starts this process as a member of a Raft group, and resolves when it can read and write. That needs a majority of the group's
  * processes.
  *
+ * Without `listen` the process is a group of one that opens no port and needs no key. Without `data` too, everything is in memory.
+ *
  * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open then.
  */
-export function openSmalti(options: MemberOptions & { readonly machine?: never }): Promise<Smalti>;
+export function openSmalti(options?: Partial<MemberOptions> & { readonly machine?: never }): Promise<Smalti>;
 /** Starts this process as a member of a group that runs a machine from `defineMachine`, with typed commands and queries. */
 export function openSmalti<Commands, Queries>(
-  options: MemberOptions & { readonly machine: MachineDefinition<Commands, Queries> },
+  options: Partial<MemberOptions> & { readonly machine: MachineDefinition<Commands, Queries> },
 ): Promise<DefinedMember<Commands, Queries>>;
 /** Starts this process as a member of a group that runs a hand-written `StateMachine`. */
 export function openSmalti<Command, Query, Result>(
-  options: MemberOptions & { readonly machine: () => NodeMachine<Command, Query, Result> },
+  options: Partial<MemberOptions> & { readonly machine: () => NodeMachine<Command, Query, Result> },
 ): Promise<MachineMember<Command, Query, Result>>;
 /** Takes options of the type `SmaltiOptions`, which are assumed to name no machine. */
-export function openSmalti(options: MemberOptions): Promise<Smalti>;
-export async function openSmalti(options: MemberOptions): Promise<AsyncDisposable> {
+export function openSmalti(options: Partial<MemberOptions>): Promise<Smalti>;
+export async function openSmalti(options: Partial<MemberOptions> = {}): Promise<AsyncDisposable> {
+  return (await open(options)).api;
+}
+
+/** The members that the APIs of all machines share. */
+export interface MemberApi extends AsyncDisposable {
+  close(options?: CloseOptions): Promise<void>;
+}
+
+interface Opened {
+  readonly member: Member<AnyStateMachine>;
+  readonly api: MemberApi;
+}
+
+async function open(options: Partial<MemberOptions>): Promise<Opened> {
   const member = await openMember<AnyStateMachine>(options, { loadProtocols });
-  const { machine } = options;
-  if (!machine) return new Smalti(member as Member, toLogger(options.logger));
+  return { member, api: apiOf(member, options, toLogger(options.logger)) };
+}
+
+/** Returns the API of the machine that the member runs. */
+export function apiOf(
+  member: Member<AnyStateMachine>,
+  { machine }: Pick<MemberOptions, 'machine'>,
+  logger: Logger,
+): MemberApi {
+  if (!machine) return new Smalti(member as Member, logger);
   return isMachineDefinition(machine) ? new DefinedMember(member, machine) : new MachineMember(member);
+}
+
+/** The instances of `sharedSmalti`, by directory. They are kept in a global, because a hot reload may evaluate this module again too. */
+const SHARED = Symbol.for('smalti.shared');
+
+/**
+ * Works like `openSmalti`, but returns the instance that an earlier call in this process opened with the same `data`, and then ignores the
+ * other options. Use it in a module that a development server evaluates again on each change. Once the instance has been closed, or has
+ * failed to open, the next call opens a new one.
+ */
+export const sharedSmalti = openShared as typeof openSmalti;
+
+async function openShared(options: Partial<MemberOptions> = {}): Promise<AsyncDisposable> {
+  const global = globalThis as { [SHARED]?: Map<string | null, Promise<Opened>> };
+  global[SHARED] ??= new Map();
+  const data: unknown = Reflect.get(Object(options), 'data');
+  const name = typeof data === 'string' ? resolve(data) : null;
+  const again = () => open(options);
+  const earlier = global[SHARED].get(name);
+  const current =
+    earlier?.then((opened) => opened.member.closing?.then(again, again) ?? opened, again) ?? again();
+  global[SHARED].set(name, current);
+  return (await current).api;
 }

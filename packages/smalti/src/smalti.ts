@@ -2,7 +2,6 @@ import { type CloseOptions, Collections } from '@smalti/collections';
 import type { Logger, SmaltiError } from '@smalti/core';
 import type { KvGroup, Member } from '@smalti/node';
 import { gatewayOf, guardedGroup } from '@smalti/node/internal';
-import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import { clientOf } from './open-collections.ts';
 
 /** The addresses of this process's servers, with the actual port where port 0 was given. Null if a server is not open. */
@@ -33,8 +32,8 @@ export class Smalti extends Collections implements AsyncDisposable {
 
   /** `openSmalti` creates it. */
   constructor(member: Member, logger: Logger) {
-    const platform = { clock: nodeClock, random: nodeRandom, logger };
-    super(clientOf(member, platform));
+    const { clock, random } = member.ports;
+    super(clientOf(member, { clock, random, logger }));
     const { resp, http } = member.node;
     this.group = guardedGroup(member.group, gatewayOf(member));
     this.servers = { redis: resp || null, http: http || null };

@@ -7,6 +7,11 @@ export interface WalOptions {
    * at any time. A larger write gets a segment of its own.
    */
   readonly segmentBytes?: number;
+  /**
+   * The size of a new directory's first segment: 8 KiB to `segmentBytes`, which is the default. Each further segment is twice as large, up
+   * to `segmentBytes`, so a small log takes little space.
+   */
+  readonly firstSegmentBytes?: number;
   /** The maximum size of a batch, which only a single larger write may exceed. The default is 8 MiB. */
   readonly maxBatchBytes?: number;
 }
@@ -29,5 +34,22 @@ export function checkOptions(options: WalOptions): CheckedOptions {
   if (!Number.isInteger(maxBatchBytes) || maxBatchBytes < 1) {
     throw new SmaltiError('BAD_OPTION', `maxBatchBytes must be at least 1, not ${maxBatchBytes}`);
   }
-  return { segmentBytes: segmentBytes - (segmentBytes % 512), maxBatchBytes };
+  const { firstSegmentBytes = segmentBytes } = options;
+  if (
+    !Number.isInteger(firstSegmentBytes) ||
+    firstSegmentBytes < MIN_SEGMENT ||
+    firstSegmentBytes > segmentBytes
+  ) {
+    throw new SmaltiError(
+      'BAD_OPTION',
+      `firstSegmentBytes must be ${MIN_SEGMENT} to ${segmentBytes}, not ${firstSegmentBytes}`,
+    );
+  }
+  const whole = (bytes: number): number => bytes - (bytes % 512);
+  return { segmentBytes: whole(segmentBytes), firstSegmentBytes: whole(firstSegmentBytes), maxBatchBytes };
+}
+
+/** Returns the size with which the segment with that number is preallocated. Numbers start at 1. */
+export function segmentBytesOf({ segmentBytes, firstSegmentBytes }: CheckedOptions, number: number): number {
+  return Math.min(segmentBytes, firstSegmentBytes * 2 ** (number - 1));
 }

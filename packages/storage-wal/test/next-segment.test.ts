@@ -38,6 +38,17 @@ describe('the next segment', () => {
     expect(took()).toBeLessThan(100);
   });
 
+  it('is twice as large as the last one, from firstSegmentBytes up to segmentBytes', () => {
+    const world = new World(1, { segmentBytes: 32 * 1024, firstSegmentBytes: 8 * 1024 });
+    const sizes: number[] = [];
+    world.node.disk.onOperation(({ kind, length, path }, stage) => {
+      if (kind === 'allocate' && stage === 'submitted' && path.startsWith('wal-')) sizes.push(length / 1024);
+    });
+    const log = world.openLog(world.open());
+    for (let index = 1; index <= 30; index++) world.write(log, { entries: entries(index, index, 1, 2048) });
+    expect(sizes.slice(0, 4)).toEqual([8, 16, 32, 32]);
+  });
+
   it('does not keep the store from closing', () => {
     const { world, store, until, took } = opened();
     until(20);

@@ -1,3 +1,4 @@
+import { PORTLESS_ID, PORTLESS_KEY } from '../node/portless.ts';
 import { isWildcard } from '../service/index.ts';
 import { type GroupKeys, type MemberSettings, UsageError } from '../settings/index.ts';
 import { keysIn } from '../settings/key-file.ts';
@@ -5,14 +6,32 @@ import { commonSettings, hostId, usesDiscovery } from '../settings/node-settings
 import { SettingsSource } from '../settings/settings-source.ts';
 import type { MemberOptions, ServerOptions } from './generated/options.ts';
 
-/** Returns the settings of a member in the process of a program. @throws SmaltiError `BAD_OPTION` that names the option. */
-export function memberSettings(options: MemberOptions): MemberSettings {
+/** The options that make sense only with a port for peers. */
+const NEED_PORT = ['listen', 'advertise', 'peers', 'join', 'cluster', 'discover', 'ephemeral'] as const;
+
+/**
+ * Returns the settings of a member in the process of a program.
+ * @param storedId the id of a directory that was created without a port.
+ * @throws SmaltiError `BAD_OPTION` that names the option.
+ */
+export function memberSettings(options: Partial<MemberOptions>, storedId?: string): MemberSettings {
   const source = SettingsSource.ofOptions(options);
-  const common = optionSettings(source, options);
+  const common = { ...optionSettings(source, options), keyFile: 'the key option' };
+  const { logStore, checkpointStore, transport } = common.plugins ?? {};
+  // An option that is present but undefined is usually an unset environment variable. It must not silently turn off the port or the disk.
+  const hasPort =
+    NEED_PORT.some((name) => name in options) || transport !== undefined || usesDiscovery(common);
+  const hasData = 'data' in options || hasPort || logStore !== undefined || checkpointStore !== undefined;
+  const requireData = () => (hasData ? source.require('data', 'set the data directory of this process') : '');
+  if (!hasPort) {
+    const id = common.id ?? storedId ?? PORTLESS_ID;
+    return { ...common, id, listen: '', peers: {}, bootstrap: true, data: requireData() };
+  }
   const listen = source.require('listen', 'set the HOST:PORT at which the other processes reach this one');
   const discovers = usesDiscovery(common);
-  const ownId = common.id ?? (discovers && isWildcard(common.advertise ?? listen) ? hostId() : undefined);
-  const { id, peers } = namesOf(ownId, common.advertise ?? listen, source.get('peerAddresses'));
+  const ownId =
+    common.id ?? storedId ?? (discovers && isWildcard(common.advertise ?? listen) ? hostId() : undefined);
+  const { id, peers } = namesOf(ownId, storedId, common.advertise ?? listen, source.get('peerAddresses'));
   const joins = common.join.length > 0 || discovers;
   return {
     ...common,
@@ -21,8 +40,7 @@ export function memberSettings(options: MemberOptions): MemberSettings {
     peers: joins ? {} : peers,
     // A process without peers is a group of one.
     bootstrap: !joins && Object.keys(peers).length === 1 && common.cluster === null,
-    data: source.require('data', 'set the data directory of this process'),
-    keyFile: 'the key option',
+    data: requireData(),
   };
 }
 
@@ -40,28 +58,35 @@ export function optionSettings(source: SettingsSource, options: ServerOptions) {
   return { ...commonSettings(source), origin: source.origin };
 }
 
-/** Returns the group keys of the `key` option. @throws SmaltiError `BAD_OPTION`. */
-export function keysOf(options: MemberOptions): GroupKeys {
+/** Returns the group keys of the `key` option, which only a process without `listen` may omit. @throws SmaltiError `BAD_OPTION`. */
+export function keysOf(options: Partial<MemberOptions>): GroupKeys {
   const key = SettingsSource.ofOptions(options).get('key');
   if (key !== undefined && key.length > 0) return keysIn(key);
+  if (key === undefined && !('listen' in options))
+    return { keys: [PORTLESS_KEY], exposed: false, doubt: null };
   const advice =
     'generate one with node -p "crypto.randomBytes(32).toString(\'hex\')", and pass the same key to all processes of the group';
   throw new UsageError('key', undefined, `is missing: ${advice}`);
 }
 
 /** Returns the id of this process, and all processes by id. `named` may include this one, so that all can share one list. */
-function namesOf(given: string | undefined, own: string, named: readonly string[]) {
+function namesOf(
+  given: string | undefined,
+  stored: string | undefined,
+  own: string,
+  named: readonly string[],
+) {
   const others = named.filter((address) => address !== own);
-  if (given !== undefined && others.length > 0) {
+  if (given !== undefined && given !== stored && others.length > 0) {
     const rule =
       'processes that bootstrap a group are identified by their addresses: omit it, or join a group with `join`';
     throw new UsageError('id', given, rule);
   }
-  if (given === undefined && isWildcard(own)) {
+  if ((given ?? stored) === undefined && isWildcard(own)) {
     const rule = 'is a wildcard address; set advertise to an address that peers can reach';
     throw new UsageError('listen', own, rule);
   }
-  const id = given ?? idOf(own);
+  const id = given ?? stored ?? idOf(own);
   const peers = Object.fromEntries([[id, own], ...others.map((address) => [idOf(address), address])]);
   return { id, peers };
 }

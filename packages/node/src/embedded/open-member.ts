@@ -3,7 +3,9 @@ import type { KvMachine } from '@smalti/keyspace';
 import { toLogger } from '@smalti/platform-node';
 import type { CallsTo } from '../gateway/index.ts';
 import { KvNode, type NodeParts } from '../node/index.ts';
-import { type GroupOf, isKeyspace } from '../service/index.ts';
+import { storedId } from '../node/portless.ts';
+import { type AnyGroup, type GroupOf, isKeyspace } from '../service/index.ts';
+import { UsageError } from '../settings/index.ts';
 import type { MemberOptions } from './generated/options.ts';
 import { keysOf, memberSettings } from './member-options.ts';
 import { StartLogger, waitForGroup, waitForVersion } from './wait-for-group.ts';
@@ -20,7 +22,7 @@ export type Member<Machine extends AnyStateMachine = KvMachine> = KvNode<Machine
  * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open after a failure.
  */
 export async function openMember<Machine extends AnyStateMachine = KvMachine>(
-  options: MemberOptions,
+  options: Partial<MemberOptions>,
   parts: NodeParts = {},
 ): Promise<Member<Machine>> {
   try {
@@ -34,10 +36,12 @@ export async function openMember<Machine extends AnyStateMachine = KvMachine>(
 }
 
 async function startMember<Machine extends AnyStateMachine>(
-  options: MemberOptions,
+  options: Partial<MemberOptions>,
   parts: NodeParts,
 ): Promise<Member<Machine>> {
-  const [settings, { keys, comments = [], doubt }] = [memberSettings(options), keysOf(options)];
+  const data: unknown = Reflect.get(Object(options), 'data');
+  const settings = memberSettings(options, typeof data === 'string' ? await storedId(data) : undefined);
+  const { keys, comments = [], doubt } = keysOf(options);
   const { signal, meter, tracer } = options;
   const quiet = new StartLogger();
   const logger = toLogger(options.logger, quiet);
@@ -51,22 +55,40 @@ async function startMember<Machine extends AnyStateMachine>(
       if (isKeyspace(machine)) machine.keepRecentChanges();
     },
   };
-  const member = (await KvNode.start(
-    { ...settings, keyComments: comments },
-    keys,
-    logger,
-    events,
-    abort,
-    parts,
-  )) as Member<Machine>;
+  const member = (await KvNode.start({ ...settings, keyComments: comments }, keys, logger, events, abort, {
+    ...parts,
+    withoutMetrics: !(settings.listen || settings.resp || settings.http || meter),
+  })) as Member<Machine>;
   try {
     member.reportTo(telemetry);
+    if (settings.listen === '') await checkAlone(member.group, settings.id, abort);
     await waitForGroup(member, logger, abort);
-    if (!isKeyspace(member.machine)) await waitForVersion(member.group, abort);
+    if (!isKeyspace(member.machine) || settings.listen === '') await waitForVersion(member.group, abort);
   } catch (error) {
     await member.close().catch(() => {});
     throw error;
   }
   quiet.started();
   return member;
+}
+
+/** Refuses to run a member of a larger group without a port, because it would wait for its peers forever or write without them. */
+async function checkAlone(
+  group: Pick<AnyGroup, 'status' | 'events'>,
+  self: string,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  // The members are known only once the log has been read.
+  if (group.status().members.length === 0) {
+    for await (const _ of group.events(signal === undefined ? {} : { signal })) {
+      if (group.status().members.length > 0) break;
+    }
+  }
+  const others = group.status().members.flatMap(({ id }) => (id === self ? [] : [id]));
+  if (others.length === 0) return;
+  throw new UsageError(
+    'listen',
+    undefined,
+    `is missing: this group has other members (${others.join(', ')}); pass listen and key`,
+  );
 }

@@ -5,7 +5,7 @@ import { type Disk, type LogStore, SmaltiError, type SnapshotStore } from '@smal
 import { findHolder, openDisk } from '@smalti/platform-node';
 import type { Platform } from '@smalti/raft';
 import { openChunks } from '@smalti/storage-chunks';
-import { openWal } from '@smalti/storage-wal';
+import { openWal, type WalOptions } from '@smalti/storage-wal';
 import type {
   CheckpointStoreContext,
   LogStoreContext,
@@ -74,16 +74,18 @@ export class DirectoryStores {
    */
   async openLog(
     platform: Platform,
-    given: Pick<LogStoreContext, 'node'> & Partial<Pick<LogStoreContext, 'accept' | 'progress'>>,
+    given: Pick<LogStoreContext, 'node'> &
+      Partial<Pick<LogStoreContext, 'accept' | 'progress'>> & { readonly wal?: WalOptions },
     directory = this.#data,
   ): Promise<LogStore> {
-    const { node, accept = () => {}, progress = () => {} } = given;
+    const { node, accept = () => {}, progress = () => {}, wal = {} } = given;
     const factory = this.#plugins.given.logStore ?? openWal;
     const isBuiltIn = factory === openWal;
     const recorded = await this.#recordOf('logStore', directory, isBuiltIn);
     if (!isBuiltIn && this.#access?.readOnly !== 'shared' && !this.#isLocked) await refuseHeld(directory);
     const place = await this.#placeOf('logStore', directory, platform, isBuiltIn);
-    const store = await this.#open('logStore', factory, { ...place, node, accept, progress }, recorded);
+    const context = { ...place, node, accept, progress, ...(isBuiltIn ? { options: wal } : {}) };
+    const store = await this.#open<LogStoreContext, LogStore>('logStore', factory, context, recorded);
     return await closedOnError(store, async () => {
       if (!isBuiltIn) await this.#holdLock(place.disk);
       if (recorded?.durable && recorded.incarnation !== store.identity.incarnation)

@@ -8,6 +8,7 @@ import { dnsDiscovery } from '@smalti/platform-node';
 import { autopilot, type JoinOptions, type Order } from '@smalti/raft';
 import type { NodePlugins } from '../plugins/index.ts';
 import type { AllSettings } from '../settings/index.ts';
+import { NO_ADDRESS } from './portless.ts';
 import { strategies } from './strategies.ts';
 
 /**
@@ -42,7 +43,7 @@ export function joinOptions(
     keys,
     machine,
     sync: strategies(plugins, settings.sync),
-    peers: alone ? { [self]: settings.advertise ?? settings.listen } : settings.peers,
+    peers: alone ? { [self]: settings.advertise ?? (settings.listen || NO_ADDRESS) } : settings.peers,
     bootstrap,
     join,
     ...(discovery === undefined ? {} : { discovery, autoInit }),

@@ -1,11 +1,11 @@
-import type { AnyStateMachine, Logger, SmaltiError } from '@smalti/core';
+import { type AnyStateMachine, type Logger, type SmaltiError, silentMeter } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
-import { NodeScheduler, nodePlatform } from '@smalti/platform-node';
-import type { LeaveOptions, Order, Platform } from '@smalti/raft';
+import { NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
+import type { GroupEvent, LeaveOptions, Order, Platform } from '@smalti/raft';
 import { AuditLog } from '../audit/index.ts';
 import { type CallsTo, gatewayOf, TypedCalls } from '../gateway/index.ts';
 import { NodeMemory, processHeap } from '../memory/index.ts';
-import { NodeMetrics } from '../metrics/index.ts';
+import type { NodeMetrics } from '../metrics/index.ts';
 import { ClusterOverview } from '../overview/cluster-overview.ts';
 import { CommandTimes } from '../overview/command-times.ts';
 import { NodePlugins } from '../plugins/index.ts';
@@ -20,6 +20,7 @@ import {
   type NodeService,
 } from '../service/index.ts';
 import { type AllSettings, type MemberSettings, settingName } from '../settings/index.ts';
+import { usesDiscovery } from '../settings/node-settings.ts';
 import {
   CommandTracer,
   type OpenTelemetryMeter,
@@ -34,10 +35,12 @@ import { checkDirectory, makeDirectory } from './data-directory.ts';
 import { DirectoryStores } from './directory-stores.ts';
 import { refuseGivenUp } from './given-up-directory.ts';
 import { joinOptions } from './join-options.ts';
+import { LastOpen } from './last-open.ts';
 import { NodeServers } from './node-servers.ts';
 import { OnlineTracker } from './online-tracker.ts';
-import { type NodeTransport, openNode, openTransport } from './open-node.ts';
+import { type NodeTransport, type OpenNode, openMemoryNode, openNode, openTransport } from './open-node.ts';
 import type { NodeParts } from './parts.ts';
+import { storeId } from './portless.ts';
 import { refuseItself } from './refuse-itself.ts';
 import { refuseUnreachable } from './refuse-unreachable.ts';
 import { markRemoved, renewIfRemoved } from './removed-directory.ts';
@@ -55,6 +58,8 @@ const DRAIN_MS = 1_000;
 const ITSELF = 'this node, which is shutting down';
 /** How long a command waits for the log to open, which is as long as it would wait for a leader. */
 const OPENING_MS = 10_000;
+
+const NO_METRICS = { node: '', meter: silentMeter, heard: () => {}, read: () => [], text: async () => '' };
 
 /** Callbacks for the lifecycle of a node. */
 export interface NodeEvents<Machine extends AnyStateMachine = KvMachine> {
@@ -88,7 +93,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   calls: CallsTo<Machine> | null = null;
   readonly overview = new ClusterOverview(this);
   readonly times = new CommandTimes();
-  readonly metrics = new NodeMetrics(this);
+  metrics: Pick<NodeMetrics, keyof NodeMetrics> = NO_METRICS;
+  /** The clock and the randomness that the node runs on. */
+  readonly ports: Pick<Platform, 'clock' | 'random'>;
   rehearsal: KvRehearsal | null = null;
   tracer: KvTracer | null = null;
   audit: AuditLog | null = null;
@@ -101,6 +108,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   #online: OnlineTracker | null = null;
   #servers: NodeServers | null = null;
   #transport: NodeTransport | null = null;
+  #lastOpen: LastOpen | null = null;
   /** Returns the time since the log was opened. */
   #aliveMs = (): number => 0;
   /** Cleanup functions, which run in reverse order of creation. */
@@ -116,6 +124,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.machine = createMachine(settings) as Machine;
     this.electionMinMs = timing.electionMinMs;
     this.#parts = parts;
+    this.ports = parts.ports ?? { clock: nodeClock, random: nodeRandom };
     this.plugins = new NodePlugins(parts.plugins, plugins);
     this.node = { id, version: VERSION, listen, resp: resp ?? '', http: http ?? '' };
   }
@@ -164,6 +173,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     parts: NodeParts = {},
   ): Promise<KvNode<Machine>> {
     const node = new KvNode<Machine>(settings, parts);
+    if (!parts.withoutMetrics) node.metrics = new (await import('../metrics/index.ts')).NodeMetrics(node);
     events.starting?.(node);
     try {
       await node.#start(settings, keys, logger, events, signal);
@@ -219,6 +229,11 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     }
   }
 
+  /** Settles when `close` has finished; null until `close` is called. */
+  get closing(): Promise<void> | null {
+    return this.#closed;
+  }
+
   async #close(): Promise<void> {
     for (const done of this.#early) done();
     await this.calls?.flush();
@@ -271,63 +286,44 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     events: NodeEvents<Machine>,
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    const dataName = settingName(settings, 'data');
-    await checkDirectory(settings.data, dataName);
-    await refuseUnfinished(settings.data, dataName);
-    await refuseGivenUp(settings.data, dataName);
     this.#isEphemeral = settings.ephemeral ?? false;
-    const pinned = this.#isEphemeral ? await this.#renewDirectory(settings.data) : null;
-    const cluster = settings.cluster ?? pinned;
-    await refuseUnreachable(settings, logger);
-    await refuseItself(settings, logger);
+    const cluster = settings.data === '' ? settings.cluster : await this.#checkStart(settings, logger);
     const servers = await this.#serve(settings, logger);
     const { scheduler } = this;
-    const platform = { ...nodePlatform({ logger, meter: this.metrics.meter }), scheduler };
+    const platform = {
+      ...nodePlatform({ logger, meter: this.metrics.meter }),
+      scheduler,
+      ...this.#parts.ports,
+    };
     const transport = await openTransport(settings, platform, servers.tls, this.plugins);
     this.#transport = transport;
     const stores = new DirectoryStores(settings.data, this.plugins);
     this.#closers.push(() => stores.release());
     this.#closers.push(() => transport.close());
     const room: InRoom = (work) => whenRoom(work, platform, signal);
-    await room(() => makeDirectory(settings.data, dataName));
     const {
       node,
       checkpoints: store,
       group: groupId,
-    } = await openNode(
-      settings,
-      keys,
-      transport,
-      platform,
-      room,
-      (done, all) => events.reading?.(done, all),
-      stores,
-    );
+    } = await this.#open(settings, keys, transport, platform, room, events, stores);
     const checkpoints = store === null ? null : new WatchedLeases(store, platform.clock);
     // The node closes the transport that it was given.
     this.#closers.pop();
-    const audit = await AuditLog.open(settings.data, settings.id, platform);
-    this.audit = audit;
+    if (settings.data !== '') this.audit = await AuditLog.open(settings.data, settings.id, platform);
     // The audit log closes after the node, whose shutdown settles the admin operations in flight.
-    this.#closers.push(() => audit.close());
+    this.#closers.push(async () => await this.audit?.close());
     this.#closers.push(() => node.close());
     this.failed = node.failed;
-    this.memory = this.#watchMemory(settings, platform);
+    if (this.#parts.ports === undefined) this.memory = this.#watchMemory(settings, platform);
     const ordered = (order: Order): void => this.#ordered(order);
     try {
-      // Check again, because only now is the directory locked against other processes.
-      await refuseGivenUp(settings.data, dataName);
+      const leadAloneAtOnce = settings.data !== '' && (await room(() => this.#claimDirectory(settings)));
+      const named = { ...settings, cluster, group: groupId };
       const group = await room(() =>
-        node.join(
-          joinOptions(
-            { ...settings, cluster, group: groupId },
-            keys,
-            this.machine,
-            checkpoints,
-            ordered,
-            this.plugins,
-          ),
-        ),
+        node.join({
+          ...joinOptions(named, keys, this.machine, checkpoints, ordered, this.plugins),
+          leadAloneAtOnce,
+        }),
       );
       this.#serveGroup(group, checkpoints, platform, events);
     } catch (error) {
@@ -344,6 +340,51 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       if (status?.removed && status.cluster !== null) await markRemoved(data, status.cluster);
     });
     return renewIfRemoved(data);
+  }
+
+  /** Refuses a start that cannot succeed, before any port is opened. Returns the cluster that the node must belong to, or null. */
+  async #checkStart(settings: MemberSettings, logger: Logger): Promise<string | null> {
+    const dataName = settingName(settings, 'data');
+    await checkDirectory(settings.data, dataName);
+    await refuseUnfinished(settings.data, dataName);
+    await refuseGivenUp(settings.data, dataName);
+    const pinned = this.#isEphemeral ? await this.#renewDirectory(settings.data) : null;
+    await refuseUnreachable(settings, logger);
+    await refuseItself(settings, logger);
+    return settings.cluster ?? pinned;
+  }
+
+  async #open(
+    settings: MemberSettings,
+    keys: readonly Uint8Array[],
+    transport: NodeTransport,
+    platform: Platform,
+    room: InRoom,
+    events: NodeEvents<Machine>,
+    stores: DirectoryStores,
+  ): Promise<OpenNode> {
+    if (settings.data === '')
+      return openMemoryNode(settings, transport, platform, this.plugins, this.#parts.memoryStores);
+    await room(() => makeDirectory(settings.data, settingName(settings, 'data')));
+    const progress = (done: number, all: number) => events.reading?.(done, all);
+    return await openNode(settings, keys, transport, platform, room, progress, stores);
+  }
+
+  /** Runs once the directory is locked against other processes. Returns true if the node may lead at once in case it is the only member. */
+  async #claimDirectory(settings: MemberSettings): Promise<boolean> {
+    const { data, id, listen, peers, join } = settings;
+    await refuseGivenUp(data, settingName(settings, 'data'));
+    if (listen === '') await storeId(data, id);
+    const lastOpen = new LastOpen(data);
+    this.#lastOpen = lastOpen;
+    this.#closers.push(() => lastOpen.close());
+    const isOriginal = await lastOpen.renew(
+      join.length === 0 &&
+        !usesDiscovery({ ...settings, plugins: this.plugins.given }) &&
+        Object.keys(peers).every((peer) => peer === id),
+    );
+    // No peer can reach a node without a port, so waiting for one would protect nothing.
+    return isOriginal || listen === '';
   }
 
   /** The servers close after the node, so that waiting clients still receive the outcome of their commands. */
@@ -390,10 +431,18 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.calls = new TypedCalls(group, gatewayOf<unknown>(this), clock) as CallsTo<Machine>;
     this.memory?.serve(group);
     this.overview.serve(group);
-    void broadcastEvents(group.events(), [this.overview, this.metrics]);
+    const lastOpen = {
+      heard: ({ type }: GroupEvent) => {
+        if (type === 'configuration') this.#lastOpen?.update(this.online, group.status());
+      },
+    };
+    void broadcastEvents(group.events(), [this.overview, this.metrics, lastOpen]);
     this.checkpoints = store === null ? null : servedCheckpoints(group, store, platform);
     for (const done of this.#early) done();
-    this.#online = new OnlineTracker(group, (online) => events.online(this, online));
+    this.#online = new OnlineTracker(group, (online) => {
+      this.#lastOpen?.update(online, group.status());
+      events.online(this, online);
+    });
     // Leaving is not a failure, so it leaves `removed` pending.
     this.removed = this.#online.removed.then((why) => (this.#isLeaving ? new Promise(() => {}) : why));
   }

@@ -11,15 +11,21 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { createNode, type Platform, type SmaltiNode } from '@smalti/raft';
-import { type WsTransport, wsTransport } from '@smalti/transport-ws';
+import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
+import type { WsTransport } from '@smalti/transport-ws';
 import { isHub, type NodePlugins, type TransportContext } from '../plugins/index.ts';
 import { createMachine, KEYSPACE_SIGNATURE, type MachineFactory, type NodeTls } from '../service/index.ts';
 import { type MemberSettings, type SettingsOrigin, settingName } from '../settings/index.ts';
 import { MIN_KEY_BYTES } from '../settings/key-file.ts';
 import type { DirectoryStores } from './directory-stores.ts';
 import { otherMachine, recordedMachine, recordMachine } from './machine-record.ts';
+import type { NodeParts } from './parts.ts';
+import { noTransport, PORTLESS_KEY } from './portless.ts';
 import { BUILT_IN_SIGNATURE } from './strategies.ts';
 import type { InRoom } from './when-room.ts';
+
+/** The log of a node without a port starts small, because tests and development create many directories and write little. */
+const SMALL_WAL = { firstSegmentBytes: 64 * 1024 };
 
 /** A transport, with the methods that only some transports have. */
 export type NodeTransport = Transport & Partial<Pick<WsTransport, 'renewCertificate' | 'cutOff'>>;
@@ -36,8 +42,9 @@ export async function openTransport(
   plugins: NodePlugins,
 ): Promise<NodeTransport> {
   const { id, listen, advertise, peers } = settings;
+  if (listen === '') return noTransport();
   const namedAt = peers[id];
-  const given = plugins.given.transport ?? wsTransport;
+  const given = plugins.given.transport ?? (await import('@smalti/transport-ws')).wsTransport;
   const factory = isHub(given) ? () => given.transport(advertise ?? listen, platform) : given;
   try {
     const transport = await plugins.open<TransportContext, NodeTransport>('transport', factory, {
@@ -88,13 +95,16 @@ export async function openNode(
   stores: DirectoryStores,
 ): Promise<OpenNode> {
   const { data } = settings;
-  const { named, fromComments, accept } = groupsNamed(
+  const { named, fromComments, portless, accept } = groupsNamed(
     settings,
     `${settingName(settings, 'data')} ${data}`,
     keys,
     platform.hasher,
   );
-  const store = await room(() => stores.openLog(platform, { node: toPeerId(settings.id), accept, progress }));
+  const wal = settings.listen === '' ? SMALL_WAL : {};
+  const store = await room(() =>
+    stores.openLog(platform, { node: toPeerId(settings.id), accept, progress, wal }),
+  );
   const node = createNode({ network: toNetworkId(settings.network), platform, store, transport });
   const group = named.find((id) => store.groups.includes(id)) ?? (named[0] as GroupId);
   const isFromComment = group !== settings.group && fromComments.includes(group);
@@ -110,11 +120,33 @@ export async function openNode(
     await room(() => recordMachine(data, machine.signature));
     const open = () => stores.openCheckpoints(platform, { ...store.identity, group });
     const checkpoints = isSnapshotStateMachine(machine) ? await room(open) : null;
-    return { node, checkpoints, group: isFromComment ? group : settings.group };
+    return { node, checkpoints, group: isFromComment || group === portless ? group : settings.group };
   } catch (error) {
     await node.close().catch(() => {});
     throw error;
   }
+}
+
+/** Creates a node without a data directory. The node closes the transport. */
+export function openMemoryNode(
+  settings: MemberSettings,
+  transport: Transport,
+  platform: Platform,
+  plugins: NodePlugins,
+  stores: NodeParts['memoryStores'],
+): OpenNode {
+  const { log: store, checkpoints } = stores?.(platform) ?? {
+    log: memoryStore({ ...platform, node: toPeerId(settings.id) }),
+    checkpoints: new MemorySnapshotStore(platform),
+  };
+  plugins.use('logStore', [store]);
+  plugins.use('checkpointStore', [checkpoints]);
+  const node = createNode({ network: toNetworkId(settings.network), platform, store, transport });
+  return {
+    node,
+    checkpoints: isSnapshotStateMachine(createMachine(settings)) ? checkpoints : null,
+    group: settings.group,
+  };
 }
 
 /** The settings that determine which group's log a directory may hold. */
@@ -131,8 +163,10 @@ export interface GroupNaming extends SettingsOrigin {
 /** The group ids under which a node looks for its log, and a check that the log store applies to the ids in a directory. */
 export interface GroupsNamed {
   readonly named: readonly GroupId[];
-  /** The last ids in `named`. They find an existing log, and never name a new one. */
+  /** These ids in `named` find an existing log, and never name a new one. */
   readonly fromComments: readonly GroupId[];
+  /** The id of a group that began without a port and without a key. It is the last in `named`. */
+  readonly portless: GroupId;
   /** @throws SmaltiError `STORAGE_FOREIGN` if the directory holds only the logs of other groups. */
   accept(groups: readonly GroupId[]): void;
 }
@@ -154,10 +188,11 @@ export function groupsNamed(
     signature,
   );
   const fromComments = commented.filter((id) => !derived.includes(id));
-  const named = [...(group === null ? [] : [group]), ...derived, ...fromComments];
+  const portless = groupsOf(toNetworkId(network), [PORTLESS_KEY], hasher, signature)[0] as GroupId;
+  const named = [...(group === null ? [] : [group]), ...derived, ...fromComments, portless];
   const accept = (groups: readonly GroupId[]): void => {
     // A derived id proves the machine. An id that was given does not, so the directory's record decides then.
-    if (groups.length === 0 || derived.some((id) => groups.includes(id))) return;
+    if (groups.length === 0 || [...derived, portless].some((id) => groups.includes(id))) return;
     const recorded = recordedMachine(data);
     if (recorded !== signature) throw otherMachine(where, recorded, signature);
     if (named.some((id) => groups.includes(id))) return;
@@ -169,7 +204,7 @@ export function groupsNamed(
       { details: { data, groups, named } },
     );
   };
-  return { named, fromComments, accept };
+  return { named, fromComments, portless, accept };
 }
 
 /** Returns the group id that each key derives, in the order of the keys. */

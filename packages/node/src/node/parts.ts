@@ -1,3 +1,5 @@
+import type { LogStore, SnapshotStore } from '@smalti/core';
+import type { Platform } from '@smalti/raft';
 import type { Plugins } from '../plugins/index.ts';
 import type { LoadProtocols } from './protocols.ts';
 
@@ -7,4 +9,13 @@ export interface NodeParts {
   readonly plugins?: Plugins;
   /** Required if the node opens a Redis or HTTP port. */
   readonly loadProtocols?: LoadProtocols;
+  /** Set this if nothing can read the node's metrics. Their code is then not loaded. */
+  readonly withoutMetrics?: boolean;
+  /** Replaces the clock and the other ports of Node.js, for a node on virtual time. Such a node does not watch the process's memory. */
+  readonly ports?: Pick<Platform, 'clock' | 'scheduler' | 'random'>;
+  /** Creates the stores of a node without a data directory. By default they are new and empty. */
+  readonly memoryStores?: (platform: Platform) => {
+    readonly log: LogStore;
+    readonly checkpoints: SnapshotStore;
+  };
 }

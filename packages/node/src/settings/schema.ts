@@ -95,6 +95,8 @@ export const SETTINGS = {
     required: true,
     type: valueType(checks.path, 'dir'),
     help: 'The data directory. It is created if it is missing, and no other process may use it.',
+    optionHelp:
+      'The data directory. It is created if it is missing, and no other process may use it. Omit it and `listen` to keep everything in memory.',
   },
   listen: {
     flag: 'listen',
@@ -102,6 +104,8 @@ export const SETTINGS = {
     required: true,
     type: address(checks.dialAddress),
     help: 'The address on which this node accepts connections from its peers.',
+    optionHelp:
+      'The address on which this process accepts connections from its peers. It requires `data` and `key`. Omit it for a group of one without a port.',
   },
   advertise: {
     flag: 'advertise',

@@ -41,6 +41,7 @@ export interface MemberSettings extends SettingsOrigin {
   readonly cluster: string | null;
   /** The group id, if the key that the group was bootstrapped with is no longer accepted; otherwise null. */
   readonly group: GroupId | null;
+  /** The address for peers; empty for a group of one without a port. */
   readonly listen: string;
   /** The address that peers dial; null to use this node's entry in `peers`, or else `listen`. */
   readonly advertise: string | null;
@@ -48,6 +49,7 @@ export interface MemberSettings extends SettingsOrigin {
   readonly resp: string | null;
   /** The address for HTTP clients; null if HTTP is not served. */
   readonly http: string | null;
+  /** The data directory; empty for a node that keeps everything in memory. */
   readonly data: string;
   /** Names the source of the group keys, for messages. */
   readonly keyFile: string;

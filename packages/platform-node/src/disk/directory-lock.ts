@@ -79,7 +79,7 @@ async function takeSocket(found: BigIntStats, folder: string, name: string): Pro
   const socket = await lockSocket(found, name);
   if (socket === null) throw await locked(folder, name);
   try {
-    const holder = `process ${process.pid} on ${hostname()}\n`;
+    const holder = `${thisProcess()}\n`;
     await retryFileCall(() => writeFile(join(folder, name), holder, { mode: PRIVATE_FILE }));
   } catch (error) {
     // A full disk must still open, because pruning its data may be the way to free space.
@@ -108,7 +108,14 @@ function heldLock(note: string, socket: SocketLock, releaseFile: () => void): Di
 }
 
 async function locked(folder: string, name: string): Promise<DiskError> {
-  return new DiskError('locked', name, `${(await noteOf(folder, name)) || UNKNOWN_HOLDER} holds it`);
+  const holder = (await noteOf(folder, name)) || UNKNOWN_HOLDER;
+  const hint =
+    ' (this very process; in a module that is hot-reloaded, use sharedSmalti)';
+  return new DiskError('locked', name, `${holder}${holder === thisProcess() ? hint : ''} holds it`);
+}
+
+function thisProcess(): string {
+  return `process ${process.pid} on ${hostname()}`;
 }
 
 /** Reads the holder file. Returns an empty string if there is none, as after a clean release. */

@@ -34,7 +34,12 @@ export function timingOf(given: Partial<Timing> = {}): Timing {
   if (electionMinMs < 3 * heartbeatMs)
     bad('electionMinMs', electionMinMs, 'at least three times heartbeatMs');
   if (electionMaxMs <= electionMinMs) bad('electionMaxMs', electionMaxMs, 'more than electionMinMs');
-  return { heartbeatMs, electionMinMs, electionMaxMs, diskStallMs };
+  const timing = { heartbeatMs, electionMinMs, electionMaxMs, diskStallMs };
+  const { commitDelayMs } = given;
+  if (commitDelayMs === undefined) return timing;
+  if (!(commitDelayMs >= 0 && commitDelayMs <= heartbeatMs))
+    bad('commitDelayMs', commitDelayMs, 'from 0 to heartbeatMs');
+  return { ...timing, commitDelayMs };
 }
 
 /** Returns the duration of a leader lease in milliseconds, or 0 if leases are off. @throws SmaltiError `BAD_OPTION`. */

@@ -138,6 +138,12 @@ export interface JoinOptions<Command, Query, Result> {
    */
   readonly bootstrap?: boolean;
   /**
+   * Lets a restarted node campaign without an election timeout if its log lists it as the only member, and it has no other `peers` and no
+   * `join`. Set it only if no peer can reach the node, or if the store is known not to be an old copy: a copy may predate members that
+   * joined later, and would then commit a history of its own. Default false.
+   */
+  readonly leadAloneAtOnce?: boolean;
+  /**
    * The id of the cluster that this node must belong to: 32 hex digits, from `status().cluster`. The node then rejects a log of another
    * cluster with `STORAGE_FOREIGN`, ignores another cluster's genesis entry, and never bootstraps. Default: the cluster of its log, or the
    * first one that an uninitialized node learns of.

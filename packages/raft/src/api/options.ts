@@ -23,6 +23,8 @@ export interface Timing {
   readonly electionMaxMs: number;
   /** A leader steps down if a disk write has been pending for this long. Default `electionMaxMs`. */
   readonly diskStallMs: number;
+  /** How long a leader holds back a new commit index, so that it can travel with entries. Default a twentieth of `heartbeatMs`. */
+  readonly commitDelayMs?: number;
 }
 
 /**

@@ -4,6 +4,7 @@ import {
   type HardState,
   type Index,
   invariant,
+  keyOf,
   type MemberKey,
   type Term,
 } from '@smalti/core';
@@ -51,6 +52,8 @@ export interface EngineOptions {
   readonly awaitVotersMs?: number;
   /** True if no other node can lead or have a longer log. The node then campaigns immediately. */
   readonly isAlone?: boolean;
+  /** True if the log is known to be current. The node then campaigns immediately if the log lists it as the only member. */
+  readonly trustsLog?: boolean;
   /** True if the state machine has leases, so that jumps of group time must be logged. */
   readonly logsTimeJumps?: boolean;
 }
@@ -294,8 +297,20 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
   const { configurationIndex } = core.log;
   core.shown = { index: configurationIndex, committed: configurationIndex <= core.commit };
   resetElectionTimer(core);
-  if (options.isAlone) core.electionAt = now;
+  if (options.isAlone || (options.trustsLog && isSoleMember(core))) core.electionAt = now;
   return core;
+}
+
+/** Returns true if the newest configuration has only this node, and the node is not in doubt. */
+function isSoleMember({ log, options, doubt }: Core): boolean {
+  const { voters, outgoing, learners } = log.configuration;
+  const members = [...voters, ...outgoing, ...learners];
+  return (
+    !doubt &&
+    voters.length === 1 &&
+    members.length === 1 &&
+    members.every((each) => keyOf(each) === options.self)
+  );
 }
 
 /** Queues a message. It is sent once the newest term and vote are on disk. */

@@ -83,10 +83,11 @@ export class Replica implements ReplicaComponents {
       seed: Math.floor(platform.random.next() * 0x1_0000_0000),
       reluctant: preference === 'reluctant',
       leaseMs,
-      commitDelayMs: timing.heartbeatMs * COMMIT_DELAY,
+      commitDelayMs: timing.commitDelayMs ?? timing.heartbeatMs * COMMIT_DELAY,
       awaitVotersMs: 2 * timing.electionMinMs,
       logsTimeJumps: options.machine.timeJumped !== undefined,
       isAlone: ownCluster.isFoundedAlone,
+      trustsLog: options.leadsAloneAtOnce === true && options.marks.isSure(log.group),
     };
     return new Driver(engine, log, lastStamp, platform.clock, {
       tell: (event) => this.#told(event),

@@ -37,6 +37,8 @@ export interface RuntimeOptions {
   readonly groups: readonly GroupId[];
   readonly named: ReadonlyMap<PeerId, string>;
   readonly bootstrap: boolean;
+  /** True if the program set `leadAloneAtOnce`, and names no other node. */
+  readonly leadsAloneAtOnce?: boolean;
   /** How long an uninitialized node listens before it bootstraps, in milliseconds. */
   readonly listenMs: number;
   /** Addresses of members to dial, in addition to `named`. */

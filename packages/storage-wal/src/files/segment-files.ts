@@ -13,6 +13,7 @@ import {
 } from '@smalti/core/steps';
 import { SECTOR_BYTES } from '../format/sector.ts';
 import { segmentName, segmentSalt } from '../format/segment-name.ts';
+import { segmentBytesOf } from '../options.ts';
 import type { Environment } from './environment.ts';
 
 /** An open segment file. */
@@ -98,12 +99,15 @@ export class SegmentFiles {
     this.#isAwaited = false;
     const number = this.#nextNumber++;
     const pause = (made: number): Steps<void> => this.#pause(made);
-    run(createSegment(this.#env, number, this.#env.options.segmentBytes, pause), (error, segment) => {
-      this.#preparing = false;
-      if (error instanceof DiskError) this.#problem = error;
-      else if (segment !== undefined) this.#ready = segment;
-      this.#wake();
-    });
+    run(
+      createSegment(this.#env, number, segmentBytesOf(this.#env.options, number), pause),
+      (error, segment) => {
+        this.#preparing = false;
+        if (error instanceof DiskError) this.#problem = error;
+        else if (segment !== undefined) this.#ready = segment;
+        this.#wake();
+      },
+    );
   }
 
   /** Pauses only if the allocated bytes exceed twice those written to the current segment, so the next segment is ready in time. */

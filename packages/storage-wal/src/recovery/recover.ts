@@ -18,6 +18,7 @@ import { SECTOR_BYTES, SectorReader } from '../format/sector.ts';
 import { segmentName, segmentNumber } from '../format/segment-name.ts';
 import { GroupState } from '../group/group-state.ts';
 import { SegmentUse } from '../group/segment-use.ts';
+import { segmentBytesOf } from '../options.ts';
 import type { JournalDeps } from '../writing/journal.ts';
 import { headSectors, segmentHead } from '../writing/segment-head.ts';
 import { higher } from './promises.ts';
@@ -130,7 +131,7 @@ function* beginSegment(
   groups: ReadonlyMap<GroupId, GroupState>,
 ): Steps<{ readonly segment: Segment; readonly end: ChainEnd }> {
   const room = (headSectors(env.identity, groups.values()) + 8) * SECTOR_BYTES;
-  const segment = yield* createSegment(env, number, Math.max(env.options.segmentBytes, room));
+  const segment = yield* createSegment(env, number, Math.max(segmentBytesOf(env.options, number), room));
   const table = segmentHead(env.identity, segment, continued, groups.values());
   const { bytes, end } = encodeBatch(before, table, [], 0, segment.salt, env.hasher);
   yield* writeAndSync(segment.file, 0, bytes);

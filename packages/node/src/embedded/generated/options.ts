@@ -10,9 +10,9 @@ import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../../telemetry/in
 export interface MemberOptions extends ServerOptions {
   /** The permanent name of this process in the group: 1 to 64 characters of `A-Z a-z 0-9 . _ -`. It is derived from the address by default; set it, together with `join`, if the address may change. */
   readonly id?: string;
-  /** The data directory. It is created if it is missing, and no other process may use it. */
+  /** The data directory. It is created if it is missing, and no other process may use it. Omit it and `listen` to keep everything in memory. */
   readonly data: string;
-  /** The address on which this node accepts connections from its peers. */
+  /** The address on which this process accepts connections from its peers. It requires `data` and `key`. Omit it for a group of one without a port. */
   readonly listen: string;
   /** The address that peers dial, if it differs from the listen address, as with the published port of a container. */
   readonly advertise?: string;

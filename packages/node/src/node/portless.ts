@@ -1,0 +1,56 @@
+/** A node without a port for peers: a group of one that lives in a single process. Its directory can later be opened with a port. */
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { DEFAULT_BOND_LIMITS, SmaltiError, type Transport } from '@smalti/core';
+import { syncFolder } from '../service/index.ts';
+import { VERSION } from '../version.ts';
+
+/** The default id. */
+export const PORTLESS_ID = 'local';
+
+/**
+ * The key from which the group id is derived if the program gives none. It is public, so a node with a port uses it only to find its log,
+ * and never accepts it from a peer.
+ */
+export const PORTLESS_KEY = new TextEncoder().encode('smalti: a group without a port');
+
+/** Stands for the address in `peers`, which must not be empty. It is never recorded or dialled. */
+export const NO_ADDRESS = 'none';
+
+/** Holds the node's id, which a later start with a port would otherwise derive from the address. */
+const ID_FILE = 'node-id';
+
+/** Returns a transport that neither listens nor dials. */
+export function noTransport(): Transport {
+  return {
+    descriptor: { name: 'none', version: VERSION, contract: 'transport', contractVersion: 1 },
+    address: '',
+    isPlace: () => false,
+    reachedWithinMs: 0,
+    maxMessageBytes: DEFAULT_BOND_LIMITS.maxMessageBytes,
+    attach: () => ({ bonds: [], dial: () => {}, undial: () => {}, close: () => {} }),
+    close: async () => {},
+  };
+}
+
+/** Returns the id under which the directory was opened without a port; undefined if it never was. */
+export async function storedId(data: string): Promise<string | undefined> {
+  const text = await readFile(join(data, ID_FILE), 'utf8').catch(() => '');
+  return text.trim() || undefined;
+}
+
+/** Stores the id durably. The caller must hold the directory's lock. @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`. */
+export async function storeId(data: string, id: string): Promise<void> {
+  if ((await storedId(data)) === id) return;
+  const file = join(data, ID_FILE);
+  try {
+    await writeFile(`${file}.new`, `${id}\n`, { mode: 0o600, flush: true });
+    await rename(`${file}.new`, file);
+    await syncFolder(data);
+  } catch (cause) {
+    const { code, message } = cause as NodeJS.ErrnoException;
+    const isFull = code === 'ENOSPC' || code === 'EDQUOT';
+    const text = `cannot write ${file}: ${message}; ${isFull ? 'free some space' : 'check its permissions'}`;
+    throw new SmaltiError(isFull ? 'STORAGE_FULL' : 'STORAGE_ACCESS', text, { cause, retryable: isFull });
+  }
+}

@@ -1,0 +1,1 @@
+export { type TestCluster, type TestClusterOptions, testCluster } from './testing/test-cluster.ts';
