@@ -56,6 +56,15 @@ describe('a page of keys', () => {
 describe('what a key holds', () => {
   const look = (key: string, from: string | null = null) => keyContent(machine, NOW, key, from);
 
+  it('is the newest entries of a stream first, page by page', () => {
+    const fields = ['a', '1', 'b', '2'];
+    for (let left = 60; left > 0; left--)
+      apply({ op: 'xadd', key: 's', generate: 'auto', id: 0n, create: true, trim: null, fields });
+    expect(look('s')).toMatchObject({ type: 'stream', size: 60, next: '1000-10' });
+    expect(look('s')?.entries[0]).toMatchObject({ name: '1000-59', value: 'a=1 b=2' });
+    expect(look('s', '1000-10')).toMatchObject({ entries: { length: 10 }, next: null });
+  });
+
   it('is nothing where there is none', () => {
     expect(look('a')).toBeNull();
   });

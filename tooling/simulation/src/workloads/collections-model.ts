@@ -1,4 +1,5 @@
 import type { KvCommand, KvResult, KvStep } from '@smalti/collections';
+import { StreamsModel } from './streams-model.ts';
 
 /** A member with what is kept of it, and when it expires. */
 interface Entry {
@@ -18,6 +19,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 /** Collections as plain JavaScript has them, for the changes that clients make, one after the other as the log has them. */
 export class CollectionsModel {
   readonly #keys = new Map<string, Held>();
+  readonly #streams = new StreamsModel();
   readonly #strings = new Map<string, string>();
 
   /** Carries out a change with a look at what is there then. @returns what is wrong with the result, or null. */
@@ -27,6 +29,7 @@ export class CollectionsModel {
     const [changed, seen] = result.results;
     if (change === undefined || look === undefined || !('key' in look || 'keys' in look)) return 'no change';
     if (look.op === 'mget') return this.#judgeStrings(change, look.keys, seen);
+    if (look.op === 'xinfo') return this.#streams.judge(look.key, change, changed, seen, time);
     const key = 'key' in look ? look.key : (look.keys[0] ?? '');
     this.#expire(key, time);
     const held = this.#keys.get(key) ?? { until: NEVER, members: new Map(), elements: [] };

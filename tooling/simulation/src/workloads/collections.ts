@@ -65,6 +65,20 @@ const KINDS: Readonly<Record<string, Kind>> = {
       (key, random) => ({ op: 'spop', key, seed: random.below(2 ** 32), count: 1 + random.below(5) }),
     ],
   },
+  stream: {
+    look: (key) => ({ op: 'xinfo', key, full: 0 }),
+    changes: [
+      (key, random) => append(key, random, null),
+      (key, random) => append(key, random, null),
+      (key, random) => append(key, random, ['maxlen', 6n, 3, 100]),
+      (key, random) => ({ op: 'xtrim', key, trim: ['maxlen', random.pick([0n, 5n, 50n]), 1, 0] }),
+      (key) => ({ op: 'xgroupadd', key, group: 'group', id: 0n, read: 0, create: true }),
+      (key, random) => {
+        const reader = { group: 'group', consumer: `consumer ${random.below(2)}`, noAck: false };
+        return { op: 'xreadgroup', ...reader, streams: [[key, null]], count: 1 + random.below(3) };
+      },
+    ],
+  },
   zset: {
     look: (key) => ({ op: 'zrange', key, range: ALL, direction: 'up', offset: 0, count: null }),
     changes: [
@@ -86,7 +100,7 @@ const RARE: Kind['changes'] = [
   (key, random) => ({ op: 'expire', key, in: random.pick(EXPIRY_MS), when: 'always' }),
 ];
 
-/** Strings, hashes, lists, sets and sorted sets of the product's own machine. Each change shows all that is there then. */
+/** Strings, hashes, lists, sets, sorted sets and streams of the product's own machine. Each change shows all that is there then. */
 export const collections: Workload = {
   name: 'collections',
   onlyIf: ({ seed }) => new SimRandom(`collections ${seed}`).chance(SHARE),
@@ -97,12 +111,24 @@ export const collections: Workload = {
     const { look, changes } = KINDS[type] as Kind;
     const key = `${type} ${random.below(KEYS)}`;
     const change = random.pick(random.chance(0.05) ? RARE : changes)(key, random);
-    const command = { op: 'transaction', conditions: [], steps: [change, look(key)] } as const;
+    // The second key of each type is in another database.
+    const steps = [change, look(key)].map((step) => (key.endsWith('1') ? { ...step, db: 1 } : step));
+    const command = { op: 'transaction', conditions: [], steps } as const;
     const value = Buffer.from(kvCommands.encode(command)).toString('latin1');
     const first = { op: 'keyspace', key: 'keyspace', value } as const;
     clients.send((commands, options, group) => group.executeMany(commands, options), { first });
   },
 };
+
+/** A few long entries make a stream too large to be packed into one string. */
+function append(
+  key: string,
+  random: SimRandom,
+  trim: Extract<KvStep, { op: 'xadd' }>['trim'],
+): KvPlainCommand {
+  const fields = ['field', text(random).repeat(random.pick([1, 60]))];
+  return { op: 'xadd', key, generate: 'auto', id: 0n, create: true, trim, fields };
+}
 
 /** Different members, one or many. */
 function some(random: SimRandom): string[] {
