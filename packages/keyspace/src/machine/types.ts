@@ -1,6 +1,6 @@
 import type { KvLimits } from './budget.ts';
 import type { KvItem } from './item.ts';
-import type { InDatabase, KvPlainCommand, KvQuery } from './operations.ts';
+import type { KvPlainCommand, KvQuery } from './operations.ts';
 
 export type { KvPlainCommand, KvQuery };
 
@@ -28,23 +28,22 @@ export interface KvTransaction {
 /** A step of a transaction. `scan` is excluded, because a few bytes could make every replica examine many keys repeatedly. */
 export type KvStep = KvPlainCommand | Exclude<KvQuery, { readonly op: 'scan' }>;
 
-/** A condition that a key has not changed since it was read. */
-export type KvCondition = InDatabase & KeyCondition;
-
-type KeyCondition =
+/** A condition that a key has not changed since it was read. `db` is the key's database: any other than 0, the default, requires version 4. */
+export type KvCondition =
   | StringCondition
   /** The collection has the same revision and size. Without a write, only expiry can change the size. Requires version 3. */
-  | { readonly key: string; readonly revision: number; readonly size: number }
+  | { readonly key: string; readonly revision: number; readonly size: number; readonly db?: number }
   /**
    * A member of a collection of any type has the stored text `held`: the field's value for a hash, or the encoded score and value for a
    * sorted set. Null means that the member is absent. Requires version 3.
    */
-  | { readonly key: string; readonly member: string; readonly held: string | null }
+  | { readonly key: string; readonly member: string; readonly held: string | null; readonly db?: number }
   /** A lease or job in the system database still has this fencing token. Requires version 3. */
-  | { readonly key: string; readonly member: string; readonly token: number };
+  | { readonly key: string; readonly member: string; readonly token: number; readonly db?: number };
 
 /** The key holds the same string with the same expiry or, if `held` is null, is absent. */
 export interface StringCondition {
   readonly key: string;
   readonly held: KvItem | null;
+  readonly db?: number;
 }

@@ -82,7 +82,11 @@ export function tellingOf(surface: Surface, shape: Shape): string {
   const literal = fields.filter(([, each, text]) => each.kind === 'text' && isLiteral(text));
   const telling = literal.length > 0 ? literal : fields.filter(([, , text]) => isLiteral(text)).slice(0, 1);
   if (telling.length > 0) return `{ ${telling.map(([name, , text]) => `${name}: ${text}`).join(', ')} }`;
-  return shape.kind === 'reference' ? shape.name : textOf(shape);
+  if (shape.kind === 'reference') return shape.name;
+  // An object that gains an optional field is still the same member of its union, and its fields are compared as usual.
+  const required = [...membersOf(surface, object)].filter(([, each]) => !each.optional);
+  if (shape.kind !== 'object' || required.length === 0) return textOf(shape);
+  return `{ ${required.map(([name]) => name).join(', ')} }`;
 }
 
 /** True for one literal, and for several to choose from. */
