@@ -9,7 +9,7 @@ import {
 } from '@smalti/machine';
 import type { GroupOf, Member } from '@smalti/node';
 import { gatewayOf, guardedGroup } from '@smalti/node/internal';
-import type { SmaltiServers } from './smalti.ts';
+import type { LeaveOptions, SmaltiServers } from './smalti.ts';
 
 /** This process's membership in a group that runs a custom state machine. */
 export class MachineMember<Command, Query, Result> implements AsyncDisposable {
@@ -46,10 +46,21 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
 
   /**
    * Waits for the commands in flight, transfers leadership if this process leads, and closes all ports and files. The process stays a
-   * member, and acknowledged commands are kept.
+   * member unless it is `ephemeral`, and acknowledged commands are kept.
    */
   close(): Promise<void> {
     return this.#member.close();
+  }
+
+  /**
+   * Leaves the group for good, and closes. A voter first hands its vote to a caught-up learner, and waits for one unless the group has more
+   * voters than its target. To return, the process needs an empty directory.
+   *
+   * @throws SmaltiError `TIMEOUT` if no replacement was ready in time. The process then stays a member, and stays open.
+   */
+  async leave(options: Omit<LeaveOptions, 'drainMs'> = {}): Promise<void> {
+    await this.#member.leave(options);
+    await this.close();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

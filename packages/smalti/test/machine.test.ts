@@ -230,7 +230,7 @@ describe('one member', { timeout: 60_000 }, () => {
   });
 });
 
-it('runs a hand-written machine without snapshots, which catches up from the log', {
+it('runs a hand-written machine without snapshots, whose second member catches up from the log and leaves', {
   timeout: 60_000,
 }, async () => {
   function counter(): NodeMachine<number, void, number> {
@@ -264,4 +264,6 @@ it('runs a hand-written machine without snapshots, which catches up from the log
     join: [options.listen],
   });
   expect([await again.query(), await joiner.query()]).toEqual([5, 5]);
+  await joiner.leave({ force: true });
+  await vi.waitFor(() => expect(again.group.status().members).toHaveLength(1), PATIENT);
 });

@@ -1,4 +1,4 @@
-import { isKeyspace } from '../service/index.ts';
+import { KEYSPACE_SIGNATURE } from '../service/index.ts';
 import type { ServerCounts } from '../service/kv-traffic.ts';
 import { eventLoopDelaySeconds } from './event-loop-delay.ts';
 import type { HistogramMetric, Metric, NumberMetric, Reading, Unit } from './metric.ts';
@@ -244,7 +244,9 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
   ],
   'State and checkpoints': [
     gauge('keys', '{key}', 'Keys in the state of this node.', ({ service }) =>
-      service.machine !== undefined && isKeyspace(service.machine) ? service.machine.size : null,
+      (service.machine?.signature ?? KEYSPACE_SIGNATURE) === KEYSPACE_SIGNATURE
+        ? (service.machine?.size ?? null)
+        : null,
     ),
     gauge(
       'memory.used',

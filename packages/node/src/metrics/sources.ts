@@ -6,7 +6,8 @@ import type { Recorder } from './recorder.ts';
 export interface MeasuredNode extends Pick<NodeService, 'online' | 'memory' | 'times' | 'traffic' | 'tls'> {
   readonly node: Pick<NodeService['node'], 'id' | 'version'>;
   readonly group: Pick<AnyGroup, 'status'> | null;
-  readonly machine?: { readonly signature: string };
+  /** `size` is reported as the number of keys, unless `signature` names a custom machine. */
+  readonly machine?: { readonly size?: number; readonly signature?: string };
 }
 
 /** The sources of a node's metrics, read once per collection. */

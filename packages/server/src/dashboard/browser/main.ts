@@ -22,6 +22,7 @@ let view: ClusterView | null = null;
 let rate = 0;
 
 function show(seen: ClusterView): void {
+  const isFirst = view === null;
   view = seen;
   const { title, more, isWell } = summaryOf(seen);
   say(byId('state'), title);
@@ -36,10 +37,8 @@ function show(seen: ClusterView): void {
   showPlugins(seen);
   showOrigin(seen);
   // Only the keyspace has keys to browse.
-  if (seen.machine !== undefined && !byId('views').hidden) {
-    byId('views').hidden = true;
-    route();
-  }
+  byId('views').hidden = seen.machine !== undefined;
+  if (isFirst) route();
 }
 
 function showNodes(seen: ClusterView): void {
@@ -143,7 +142,7 @@ function route(): void {
     if (isHere) link.setAttribute('aria-current', 'page');
     else link.removeAttribute('aria-current');
   }
-  if (isData) void showKeys();
+  if (isData && view !== null) void showKeys();
 }
 
 function unlock(): void {
