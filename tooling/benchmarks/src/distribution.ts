@@ -1,24 +1,24 @@
-/** The value below which that share of them lies. */
+/** Returns the value below which the fraction `share` of the values lies. */
 export function quantile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;
 }
 
-/** Milliseconds, for people. */
+/** Formats a distribution of milliseconds for display. */
 export function showDistribution(values: readonly number[]): string {
   const [p50, p99, max] = [quantile(values, 0.5), quantile(values, 0.99), Math.max(...values)];
   return `p50 ${p50.toFixed(0)} p99 ${p99.toFixed(0)} max ${max.toFixed(0)} ms`;
 }
 
-/** Each step is so much longer than the one before: what is told is at most as much too long. */
+/** The ratio between adjacent histogram buckets, and so the maximum overestimate of a reported latency. */
 const STEP = 1.02;
-/** The first step, in milliseconds. */
+/** The bound of the first bucket, in milliseconds. */
 const FIRST_MS = 0.05;
 
-/** How many of very many latencies fall into which step: what can be sent from one process to another, and be added up. */
+/** A latency histogram with logarithmic buckets. It can be sent between processes and merged. */
 export class Steps {
   readonly counts: number[] = [];
-  /** What has no latency, as it was refused: longer than any. */
+  /** The number of rejected requests, which count as slower than any latency. */
   refused = 0;
 
   note(ms: number): void {
@@ -31,7 +31,7 @@ export class Steps {
     this.refused += refused;
   }
 
-  /** The step below which that share of all lies, in milliseconds; infinite if it is among those that were refused. */
+  /** Returns the bucket bound of a quantile in milliseconds, or infinity if it falls among the rejected requests. */
   quantile(share: number): number {
     const all = this.counts.reduce((sum, count) => sum + (count ?? 0), this.refused);
     let left = all * share;
@@ -43,7 +43,7 @@ export class Steps {
   }
 }
 
-/** Steps that another process has counted. */
+/** Builds a histogram from another process's counts. */
 export function stepsOf(counts: readonly (number | null)[]): Steps {
   const steps = new Steps();
   steps.add(counts, 0);

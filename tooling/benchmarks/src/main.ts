@@ -1,4 +1,4 @@
-/** The command `pnpm bench`: see docs/benchmarks.md. */
+/** The `pnpm bench` command: see docs/benchmarks.md. */
 import { basename, join } from 'node:path';
 import { type BenchOptions, NoRun, readOptions } from './options.ts';
 import { keepFigures } from './report/figures.ts';
@@ -25,7 +25,7 @@ function print(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
-/** On a terminal alone: it is gone when the next thing is said. */
+/** Shows a progress line on a terminal only. The next output erases it. */
 function progress(text: string): void {
   if (process.stderr.isTTY) process.stderr.write(`\r\x1b[K${text}`);
 }
@@ -48,7 +48,7 @@ function tellRows(rows: readonly Row[]): void {
   }
 }
 
-/** A peer that is not installed is no failure. */
+/** Reports comparison systems that are not installed. That is not a failure. */
 function tellMissing(rows: readonly Row[]): void {
   const lacking = rows.flatMap(({ contenders }) =>
     contenders.flatMap((each) =>
@@ -79,14 +79,15 @@ async function run(options: BenchOptions): Promise<void> {
     for (const doubt of doubtsOf(result)) print(`  ${doubt}`);
     for (const failure of failures) print(`  failed: ${failure}`);
     if (failures.length > 0) process.exitCode = 1;
-    // At once: a run of half an hour may be ended before its last row. What failed in one round has the figures of the others.
+    // Save each row immediately, because a half-hour run may be interrupted. A system that failed in one round keeps the
+    // figures of the other rounds.
     const measured = result.lines.every(({ systems }) => systems[0]?.name === row.contenders[0]?.name);
     if (options.write && measured) keepFigures(FILES, { ...result, machine }, NAMES);
   }
   if (options.write) print(`\nwritten: ${FILES.page} and ${FILES.chart}`);
 }
 
-// A closed pipe ends the run quietly: a reader such as `head` has what it wanted.
+// A closed pipe ends the run quietly, because a reader such as `head` has all it wants.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
   process.exit(141);

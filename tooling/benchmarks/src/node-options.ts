@@ -1,2 +1,2 @@
-/** Options of Node.js that docs/operations.md asks for, for processes that run nodes: as the variable NODE_OPTIONS. */
+/** The NODE_OPTIONS that docs/operations.md recommends for node processes. */
 export const NODE_OPTIONS = '--max-semi-space-size=16 --v8-pool-size=1';

@@ -3,19 +3,19 @@ import { basename, resolve } from 'node:path';
 import { Command, CommanderError, InvalidArgumentError } from 'commander';
 import { programOf } from './systems/smalti.ts';
 
-/** What a run was asked for. */
+/** The parsed options of a run. */
 export interface BenchOptions {
-  /** Names of rows; null for all that take their usual time. */
+  /** The rows to run; null for all except the long ones. */
   readonly only: readonly string[] | null;
   readonly rounds: number;
   readonly list: boolean;
-  /** Another checkout; null for none. */
+  /** Another checkout to compare with, or null. */
   readonly compare: string | null;
   readonly tiny: boolean;
   readonly write: boolean;
 }
 
-/** The arguments ask for nothing that can be run: `code` is what the process ends with, after `text` was shown. */
+/** Thrown when the arguments request no run. The process prints `text` and exits with `code`. */
 export class NoRun extends Error {
   override readonly name = 'NoRun';
   readonly code: number;
@@ -29,9 +29,9 @@ export class NoRun extends Error {
 const MAX_ROUNDS = 99;
 
 /**
- * @param rows the names of all that can be measured
- * @param apart those of them that are measured only when they are named
- * @throws NoRun for `--help`, and for arguments that are wrong: it says which, and what would be right.
+ * @param rows the names of all rows
+ * @param apart the rows that run only when named
+ * @throws NoRun for `--help`, and for invalid arguments, naming the argument and the expected value.
  */
 export function readOptions(
   args: readonly string[],
@@ -113,7 +113,7 @@ function roundsOf(text: string): number {
 }
 
 function checkoutOf(text: string): string {
-  // The package manager runs this elsewhere than where it was typed.
+  // The package manager changes the working directory, so resolve against the one where the command was typed.
   const directory = resolve(process.env.INIT_CWD ?? '.', text);
   if (existsSync(programOf(directory))) return directory;
   throw new InvalidArgumentError(

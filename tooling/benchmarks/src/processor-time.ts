@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 
-/** A hundredth of a second: the unit in which Linux tells programs what was computed, on every machine. */
+/** Linux reports CPU time to programs in hundredths of a second on every machine. */
 const TICK_MS = 10;
 
-/** What these processes have computed since they began, in milliseconds of a core. One that has ended counts for nothing. */
+/** Returns the CPU time of these processes since they started, in core-milliseconds. An exited process counts as 0. */
 export function processorTime(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + ticksOf(pid), 0) * TICK_MS;
 }
@@ -17,23 +17,23 @@ function ticksOf(pid: number): number {
   }
 }
 
-/** Of a process, in its own code and in the system's, and the same of those that it has started and that have ended. */
+/** Returns a process's user and system ticks, followed by those of its exited children. */
 function ticksIn(stat: string): number[] {
-  // The name of the program comes before, and may hold anything.
+  // Skip the program name, which may contain any character.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return fields.slice(11, 15).map(Number);
 }
 
-/** Ticks since the machine was started. */
+/** CPU ticks since the machine booted. */
 export interface MachineTicks {
   readonly all: number;
-  /** In which a core computed, or the host gave it to another machine. */
+  /** The ticks in which a core was busy or stolen by the hypervisor. */
   readonly busy: number;
-  /** Of this process and of all that it has started and that have ended. */
+  /** The ticks of this process and its exited children. */
   readonly own: number;
 }
 
-/** @param machine the content of `/proc/stat` @param self that of `/proc/self/stat` */
+/** @param machine the content of `/proc/stat` @param self the content of `/proc/self/stat` */
 export function machineTicks(
   machine = readFileSync('/proc/stat', 'latin1'),
   self = readFileSync('/proc/self/stat', 'latin1'),
@@ -51,7 +51,7 @@ export function machineTicks(
   };
 }
 
-/** The share of all cores that was taken by what this process did not start. */
+/** Returns the fraction of all cores used by processes that this one did not start. */
 export function othersShare(before: MachineTicks, after: MachineTicks): number {
   const others = after.busy - before.busy - (after.own - before.own);
   return Math.max(0, others / Math.max(1, after.all - before.all));

@@ -1,6 +1,6 @@
 import { bytesCodec, type StateMachine } from '@smalti/core';
 
-/** Keeps the last value: the least a machine can do. */
+/** A minimal state machine that keeps the last value. */
 export function registerMachine(): StateMachine<Uint8Array, void, number> {
   let count = 0;
   return {

@@ -5,7 +5,7 @@ import { type Result, resultOf } from './report/result.ts';
 import type { Contender, Measured, Needed, Row, Size } from './rows/row.ts';
 import { giveUp } from './systems/child.ts';
 
-/** What a system needs and this machine lacks. */
+/** Returns the prerequisites of a system that this machine lacks. */
 export function missing({ needs }: Contender, path = process.env.PATH ?? ''): Needed[] {
   const places = path.split(delimiter);
   return needs.filter(({ what }) =>
@@ -15,15 +15,15 @@ export function missing({ needs }: Contender, path = process.env.PATH ?? ''): Ne
 
 export interface RowRun {
   readonly result: Result;
-  /** What went wrong, a line each. */
+  /** The failures, one line each. */
   readonly failures: readonly string[];
 }
 
-/** Several times as long as any turn takes: a system that hangs costs the others no more. */
+/** Several times longer than any turn takes. It bounds the delay that a hung system causes the others. */
 const PATIENCE_MS = 240_000;
 const PATIENCE_APART_MS = 1_800_000;
 
-/** @throws Error if it fails, or takes that long. */
+/** @throws Error if the turn fails or times out. */
 async function turn(
   { measure }: Contender,
   size: Size,
@@ -43,7 +43,7 @@ async function turn(
   }
 }
 
-/** Gives all systems of a row their turns: A B C, A B C, … What fails in a round is missing in that round alone. */
+/** Runs a row's systems in alternating turns: A B C, A B C, … A failed turn is omitted from that round only. */
 export async function runRow(
   row: Row,
   rounds: number,

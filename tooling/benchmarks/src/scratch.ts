@@ -2,16 +2,16 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Where the data of benchmarks goes. */
+/** The directory for benchmark data. */
 export const SCRATCH = process.env.SMALTI_BENCH_DIR ?? tmpdir();
 
 const made = new Set<string>();
 process.once('exit', () => {
-  // A process that was killed may still be writing its last.
+  // Retry, because a killed process may still be finishing a write.
   for (const directory of made) rmSync(directory, { recursive: true, force: true, maxRetries: 10 });
 });
 
-/** A new directory, which is gone when the process ends, if not before. */
+/** Creates a directory that is removed when the process exits, at the latest. */
 export function makeScratch(): string {
   const directory = mkdtempSync(join(SCRATCH, 'smalti-bench-'));
   made.add(directory);

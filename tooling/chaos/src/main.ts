@@ -1,5 +1,5 @@
 /**
- * Bad things are done to real processes, and every answer is checked:
+ * Injects faults into real processes and checks every response:
  *
  *     pnpm chaos --minutes 5 [--seed S] [--nodes N] [--nemesis kill,pause,…] [--history FILE]
  */
@@ -12,11 +12,11 @@ import { runChaos } from './run/run-chaos.ts';
 import { plannedRounds } from './run/run-rounds.ts';
 
 const MINUTE_MS = 60_000;
-/** A run of so many minutes comes to everything. */
+/** A run of this many minutes exercises every nemesis. */
 const WHOLE_MINUTES = 5;
-/** Elections after half a second, so that a run has many. */
+/** Elections start after half a second, so that a run has many. */
 const TIMING = Object.freeze({ heartbeatMs: 50, electionMinMs: 500, electionMaxMs: 1_000 });
-/** Some hundred operations a second, so that they fit beside the nodes on two cores. */
+/** A few hundred operations per second, which fits beside the nodes on two cores. */
 const LOAD = Object.freeze({ keys: 16, keyLifeMs: 4_000, pauseMs: [10, 60] as const });
 
 async function main(options: ChaosOptions): Promise<number> {
@@ -47,7 +47,7 @@ async function main(options: ChaosOptions): Promise<number> {
   return report.faults.length === 0 ? 0 : 1;
 }
 
-// What was made is removed when this process ends, and a signal alone does not end it that way.
+// Cleanup runs in exit handlers, which a signal alone would bypass.
 for (const [signal, code] of [
   ['SIGINT', 130],
   ['SIGTERM', 143],

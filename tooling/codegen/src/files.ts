@@ -7,7 +7,7 @@ const codeFile = 'messages.js';
 const declarationsFile = 'messages.d.ts';
 const typesFile = 'typed-messages.ts';
 
-/** The generated code as it stands in a package, or undefined if there is none. */
+/** Reads a package's existing generated code. Returns undefined if there is none. */
 export function readGenerated(packageDirectory: string): GeneratedCode | undefined {
   const directory = directoryOf(packageDirectory);
   if (!existsSync(join(directory, codeFile)) || !existsSync(join(directory, declarationsFile)))
@@ -27,7 +27,7 @@ export function writeGenerated(packageDirectory: string, generated: GeneratedCod
   if (generated.types !== null) writeFileSync(join(directory, typesFile), generated.types);
 }
 
-/** Puts the generated code beside the compiled code: the compiler leaves JavaScript and declarations where they are. */
+/** Copies the generated code beside the compiled code, because the compiler does not emit JavaScript and declaration sources. */
 export function copyGenerated(packageDirectory: string): void {
   const source = directoryOf(packageDirectory);
   if (!existsSync(source)) return;

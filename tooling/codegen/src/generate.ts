@@ -11,7 +11,7 @@ export interface GeneratedCode {
   readonly code: string;
   /** Its declarations for TypeScript. */
   readonly declarations: string;
-  /** A TypeScript module with a type for each message, and the ways from and to its class; null if no schema asks for it. */
+  /** A TypeScript module with a type for each message and conversions to and from its class; null if no schema requests it. */
   readonly types: string | null;
 }
 
@@ -41,7 +41,7 @@ export async function generate(packageDirectory: string): Promise<GeneratedCode>
   if (files.length === 0) throw new Error(`no .proto files in ${join(packageDirectory, 'proto')}`);
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-codegen-'));
   try {
-    // Declarations are made from the comments in the code, but the code is better shipped without them.
+    // Declarations are derived from the comments in the code, but the code ships without comments.
     await runPbjs([...options, '--dts', '--out', join(scratch, 'commented.js'), ...files]);
     await runPbjs([...options, '--no-comments', '--out', join(scratch, 'bare.js'), ...files]);
     const code = readFileSync(join(scratch, 'bare.js'), 'utf8').replace(/^\/\*eslint-disable.*\*\/\n/, '');

@@ -1,4 +1,4 @@
-/** Makes generated code set the kind of a message without a look at every other kind that there is. */
+/** Rewrites generated code so that setting a `oneof` field does not iterate over all its other fields. */
 import { readFileSync } from 'node:fs';
 
 const setter = readFileSync(new URL('../templates/one-of-setter.js', import.meta.url), 'utf8');

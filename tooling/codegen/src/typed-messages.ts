@@ -1,16 +1,16 @@
 /**
- * Types that a program works with in place of the classes of protobufjs, and the ways between both. A field is a property
- * of its own name, unless a comment behind it, on its line, says otherwise:
+ * Generates the types that programs use instead of protobufjs classes, and the conversions between them. A field becomes
+ * a property of the same name, unless a trailing comment on its line specifies otherwise:
  *
- *     uint64 term = 1;             // Term               of that type of core; each of them, in a list
+ *     uint64 term = 1;             // Term               has this type from core; in a list, each element does
  *     bytes root = 2;              // PartName           as hex
- *     uint64 prev_index = 3;       // prev.index: Index  of an object that several fields make up
- *     uint64 through = 4;          // Index | null       null stands for zero, or for an empty text
- *     uint64 time = 5;             // time?              missing stands for zero
+ *     uint64 prev_index = 3;       // prev.index: Index  a property of an object built from several fields
+ *     uint64 through = 4;          // Index | null       zero or an empty string becomes null
+ *     uint64 time = 5;             // time?              zero becomes a missing property
  *     uint64 anchor_index = 6;     // anchor?.index      the whole object is null if this is zero or empty
- *     repeated uint64 firsts = 7;  // rows[].first       of the objects in a list, which several lists make up
+ *     repeated uint64 firsts = 7;  // rows[].first       a property of list items built from parallel lists
  *
- * A bool with the name of an object says whether that is there, or null.
+ * A bool with the name of an object determines whether that object is present or null.
  */
 import { readFileSync } from 'node:fs';
 import protobuf from 'protobufjs';
@@ -19,9 +19,9 @@ interface Value {
   readonly name: string;
   readonly docs: readonly string[];
   readonly field: protobuf.Field;
-  /** Of one, if it is a list. */
+  /** For a list, the type of its elements. */
   readonly type: string;
-  /** What stands for zero. */
+  /** The value that represents zero. */
   readonly zero: 'null' | 'undefined' | null;
 }
 
@@ -30,7 +30,7 @@ interface Composite {
   readonly docs: string[];
   readonly parts: Property[];
   readonly isList: boolean;
-  /** The whole is null without it. */
+  /** The field without which the whole object is null. */
   needs: protobuf.Field | null;
 }
 
@@ -52,11 +52,11 @@ const BYTES_OF = `function bytesOf(hex: string | undefined): Uint8Array | undefi
 }
 `;
 
-/** A TypeScript module that stands beside `messages.js`; null if no field says what it is in TypeScript. */
+/** Generates the TypeScript module that accompanies `messages.js`. Returns null if no field has a TypeScript annotation. */
 export function generateTypedMessages(files: readonly string[]): string | null {
   const root = new protobuf.Root();
   for (const file of files) {
-    // protobufjs keeps one comment of each field: what is behind it becomes an option.
+    // protobufjs keeps only one comment per field, so turn the trailing comment into an option.
     const source = readFileSync(file, 'utf8').replace(/;[ \t]+\/\/ (.+)$/gm, ' [(typescript) = "$1"];');
     protobuf.parse(source, root, { alternateCommentMode: true });
   }
@@ -91,7 +91,7 @@ function commentBehind(field: protobuf.Field): string {
   return field.options?.['(typescript)'] ?? '';
 }
 
-/** What a message may hold one of. */
+/** Returns the fields of a message's `oneof` groups. */
 function choicesOf(message: protobuf.Type): protobuf.Field[] {
   return message.oneofsArray.flatMap(({ fieldsArray }) => fieldsArray);
 }
@@ -121,7 +121,7 @@ function propertiesOf(message: protobuf.Type): Property[] {
   return properties;
 }
 
-/** A bool that has its name stands where it is to be. */
+/** Finds or creates an object property. If a bool has its name, the object takes that bool's position. */
 function compositeIn(among: Property[], step: string): Composite {
   const name = step.replace(/\W+/, '');
   const at = among.findIndex((property) => property.name === name);
@@ -144,7 +144,7 @@ function typesIn(property: Property): string[] {
   return isOwn || property.type === 'string' ? [] : [property.type];
 }
 
-/** @param inList whether the property is of one of a list, and not the list itself. */
+/** @param inList whether the property belongs to a list element instead of the list itself. */
 function memberOf(property: Property, inList = false): string {
   const mark = 'zero' in property && property.zero === 'undefined' ? '?' : '';
   return `readonly ${property.name}${mark}: ${typeOf(property, inList)}`;
@@ -170,7 +170,7 @@ function docsOf(lines: readonly string[], indent = ''): string {
   return `${indent}/**\n${lines.map((line) => `${indent} * ${line}\n`).join('')}${indent} */\n`;
 }
 
-/** A property's value, from the message `raw` that protobufjs has decoded. @param at for one of a list: `[i]`. */
+/** Generates the expression that reads a property from the decoded message `raw`. @param at `[i]` for a list element. */
 function read(property: Property, at = ''): string {
   if ('parts' in property) {
     const { parts, isList, needs } = property;
@@ -197,7 +197,7 @@ function fieldsIn(property: Property): protobuf.Field[] {
   return 'parts' in property ? property.parts.flatMap(fieldsIn) : [property.field];
 }
 
-/** The fields of a message for protobufjs, from an object. @param of the object, with `?` if it may be null. */
+/** Generates the protobufjs fields for a property of an object. @param of the object, with `?` if it may be null. */
 function write(property: Property, of: string): string[] {
   const value = `${of}.${property.name}`;
   if ('parts' in property) {
@@ -214,7 +214,7 @@ function write(property: Property, of: string): string[] {
   return [`${field.name}: ${isHex ? `bytesOf(${value})` : value}`];
 }
 
-/** What protobufjs encodes for `body`: itself, if it has the same properties. */
+/** Generates the value that protobufjs encodes for `body`, which is `body` itself if the properties match. */
 function written(message: protobuf.Type): string {
   const fields = propertiesOf(message).flatMap((property) => write(property, 'body'));
   const isSame = fields.every((field) => /^(\w+): body\.\1$/.test(field));
@@ -225,7 +225,7 @@ function classOf(message: protobuf.ReflectionObject): string {
   return message.fullName.slice(1);
 }
 
-/** A message that is a part of others. */
+/** Generates the conversions of a message that is nested in others. */
 function functionsOf(message: protobuf.Type): string {
   const { name } = message;
   const properties = propertiesOf(message).map((each) => `${each.name}: ${read(each)}`);
@@ -235,15 +235,15 @@ function functionsOf(message: protobuf.Type): string {
   return `${reading}\nfunction write${name}(body: ${name}): object {\n  return ${object};\n}\n`;
 }
 
-/** How protobuf calls what begins with its length. */
+/** Protobuf's wire type for length-prefixed fields. */
 const LENGTH_DELIMITED = 2;
 
-/** What stands before a field: its number, and how it is written. */
+/** Returns a field's tag: its number and wire type. */
 function tagOf({ id }: protobuf.Field, wireType: number): number {
   return (id << 3) | wireType;
 }
 
-/** A message that holds one of several others. */
+/** Generates the code for a message that holds one of several others. */
 function unionOf(message: protobuf.Type): string {
   const { name } = message;
   const choices = choicesOf(message).map((field) => {

@@ -1,25 +1,25 @@
 import { type ClusterNode, ErrorReply, type Reply, RespClient } from '@smalti/integration-tests/processes';
 import type { Stored } from '../released/0.2.0/library/stored.ts';
 
-/** What is at a key. Keys and values are latin1, a character a byte. */
+/** The value at a key. Keys and values are latin1, with one character per byte. */
 export interface Item {
-  /** A collection is its type and its elements, as JSON. */
+  /** For a collection, its type and elements as JSON. */
   readonly value: string;
-  /** When it expires, in milliseconds since 1970 and about; null for never. */
+  /** The approximate expiry time in milliseconds since 1970; null if there is none. */
   readonly expires: number | null;
 }
 
-/** All that a group holds, as a client sees it. */
+/** A group's whole contents, as a client sees them. */
 export type Content = Readonly<Record<string, Item>>;
 
-/** What is known of the directories and the backup that are kept. */
+/** The recorded facts about a release's kept directories and backup. */
 export interface StoredFacts {
-  /** When that was, in milliseconds since 1970. */
+  /** When they were recorded, in milliseconds since 1970. */
   readonly at: number;
   readonly cluster: string | null;
-  /** A client session of which two numbers are used, the second for a command that answered 15. */
+  /** A client session that has used two sequence numbers, the second for a command that returned 15. */
   readonly session: string;
-  /** What `smalti backup --json` said of the backup. */
+  /** The output of `smalti backup --json`. */
   readonly summary: string;
   readonly stored: Content;
   readonly backedUp: Content;
@@ -27,17 +27,17 @@ export interface StoredFacts {
   readonly library?: { readonly checkpoint: Stored; readonly log: Stored };
 }
 
-/** Whatever a byte can be, in keys and in values. */
+/** All byte values, for use in keys and values. */
 export const ALL_BYTES = String.fromCharCode(...Array.from({ length: 256 }, (_, i) => i));
 
-/** Calls a command. @throws what the server refuses. */
+/** Calls a command. @throws if the server replies with an error. */
 export async function call(client: RespClient, ...words: readonly string[]): Promise<Reply> {
   const reply = await client.call(...words);
   if (reply instanceof ErrorReply) throw reply;
   return reply;
 }
 
-/** Runs something with a connection to that node. */
+/** Runs a function with a connection to the node. */
 export async function asClient<T>(node: ClusterNode, run: (client: RespClient) => Promise<T>): Promise<T> {
   const client = await RespClient.connect(node.resp);
   try {
@@ -47,7 +47,7 @@ export async function asClient<T>(node: ClusterNode, run: (client: RespClient) =
   }
 }
 
-/** Everything that a node has, by strong reads. */
+/** Reads a node's whole contents with linearizable reads. */
 export function readContent(node: ClusterNode): Promise<Content> {
   return asClient(node, async (client) => {
     const keys = (await call(client, 'KEYS', '*')) as readonly string[];

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import type { Content } from './content.ts';
 
-/** Clients work out times of expiry from what is left, and machines are slow. */
+/** The tolerance for expiry times, which clients compute from the remaining TTL on possibly slow machines. */
 const ABOUT_MS = 60_000;
 
 /**
- * The content is what it was at that time, in milliseconds since 1970, but for what had to expire since. While the clock
- * of this machine is behind that, the time of the group goes on from there.
+ * Asserts that the content equals that at `at` (milliseconds since 1970), except for keys that have expired since. If
+ * this machine's clock is behind `at`, group time continues from `at`.
  */
 export function expectContent(found: Content, then: Content, at: number): void {
   const now = Math.max(Date.now(), at);

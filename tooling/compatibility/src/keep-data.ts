@@ -16,14 +16,14 @@ import { LibraryProcess, releasedMember } from './library-process.ts';
 import { hasLibrary, keptFile, pack, type Release, releasedProgram } from './released.ts';
 
 const YEARS_MS = 100 * 365 * 86_400_000;
-/** Longer than it takes to keep all this: whoever opens it later finds that it has expired meanwhile. */
+/** A TTL that outlasts the recording, but has expired by the time the tests open the data. */
 const SOON_MS = 10 * 60_000;
-/** A checkpoint every few hundred commands, and nothing kept that need not be. */
+/** A checkpoint every few hundred commands, with maximal log compaction. */
 const CHECKPOINTS = { everyBytes: 16_384, keepBytes: 0 };
 
 /**
- * Has the kept program of the release make the directories of a group of three, and a backup, and keeps them with what is
- * in them.
+ * Runs the release's program to create the directories of a three-node group and a backup, and records them with their
+ * contents.
  */
 export async function keepData(release: Release): Promise<void> {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-release-'));
@@ -55,7 +55,7 @@ async function makeData(release: Release, cluster: Cluster, scratch: string, fol
     if (hasLibrary(release)) await writeCollections(client);
     return await writeAllSorts(client);
   });
-  // Both join a group whose log was cut: they begin with a checkpoint.
+  // Both nodes join after the log was compacted, so they start from a checkpoint.
   await until('its log was cut', async () => (await first.status()).log.first > 1);
   launchHidden(cluster, second, '--join', first.listen);
   launchHidden(cluster, third, '--join', `${first.listen},${second.listen}`);
@@ -81,7 +81,7 @@ async function makeData(release: Release, cluster: Cluster, scratch: string, fol
   const summary = await operator.does('backup', backup, '--fresh', '--json');
   const backedUp = await readContent(third);
 
-  // What comes after the newest checkpoint: a change of the members, another leader, and commands.
+  // After the newest checkpoint come a membership change, a leadership transfer and more commands.
   await operator.does('demote', 'n3');
   await operator.does('transfer', 'n2');
   await asClient(second, async (client) => {
@@ -99,7 +99,7 @@ async function makeData(release: Release, cluster: Cluster, scratch: string, fol
   );
   const [status] = await cluster.agree();
   const stored = await readContent(third);
-  // One ends as it is told to, the others as in a loss of power.
+  // One node stops gracefully, and the others are killed.
   await first.stop();
   await Promise.all([second.kill(), third.kill()]);
 
@@ -118,7 +118,7 @@ async function makeData(release: Release, cluster: Cluster, scratch: string, fol
   writeFileSync(join(folder, 'facts.json'), JSON.stringify(facts));
 }
 
-/** The members are told addresses at which nobody listens: whoever opens the directories says where they are by then. */
+/** Starts a node that advertises a dead address. The tests that open its directory supply the real addresses. */
 function launchHidden(cluster: Cluster, node: ClusterNode, ...more: readonly string[]): void {
   const port = cluster.nodes.indexOf(node) + 1;
   node.launch([...more, '--advertise', `127.0.0.1:${port}`, ...tokenFlags(cluster.directory)]);
@@ -145,11 +145,11 @@ async function writeCollections(client: RespClient): Promise<void> {
   }
 }
 
-/** Gives the name of a client session that has used number 1. */
+/** Returns the id of a client session that has used sequence number 1. */
 async function writeAllSorts(client: RespClient): Promise<string> {
   await call(client, 'SET', ALL_BYTES, ALL_BYTES);
   await call(client, 'SET', '', '');
-  // Larger than a part of a checkpoint, and than a segment of it.
+  // Larger than a checkpoint chunk, and than a segment of one.
   await call(client, 'SET', 'large', 'A large value. '.repeat(2_000));
   await call(client, 'MSET', 'one', '1', 'two', '2');
   await call(client, 'INCRBY', 'greatest', '9223372036854775807');

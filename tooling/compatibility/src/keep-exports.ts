@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { exportedBy, fileOf } from './exports/packages.ts';
 import { keptFile, type Release } from './released.ts';
 
-/** Keeps what each package of the release exports, in a file each. */
+/** Records the exports of each of the release's packages in a separate file. */
 export async function keepExports(release: Release, source: string): Promise<void> {
   const folder = keptFile(release, 'exports');
   rmSync(folder, { recursive: true, force: true });

@@ -16,7 +16,7 @@ import {
 import { readLogs, told } from './log-content.ts';
 import { addedUpTo, keptFile, pack, type Release } from './released.ts';
 
-/** The smallest there is: a log of some kilobytes is in several. */
+/** The minimum segment size, so that a log of a few kilobytes has several segments. */
 export const SEGMENT_BYTES = 8_192;
 
 /** The node record in the samples. Stores have one from 0.2.0 on. */

@@ -6,7 +6,7 @@ import { isAtLeast, keptFile, type Release } from './released.ts';
 
 /** A message, and the bytes in hex that the release sent for it. */
 export interface KeptMessage {
-  /** As JSON; what is bytes is `{ "hex": … }`. */
+  /** The message as JSON, with bytes written as `{ "hex": … }`. */
   readonly message: object;
   readonly bytes: string;
 }
@@ -21,7 +21,7 @@ export interface KeptMessages {
 /** The cluster id's CRC-32, which every message of a group carries. */
 export const CLUSTER = 0x01020304;
 
-/** The same with bytes in place of their hex. */
+/** Converts the hex values in a message back to bytes. */
 export function withBytes(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withBytes);
   if (typeof value !== 'object' || value === null) return value;
@@ -29,7 +29,7 @@ export function withBytes(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, withBytes(each)]));
 }
 
-/** Keeps what the release sends for a message of each kind. */
+/** Records the bytes that the release sends for each kind of message. */
 export async function keepMessages(release: Release, source: string): Promise<void> {
   const load = (name: string) =>
     import(pathToFileURL(join(source, 'packages', name, 'dist', 'index.js')).href);

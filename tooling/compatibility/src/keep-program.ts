@@ -32,7 +32,7 @@ export async function keepProgram(release: Release, source: string): Promise<voi
   rmSync(program, { recursive: true });
 }
 
-/** The folder of the library that a module is of. */
+/** Returns the folder of the library that a module belongs to. */
 function libraryOf(module: string): string[] {
   const [, folder] = /^(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(module) ?? [];
   return folder === undefined ? [] : [folder];

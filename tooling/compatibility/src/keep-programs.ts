@@ -2,10 +2,10 @@ import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from
 import { join } from 'node:path';
 import { keptFile, type Release } from './released.ts';
 
-/** Plugins that need nothing but the contracts: storages of log and checkpoints, a transport, and the ports of a platform. */
+/** The plugins that depend only on the contracts: log and checkpoint stores, a transport, and a platform's ports. */
 const PLUGINS = ['storage-memory', 'transport-memory', 'platform-node'];
 
-/** Keeps programs that were written against the release: its own plugins, and whatever its guides show. */
+/** Records programs written against the release: its own plugins and the examples in its guides. */
 export async function keepPrograms(release: Release, source: string): Promise<void> {
   const folder = keptFile(release, 'programs');
   rmSync(folder, { recursive: true, force: true });

@@ -5,7 +5,7 @@ import { startKeptGroup } from './kept-group.ts';
 import { keptFile, type Release, releasedProgram } from './released.ts';
 import { seeSurface } from './surface/see.ts';
 
-/** Keeps what programs and operators see of the release. */
+/** Records the release's external interface, as programs and operators see it. */
 export async function keepSurface(release: Release): Promise<void> {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-surface-'));
   try {

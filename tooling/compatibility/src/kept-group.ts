@@ -4,7 +4,7 @@ import { Cluster } from '@smalti/integration-tests/processes';
 import type { StoredFacts } from './content.ts';
 import { isAtLeast, keptFile, type Release, unpack } from './released.ts';
 
-/** The token of its operator. */
+/** The group's admin token. */
 export const TOKEN = 'token-of-the-operator';
 
 const MIB = 1024 * 1024;
@@ -24,7 +24,7 @@ const CONFIGURATION = {
   'log-level': 'info',
   'checkpoint-bytes': 64 * MIB,
   sync: 'auto',
-  // Who leads stays the leader on a busy machine: what others answer differs.
+  // Long timeouts keep the leader stable on a busy machine. Followers give different responses.
   timing: { heartbeatMs: 100, electionMinMs: 1_000, electionMaxMs: 1_500, diskStallMs: 2_000 },
   limits: {
     maxCommandBytes: 4 * MIB,
@@ -60,7 +60,7 @@ function configurationOf(release: Release): object {
   };
 }
 
-/** Starts a program on the directories that are kept, configured in every way there is, and waits until all are ready. */
+/** Starts a program on the release's kept directories with every setting configured, and waits until all nodes are ready. */
 export async function startKeptGroup(release: Release, program: string): Promise<Cluster> {
   const cluster = await Cluster.plan({ env: () => ({ SMALTI_TOKEN: TOKEN }) });
   try {
@@ -76,7 +76,7 @@ export async function startKeptGroup(release: Release, program: string): Promise
   }
 }
 
-/** What is known of what was unpacked there. */
+/** Reads the recorded facts about the data unpacked in a folder. */
 export function factsIn(folder: string): StoredFacts {
   return JSON.parse(readFileSync(join(folder, 'facts.json'), 'utf8')) as StoredFacts;
 }

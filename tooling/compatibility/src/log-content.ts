@@ -1,6 +1,6 @@
 import type { GroupId, GroupLog, Index, LogStore, StoreCallback } from '@smalti/core';
 
-/** All that a log holds, as JSON. */
+/** The whole contents of a log, as JSON. */
 export interface LogContent {
   readonly group: string;
   readonly hardState: object;
@@ -12,14 +12,14 @@ export interface LogContent {
   readonly entries: readonly string[];
 }
 
-/** Gives a promise for what a callback is told. */
+/** Converts a callback-style call into a promise. */
 export function told<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) =>
     submit((error, value) => (error === null ? resolve(value) : reject(error))),
   );
 }
 
-/** Everything that a store has, group by group. Its logs are open afterwards. */
+/** Reads every group's log in a store, and leaves the logs open. */
 export async function readLogs(store: LogStore): Promise<readonly [GroupLog, LogContent][]> {
   const read = async (group: GroupId): Promise<[GroupLog, LogContent]> => {
     const log = await told<GroupLog>((done) => store.openGroup(group, done));

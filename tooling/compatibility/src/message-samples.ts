@@ -1,9 +1,9 @@
-/** Bytes, in JSON. */
+/** Represents bytes in JSON. */
 const hex = (text: string): { readonly hex: string } => ({ hex: text });
 const id = (text: string, bytes: number): string => text.repeat(bytes);
 const FAR = Number.MAX_SAFE_INTEGER;
 
-/** What members of a group say to each other: each kind, with every field in use. */
+/** One sample of each kind of group message, with every field set. */
 export const GROUP_MESSAGES: readonly object[] = [
   { type: 'append', term: 3, prevIndex: 300, prevTerm: 2, commit: 299, logEnd: 400, entries: hex('010203') },
   {
@@ -94,7 +94,7 @@ const IDENTITY = {
   protocol: { min: 1, max: 1 },
 };
 
-/** What two nodes say before they are bonded. */
+/** Samples of the handshake messages that precede a bond. */
 export const HANDSHAKES: readonly object[] = [
   { kind: 'open', network: 'smalti', groups: [id('a1', 32)], identity: IDENTITY, nonce: hex(id('01', 32)) },
   {

@@ -13,7 +13,7 @@ import { factsIn, PATIENCE_MS } from './kept-group.ts';
 import { keptFile, type Release, unpack } from './released.ts';
 import { run } from './surface/run.ts';
 
-/** A group with the directories that are kept, of whose nodes the first three are members, and its clients. */
+/** A group that runs on a release's kept directories, with its clients. The first three nodes are members. */
 export class MixedGroup implements AsyncDisposable {
   readonly cluster: Cluster;
   readonly #operator: Operator;
@@ -28,7 +28,7 @@ export class MixedGroup implements AsyncDisposable {
     this.#clients = clients;
   }
 
-  /** @param released the program of the release, by which the group is operated. */
+  /** @param released the release's program, which is used as the admin CLI. */
   static async plan(
     release: Release,
     released: string,
@@ -45,7 +45,7 @@ export class MixedGroup implements AsyncDisposable {
     return this.cluster.nodes;
   }
 
-  /** Starts a node with that program, or starts it again. */
+  /** Starts or restarts a node with this program. */
   async start(node: ClusterNode, program: string, ...more: readonly string[]): Promise<void> {
     if (node.alive) assert.deepEqual(await node.stop(), { code: 0, signal: null });
     node.program = program;
@@ -53,28 +53,28 @@ export class MixedGroup implements AsyncDisposable {
     await node.ready(PATIENCE_MS);
   }
 
-  /** What a program says that is started in the directory of a node that runs, with the addresses of one that does not. */
+  /** Starts a program on a running node's directory, with a stopped node's addresses, and returns its output. */
   async intrude(node: ClusterNode, free: ClusterNode, program: string): Promise<string> {
     const places = ['--listen', free.listen, '--resp', free.resp, '--http', free.http];
     const who = ['--id', node.id, '--data', node.place.data, '--key-file', this.cluster.keyFile];
     return (await run(program, ['node', '--bootstrap', ...who, ...places])).error;
   }
 
-  /** Has a new node join, which gets a checkpoint: the log was cut. */
+  /** Joins a new node, which must install a checkpoint because the log was compacted. */
   async join(node: ClusterNode, program: string): Promise<void> {
     const members = this.nodes.slice(0, 3).map(({ listen }) => listen);
     await this.start(node, program, '--join', members.join());
   }
 
-  /** Hands leadership over, and waits until the group goes on. */
+  /** Transfers leadership, and waits until the group makes progress again. */
   async lead(node: ClusterNode): Promise<void> {
     await this.#operator.does('transfer', node.id);
     await this.write();
   }
 
   /**
-   * Resolves when some writes more are done; from then on there are always some under way. Gives the longest that a client needed
-   * since it was called last to get one through, in milliseconds.
+   * Starts a continuous write load if needed, and resolves after some more writes. Returns the longest time that a client needed
+   * for one write since the previous call, in milliseconds.
    */
   async write(): Promise<number> {
     this.#load ??= new SteadyWrites(this.cluster, this.#clients);
@@ -82,7 +82,7 @@ export class MixedGroup implements AsyncDisposable {
     return this.#load.takeLongest().waitMs;
   }
 
-  /** All have what was there before, and what was written since. Gives how many writes that were. */
+  /** Checks that all nodes have the original contents and all later writes. Returns the number of those writes. */
   async verify(): Promise<number> {
     const load = this.#load;
     assert.ok(load !== null, 'nothing was written');

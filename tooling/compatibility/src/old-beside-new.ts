@@ -26,12 +26,15 @@ import { MixedGroup } from './mixed-group.ts';
 import { findRelease, RELEASES, type Release, releasedProgram } from './released.ts';
 import { installOldPlugins, unpackPackages } from './released-packages.ts';
 
-/** So long that no busy machine passes for a dead leader. Nobody waits for it: who stops hands over. */
+/**
+ * Long enough that a busy machine is not mistaken for a dead leader. It causes no delay, because a stopping leader
+ * transfers leadership.
+ */
 const TIMING = { heartbeatMs: 100, electionMinMs: 1_500, electionMaxMs: 3_000 };
-/** To notice that a leader is gone, and to elect another one, if need be twice. */
+/** The time to detect a lost leader and hold up to two elections. */
 const CHANGE_OF_LEADER_MS = 3 * TIMING.electionMaxMs;
 const DELIBERATE = join(import.meta.dirname, '..', 'deliberate-changes.json');
-/** Of the release's own suites. Those of state sync take the longest, and are nearly the same today. */
+/** The cases run from the release's own suites. The state sync cases are the slowest, and nearly equal to today's. */
 const OWN_CASES = ['log-store/*', 'snapshot-store/*', 'state-sync/gap', 'transport/*'];
 
 /** Today's package creates the new plugins. */
@@ -113,7 +116,7 @@ async function upgradeAndBack(release: Release, released: string): Promise<void>
   };
   const [n1, n2] = nodes;
   for (let round = 0; round < Number(values.rounds); round++) {
-    // With the last node of the release goes the way back.
+    // Once the last node of the release is upgraded, rollback is no longer possible.
     for (const node of [n1, n2]) await restart(node, PROGRAM);
     for (const node of [n2, n1]) await restart(node, released);
   }

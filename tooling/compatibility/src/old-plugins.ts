@@ -1,11 +1,11 @@
 /**
- * Runs suites on plugins, and says which cases did not hold. It is copied to where the plugins of the release are installed with
- * today's core, and run there.
+ * Runs conformance suites on plugins and reports the failed cases. This file is copied to, and run in, a folder that has the
+ * release's plugins installed with today's core.
  *
  * Usage: node old-plugins.ts [--deliberate FILE] [PATTERN…]
  *
- * A pattern is that of a path, and chooses cases by their ids: `transport/*`. Without any, all cases run. The file has cases that
- * ask for what was changed on purpose, with the reasons.
+ * A pattern is a glob that selects cases by id, such as `transport/*`. Without patterns, all cases run. FILE lists the cases that
+ * test deliberately changed behaviour, with the reasons.
  */
 import { readFileSync } from 'node:fs';
 import { matchesGlob } from 'node:path';
@@ -29,7 +29,7 @@ import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
 
-// Much is to be refused, which is no news here.
+// The suites provoke many errors on purpose, so do not log them.
 const platform = { ...nodePlatform(), logger: silentLogger };
 const OWNER = {
   node: toPeerId('n1'),

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Release } from './released.ts';
 
-/** Checks out the commit of the release beside this clone, builds it, and removes it when `use` is done with it. */
+/** Checks out the release's commit beside this clone, builds it, and removes it when `use` has finished. */
 export async function withReleaseSource(
   release: Release,
   use: (source: string) => Promise<void>,
@@ -24,9 +24,9 @@ export async function withReleaseSource(
 }
 
 function build(source: string): void {
-  // Whichever pnpm 10 there is will do.
+  // Any installed pnpm 10 will do.
   appendFileSync(join(source, 'pnpm-workspace.yaml'), '\nmanagePackageManagerVersions: false\n');
-  // What was built elsewhere is not taken.
+  // Bypass the build cache.
   const env = { ...process.env, TURBO_FORCE: 'true' };
   const pnpm = (...args: string[]) =>
     execFileSync('npx', ['-y', 'pnpm@10', ...args], { cwd: source, env, stdio: 'inherit' });

@@ -4,11 +4,11 @@ import { keptFile, type Release, unpack } from './released.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 
-/** What plugins are given, and not what they are: these are today's where the plugins of the release are tried. */
+/** The packages that host plugins. Today's versions of these are used to test the release's plugins. */
 const HOSTS = ['core', 'platform-node', 'raft', 'simulator', 'wire'];
 const LIBRARIES = ['protobufjs', 'ws'];
 
-/** Unpacks the packages of the release into a new folder, and gives their folders. */
+/** Unpacks the release's packages into a new folder, and returns their folders. */
 export function unpackPackages(release: Release, to: string): readonly string[] {
   mkdirSync(to);
   unpack(keptFile(release, 'packages.tar.gz'), to);
@@ -18,9 +18,9 @@ export function unpackPackages(release: Release, to: string): readonly string[] 
 }
 
 /**
- * Has programs in a folder find the plugins of the release, and with them the core and the host of today.
+ * Installs the release's plugins in a folder, together with today's core and host packages.
  *
- * @param suites whether their authors still have the suites of the release, or took today's.
+ * @param suites whether to use the release's conformance suites or today's.
  */
 export function installOldPlugins(release: Release, folder: string, suites: 'old' | 'new'): void {
   const modules = join(folder, 'node_modules');

@@ -1,4 +1,4 @@
-/** Certificates for 127.0.0.1 and localhost that sign themselves, with their keys, for tests alone. */
+/** Self-signed certificates for 127.0.0.1 and localhost, with their keys. For tests only. */
 export const FIRST = certificate(
   `-----BEGIN CERTIFICATE-----
 MIIBnjCCAUWgAwIBAgIUA3mPjAZvZS+vqFz7LctQVz5tgaowCgYIKoZIzj0EAwIw

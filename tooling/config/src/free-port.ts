@@ -1,6 +1,6 @@
 import { createServer } from 'node:net';
 
-/** Ports that the system gives to nobody by itself, so that they can be listened at again, and that no other package's tests use. */
+/** A range outside the ephemeral ports, so that a port can be bound again, and unused by other packages' tests. */
 const LOWEST = 22_000;
 const HIGHEST = 32_000;
 
@@ -12,7 +12,7 @@ async function isFree(port: number): Promise<boolean> {
   });
 }
 
-/** A port that nobody listens on at this moment. */
+/** Returns a port that is currently free. */
 export async function freePort(): Promise<number> {
   for (;;) {
     const port = LOWEST + Math.floor(Math.random() * (HIGHEST - LOWEST));

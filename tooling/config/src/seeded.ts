@@ -1,4 +1,4 @@
 import fc from 'fast-check';
 
-// Properties are tried with the same values in each run. Where one is to be tried with others, it says so.
+// Property tests use the same values in every run, unless a test sets its own seed.
 fc.configureGlobal({ seed: 1 });

@@ -10,8 +10,8 @@ const root = join(import.meta.dirname, '..', '..', '..');
 const reportName = `${relative(root, process.cwd()).replaceAll(/[\\/]/g, '-')}.json`;
 
 /**
- * Tests of real processes want the machine for themselves: the root test command runs `processes` after all `others`.
- * Unset when one package is tested alone: both.
+ * Process tests need the machine to themselves, so the root test command runs `processes` after `others`. If this is
+ * unset, as when one package is tested alone, both run.
  */
 const which = process.env.SMALTI_TESTS;
 const processes = 'test/processes/**/*.test.ts';
@@ -20,15 +20,15 @@ const include = [which === 'processes' ? processes : 'test/**/*.test.ts'];
 const exclude = which === 'others' ? [...configDefaults.exclude, processes] : configDefaults.exclude;
 
 const usual: Settings = {
-  // They wait most of the time, for elections and for each other.
+  // Process tests mostly wait, for elections and for each other.
   ...(which === 'processes' ? { maxWorkers: 2 } : {}),
-  // Far beyond what any test takes on a busy machine: what ends at it hangs.
+  // Far longer than any test takes on a busy machine, so a test that reaches it has hung.
   testTimeout: 120_000,
   hookTimeout: 60_000,
   setupFiles: existsSync('node_modules/fast-check') ? [join(import.meta.dirname, 'seeded.ts')] : [],
 };
 
-/** Node.js loads sources and tests itself, in half of the time. What Vite loads can be replaced. */
+/** Node.js loads sources and tests natively in half the time, but only modules loaded by Vite can be mocked. */
 const byNode: Settings = {
   isolate: false,
   experimental: { viteModuleRunner: false, nodeLoader: false },
@@ -38,10 +38,10 @@ const reporters: NonNullable<Settings['reporters']> = reports
   ? ['default', ['json', { outputFile: join(reports, reportName) }]]
   : ['default'];
 
-/** Whoever tries the tests on changed sources has all of them loaded by Vite. */
+/** Mutation testing replaces sources, which requires Vite to load all of them. */
 const isReplaced = process.env.SMALTI_REPLACED !== undefined;
 
-/** @param mocking files with tests that replace modules. */
+/** @param mocking the test files that mock modules. */
 export function testsWith(mocking: readonly string[]): ViteUserConfig {
   if (isReplaced) return defineConfig({ test: { ...usual, include, exclude, reporters } });
   const others = { ...usual, ...byNode, include, exclude: [...exclude, ...mocking] };

@@ -1,4 +1,4 @@
-/** What sources say of their types: members of interfaces and of unions, each with its doc comment. */
+/** Reads the members of interfaces and unions from sources, each with its doc comment. */
 import { type Comment, parseSync, type TSType } from 'oxc-parser';
 
 /** A member of an interface. */
@@ -8,9 +8,9 @@ export interface Property {
   readonly text: string;
 }
 
-/** A member of a union: a literal, or an object that is known by a literal field. */
+/** A member of a union: a literal, or an object with a literal discriminant. */
 export interface Variant {
-  /** The source of the type. */
+  /** The source text of the type. */
   readonly type: string;
   readonly text: string;
 }
@@ -74,7 +74,7 @@ export class Declarations {
     return this.#source.slice(start, end).replaceAll(/\s+/g, ' ');
   }
 
-  /** Between a comment and what it is about there is nothing but the bar of a union. */
+  /** Returns the comment directly before a member. Only a union's `|` may come between them. */
   #commentBefore(start: number, what: string): string {
     const comment = this.#comments.findLast(({ end }) => end <= start);
     const isAbout = comment !== undefined && /^[\s|(]*$/.test(this.#source.slice(comment.end, start));

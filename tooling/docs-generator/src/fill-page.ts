@@ -1,9 +1,9 @@
 const BLOCK = /(<!-- generated: ([a-z-]+) -->\n)[\s\S]*?(<!-- end of \2 -->)/g;
 
 /**
- * Puts what is generated in its places in a page. What people wrote around it stays.
+ * Fills a page's generated sections and leaves the surrounding text unchanged.
  *
- * @throws Error if a place is for something that is not known.
+ * @throws Error if a section has an unknown name.
  */
 export function fillPage(page: string, generated: Readonly<Record<string, () => string>>): string {
   return page.replaceAll(BLOCK, (_, begin: string, name: string, end: string) => {
@@ -13,7 +13,7 @@ export function fillPage(page: string, generated: Readonly<Record<string, () => 
   });
 }
 
-/** The names of what a page has places for. */
+/** Returns the names of a page's generated sections. */
 export function placesIn(page: string): readonly string[] {
   return [...page.matchAll(/<!-- generated: ([a-z-]+) -->/g)].map(([, name = '']) => name);
 }

@@ -1,4 +1,4 @@
-/** The command `generate` of this package: puts what is generated into the pages under docs. */
+/** This package's `generate` command, which fills the generated sections of the pages under docs. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repositoryRoot } from '@smalti/repo-checks';

@@ -1,4 +1,4 @@
-/** A table. Cells are Markdown; what would end a cell is escaped. */
+/** Formats a table. Cells are Markdown, and characters that would end a cell are escaped. */
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string =>
     `| ${cells.map((cell) => cell.replaceAll(/(?<!\\)\|/g, '\\|').replaceAll('\n', ' ')).join(' | ')} |`;
@@ -9,7 +9,7 @@ export function code(text: string): string {
   return `\`${text}\``;
 }
 
-/** What people type in angle brackets is no HTML. */
+/** Escapes placeholders in angle brackets, so that they are not read as HTML. */
 export function withoutTags(text: string): string {
   return text.replaceAll(/<([a-z:]+)>/g, '&lt;$1&gt;');
 }

@@ -4,7 +4,7 @@ import { fillPage } from './fill-page.ts';
 import { GENERATED } from './generated.ts';
 import { readSource } from './read-source.ts';
 
-/** A page under docs: as it is, and with what is generated in its places. */
+/** A page under docs, with its current text and its regenerated text. */
 export interface Page {
   readonly path: string;
   readonly text: string;

@@ -1,10 +1,10 @@
-/** Commands of `smalti` that documents show in blocks of code. */
+/** Checks the `smalti` commands that documents show in code blocks. */
 import type { CommandWords } from '@smalti/server/reference';
 
 const BLOCK = /^( *)```sh\n([\s\S]*?)^\1```/gm;
 const COMMAND = /^(?:npx )?(?:pnpm@10 -s )?smalti ([a-z]+)\b(.*)$/;
 
-/** What is wrong with them: commands or flags that there are not. */
+/** Lists the commands and flags in a text that do not exist. */
 export function wrongCommands(text: string, known: readonly CommandWords[]): readonly string[] {
   return [...text.matchAll(BLOCK)].flatMap(([, , block = '']) =>
     block

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 
-/** Links within a site that lead to no page, or to no place in it. Nothing may come from elsewhere. */
+/** Lists a site's links to missing pages or anchors, and any resources loaded from other sites. */
 export function brokenLinks(site: string): readonly string[] {
   const pages = new Map(
     globSync('**/*.html', { cwd: site }).map((path) => [

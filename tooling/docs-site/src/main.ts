@@ -1,4 +1,4 @@
-/** The command `site`: makes a site of the documentation and of the declarations of all packages, in `.site`. */
+/** The `site` command, which builds the documentation site and the API reference of all packages in `.site`. */
 import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { publishedPackages, readRepository, repositoryRoot } from '@smalti/repo-checks';
@@ -7,12 +7,12 @@ import { brokenLinks } from './broken-links.ts';
 import { type Places, sitePage } from './site-page.ts';
 
 const site = join(repositoryRoot, '.site');
-/** The pages as they are on the site. */
+/** The pages as rewritten for the site. */
 const pages = join(site, 'pages');
 const out = join(site, 'html');
 
 const packages = publishedPackages(readRepository()).filter(({ folder }) => folder.startsWith('packages/'));
-/** Where the declarations of each entry point are, and what programs call it. */
+/** The declaration file and the import specifier of each entry point. */
 const entries = new Map(
   packages.flatMap(({ folder, manifest }) =>
     Object.entries(manifest.exports ?? {}).flatMap(([entry, target]) => {
@@ -48,7 +48,7 @@ for (const path of documents) {
   writeFileSync(join(pages, path), sitePage(path, readFileSync(join(repositoryRoot, path), 'utf8'), places));
 }
 for (const path of pictures) cpSync(join(repositoryRoot, path), join(pages, path));
-// Their own settings would have the tool look for sources.
+// The packages' own settings would make the tool look for sources.
 const settings = {
   compilerOptions: { module: 'nodenext', skipLibCheck: true, types: [] },
   files: [...entries.keys()],

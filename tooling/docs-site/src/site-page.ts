@@ -1,18 +1,18 @@
 import { posix } from 'node:path';
 
-/** Where links of documents can lead on the site. */
+/** The possible link targets on the site. */
 export interface Places {
   /** The name of the published package in that folder, or null. */
   packageIn(folder: string): string | null;
-  /** Whether that file is on the site: another page, or a picture. Paths are from the root of the repository. */
+  /** Returns whether a page or image is on the site. Paths are relative to the repository root. */
   isThere(path: string): boolean;
 }
 
 const LINK = /(!?)\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^()\s]+)\)/g;
 
 /**
- * A document as a page of the site: its heading is the title as well, and links to packages lead to their reference. What is not on the
- * site stays as text.
+ * Converts a document to a site page. Its heading becomes the title, and links to packages point to their reference. Links to anything
+ * not on the site become plain text.
  */
 export function sitePage(path: string, text: string, places: Places): string {
   const [, title = path] = /^# (.+)$/m.exec(text) ?? [];

@@ -5,7 +5,7 @@ import { CounterCluster, type CounterMember } from './counter-cluster.ts';
 import type { SimClusterOptions } from './sim-cluster.ts';
 import { WireTap } from './wire-tap.ts';
 
-/** A window of the newest entry alone: whatever else is committed has to be fetched. */
+/** A window that holds only the newest entry, so that all other committed entries must be fetched. */
 const MIN_WINDOW_BYTES = 1;
 
 const NOTHING_YET: SyncStatus = {
@@ -20,7 +20,7 @@ type Options = Partial<SimClusterOptions<CounterMachine>> & {
   readonly readMs?: number;
 };
 
-/** A cluster of small windows, so that who was away has to catch up, and a tap on what it says. */
+/** A cluster with small leader windows, so that a returning node must catch up, and with a tap on its messages. */
 export class CatchUpCluster extends CounterCluster {
   readonly tap: WireTap;
 
@@ -37,7 +37,7 @@ export class CatchUpCluster extends CounterCluster {
     taps.push(this.tap);
   }
 
-  /** Nodes but that one, and the leader last. */
+  /** Returns the followers, then the leader. */
   async followers(): Promise<[CounterMember, CounterMember, ...CounterMember[]]> {
     const leader = await this.untilLeader();
     const [one, two, ...more] = this.others(leader);
@@ -50,18 +50,18 @@ export class CatchUpCluster extends CounterCluster {
     for (const command of commands) await this.sim.complete(member.group.execute(command));
   }
 
-  /** Writes so many commands of 1 at once. */
+  /** Writes `count` commands of value 1 concurrently. */
   async grow(member: CounterMember, count: number): Promise<void> {
     const calls = Array.from({ length: count }, () => member.group.execute(1, { timeoutMs: 60_000 }));
     await this.sim.complete(Promise.all(calls));
   }
 
-  /** Catching up, as a node tells of it. Nothing yet on a node that has only just begun. */
+  /** Returns a node's sync status, or an empty one if the node has only just started. */
   sync(id: string): SyncStatus {
     return this.member(id).group.status().sync ?? NOTHING_YET;
   }
 
-  /** Runs until so many entries were fetched in the node's session, or it is over. False if it did not begin. */
+  /** Runs until the node's session has fetched this many entries or has ended. Returns false if it never started. */
   untilFetched(id: string, entries: number, limitMs = 20_000): Promise<boolean> {
     return this.sim.runUntil(() => {
       const { totals } = this.sync(id);
@@ -70,7 +70,7 @@ export class CatchUpCluster extends CounterCluster {
   }
 }
 
-/** The numbers from `first` on, so many. */
+/** Returns `count` consecutive numbers starting at `first`. */
 export function numbers(first: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => first + i);
 }

@@ -9,14 +9,14 @@ export interface ClientOptions {
   readonly clients: number;
   /** The longest pause between two calls of a client, in milliseconds. */
   readonly pauseMs: number;
-  /** The share of calls that are reads. Default 0.4. */
+  /** The fraction of calls that are reads. Default 0.4. */
   readonly reads?: number;
   readonly timeoutMs?: number;
 }
 
 /**
- * Clients that write numbers, each once, and read how many there are, through any node. What they see is checked as
- * they see it: the ledger only grows, so every call has to see at least what any call that had ended before saw.
+ * Clients that write unique numbers and read their count, through any node. Each response is checked as it arrives: the
+ * ledger only grows, so a call must see at least what any earlier completed call saw.
  */
 export class Clients {
   readonly acknowledged = new Map<number, number>();
@@ -38,7 +38,7 @@ export class Clients {
     this.#options = options;
   }
 
-  /** @returns what ends when all have ended, after `stop`. */
+  /** @returns a promise that resolves when all clients have finished after `stop`. */
   start(): Promise<unknown> {
     return Promise.all(Array.from({ length: this.#options.clients }, () => this.#live()));
   }
@@ -47,7 +47,7 @@ export class Clients {
     this.#running = false;
   }
 
-  /** Compares what was told (or so much of it) with what every node holds in the end. */
+  /** Compares the acknowledged writes, or the given subset, with every node's final state. */
   check(acknowledged: ReadonlyMap<number, number> = this.acknowledged): string[] {
     const problems = [...this.problems];
     for (const { id, machine } of this.#cluster.running) {

@@ -3,15 +3,15 @@ import { collectionsOf } from './collections-of.ts';
 import { FourCollections } from './four-collections.ts';
 import { KvCluster, type KvClusterOptions, type KvMember } from './kv-cluster.ts';
 
-/** Of all that a cluster is filled with, in milliseconds. */
+/** The timeout for filling a cluster, in milliseconds. */
 const FILLED_MS = 600_000;
 
-/** One of each kind, as that member has them. */
+/** Returns one collection of each kind, on this member. */
 export function fourOf(member: KvMember): FourCollections {
   return new FourCollections(collectionsOf(member));
 }
 
-/** A cluster that has these, and nothing of its log but what comes after a checkpoint. */
+/** Creates a cluster with these collections, and compacts its log up to a checkpoint. */
 export async function frozenCollections(
   fill: (four: FourCollections) => Promise<unknown>,
   snapshotSync: SnapshotSyncOptions = {},

@@ -3,7 +3,7 @@ import { silentLogger } from '@smalti/core';
 import { openCollections } from 'smalti';
 import type { Member } from './sim-cluster.ts';
 
-/** The collections of a member, as its program has them. */
+/** Returns a member's collections, as an application would use them. */
 export function collectionsOf({
   group,
   machine,

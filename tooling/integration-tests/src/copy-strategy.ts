@@ -19,7 +19,7 @@ import {
   toHex,
 } from '@smalti/core';
 
-/** What its providers and sessions say to each other. */
+/** The messages between this strategy's providers and sessions. */
 export type CopyMessage =
   | { readonly type: 'get'; readonly first: number; readonly last: number }
   | { readonly type: 'give'; readonly first: number; readonly frames: Uint8Array }
@@ -28,28 +28,28 @@ export type CopyMessage =
 export type CopyProviderContext = SyncProviderContext<AnyStateMachine, CopyMessage>;
 export type CopySessionContext = SyncSessionContext<AnyStateMachine, CopyMessage>;
 
-/** One call of the runtime. */
+/** One call from the runtime to a strategy. */
 export interface Call {
   readonly node: string;
   readonly at: number;
-  /** Counts the providers, and the sessions, of the diary. */
+  /** The sequence number of the provider or session within the diary. */
   readonly owner: number;
   readonly what: string;
   readonly details?: unknown;
 }
 
-/** All calls to the strategies of a cluster, in order. */
+/** Records all calls to a cluster's strategies, in order. */
 export class Diary {
   readonly calls: Call[] = [];
   readonly providers = new Map<string, CopyProviderContext>();
   readonly sessions: CopySessionContext[] = [];
-  /** Entries that a session asks for at a time. */
+  /** The number of entries that a session requests at a time. */
   pace = 5;
   /** How often a provider answers its first poll with `again`. */
   again = 0;
-  /** A provider's word on pruning. */
+  /** A provider's answer to how far the log may be pruned. */
   prunable: (context: CopyProviderContext) => Index | null = () => null;
-  /** Sessions copy all that is committed, and do not say that they are done. */
+  /** If true, sessions copy all committed entries but do not report completion. */
   hold = false;
   owners = 0;
 
@@ -72,7 +72,7 @@ export class Diary {
       signature: 'test/copy/1',
       messages: () => codec,
       createProvider: (context) => {
-        // What providers are given later is this very context.
+        // Providers later receive this same context object.
         this.providers.set(node, context as CopyProviderContext);
         return new CopyProvider(this, node, context);
       },
@@ -95,7 +95,7 @@ const codec: Codec<CopyMessage> = {
   },
 };
 
-/** Writes down what it is called for. */
+/** Records the calls that it receives in the diary. */
 class Writer {
   readonly #diary: Diary;
   readonly #node: string;
@@ -167,7 +167,7 @@ interface Beginning {
   readonly entries: readonly Entry[];
 }
 
-/** Copies a few entries at a time, from one peer after the other. */
+/** Copies a few entries at a time, from each peer in turn. */
 class CopySession implements SyncSession<AnyStateMachine, CopyMessage> {
   readonly #diary: Diary;
   readonly #writer: Writer;

@@ -14,7 +14,7 @@ export class CounterCluster extends SimCluster<number, void, number, CounterMach
     });
   }
 
-  /** Every running node has applied the same commands at the same places. */
+  /** Asserts that all running nodes have applied the same commands at the same positions. */
   expectEqual(): void {
     const [first, ...others] = this.running;
     for (const other of others) {
@@ -26,13 +26,13 @@ export class CounterCluster extends SimCluster<number, void, number, CounterMach
 
 export type CounterMember = Member<number, void, number, CounterMachine>;
 
-/** What became of a call, for calls whose end is awaited later. */
+/** The outcome of a call that is awaited later. */
 export interface Outcome<T> {
   readonly value: T | null;
   readonly error: (Error & { readonly code?: string; readonly outcome?: string }) | null;
 }
 
-/** Keeps a promise from being unhandled, and tells what became of it. */
+/** Captures a promise's outcome, so that a rejection is not unhandled. */
 export function outcomeOf<T>(promise: Promise<T>): Promise<Outcome<T>> {
   return promise.then(
     (value) => ({ value, error: null }),

@@ -18,7 +18,7 @@ const signed = {
   },
 };
 
-/** A counter, and everything that was applied to it, for tests to look at. */
+/** A counter that records all applied commands for tests to inspect. */
 export class CounterMachine implements Counter {
   readonly descriptor = {
     name: 'counter',

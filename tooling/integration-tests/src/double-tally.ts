@@ -1,10 +1,10 @@
 import { type ApplyContext, invariant, type Snapshot, type SnapshotItem, textCodec } from '@smalti/core';
 import { TallyMachine } from './tally-machine.ts';
 
-/** What every replica of a cluster has made of each entry. */
+/** The result of each entry, shared by all replicas of a cluster. */
 export type Account = Map<number, string>;
 
-/** The old code: a tally that says to all replicas of its cluster what it made of each entry. */
+/** The old code: a tally that records its result for each entry in the shared account. */
 export class OldTally extends TallyMachine {
   readonly #account: Account;
 
@@ -27,13 +27,13 @@ export class OldTally extends TallyMachine {
   }
 }
 
-/** The new code: from version 2 on a word counts twice when it is said, and counts stand in items in base 16. */
+/** The new code: from version 2 on, each word counts twice, and snapshot items store counts in hexadecimal. */
 export class NewTally extends OldTally {
   readonly version = 2;
   readonly #atOnce: boolean;
   readonly #written = new WeakMap<Snapshot, number>();
 
-  /** @param atOnce a bug: it does what version 2 does before that is in force. */
+  /** @param atOnce a deliberate bug: behaves as version 2 before that is in force. */
   constructor(account: Account, atOnce = false) {
     super(account);
     this.#atOnce = atOnce;

@@ -1,23 +1,23 @@
 import { createHash } from 'node:crypto';
 import type { Collections } from '@smalti/collections';
 
-/** Of a call, in milliseconds: many of them wait for each other. */
+/** A long timeout, in milliseconds, because many calls queue behind each other. */
 const PATIENCE = { timeoutMs: 120_000 };
 const WEAK = { consistency: 'weak' } as const;
-/** Items whose calls are under way at once, four each: fewer than a handle may have. */
+/** The items written concurrently, with four calls each. This stays below a handle's limit. */
 const AT_ONCE = 200;
 
-/** How items are written: each of a collection by a call of its own, or all of them by one. */
+/** How items are written: one call per item, or one call per collection. */
 export type Way = 'single calls' | 'one call';
 
-/** What an item is in each of the collections. */
+/** An item's representation in each collection. */
 export interface Item {
   readonly key: string;
   readonly value: string;
   readonly priority: number;
 }
 
-/** So many items from a first one on. */
+/** Returns `count` items starting at `first`. */
 export function itemsOf(count: number, first = 0): Item[] {
   return Array.from({ length: count }, (_, i) => {
     const name = String(first + i).padStart(8, '0');
@@ -69,7 +69,7 @@ export class FourCollections {
     await Promise.all([this.map.clear(), this.set.clear(), this.vec.clear(), this.queue.clear()]);
   }
 
-  /** What this process has of them by now: see {@link textsOf}. */
+  /** Returns this process's current contents: see {@link textsOf}. */
   async texts(): Promise<readonly string[]> {
     const [map, set, vec, queue]: string[][] = [[], [], [], []];
     for await (const [key, value] of this.map.entries(WEAK)) map?.push(`${key}: ${value}`);
@@ -81,7 +81,7 @@ export class FourCollections {
   }
 }
 
-/** What the collections have when these items were added in that order, as texts: they can be long, and are compared at once. */
+/** Returns the expected contents after adding these items in order. They are strings, so that large ones compare quickly. */
 export function textsOf(items: readonly Item[]): readonly string[] {
   return [
     items.map(({ key, value }) => `${key}: ${value}`).join('\n'),
@@ -91,7 +91,7 @@ export function textsOf(items: readonly Item[]): readonly string[] {
   ];
 }
 
-/** Of such texts. */
+/** Hashes the result of {@link textsOf}. */
 export function hashOf(texts: readonly string[]): string {
   const hash = createHash('sha256');
   for (const text of texts) hash.update(`${text}\0`);

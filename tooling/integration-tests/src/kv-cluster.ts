@@ -10,14 +10,14 @@ import { type JoinExtras, type Member, SimCluster, type SimClusterOptions } from
 
 export type KvMember = Member<KvCommand, KvQuery, KvResult, KvMachine>;
 
-/** Calls that are under way at once: fewer than a handle may have. */
+/** The number of concurrent calls, which stays below a handle's limit. */
 const AT_ONCE = 1_000;
-/** Of a write, in milliseconds: many of them wait for each other. */
+/** A long write timeout, in milliseconds, because many writes queue behind each other. */
 const PATIENCE = { timeoutMs: 120_000 };
-/** Who may be asked to let a reader in. */
+/** The nodes through which a reader can join. */
 const JOIN_AT: readonly string[] = ['n1', 'n2', 'n3'];
 
-/** How a cluster of key-value machines is made. */
+/** The options of a key-value cluster. */
 export interface KvClusterOptions
   extends Partial<
     Pick<
@@ -25,25 +25,25 @@ export interface KvClusterOptions
       'size' | 'storage' | 'join' | 'tap' | 'logger' | 'simulation' | 'bonds'
     >
   > {
-  /** Default: a log that is as short as can be, and checkpoints only when they are asked for. */
+  /** Default: the shortest possible log, and checkpoints only on request. */
   readonly checkpoints?:
     | Omit<CheckpointOptions, 'store'>
     | ((id: string) => Omit<CheckpointOptions, 'store'>);
   readonly machine?: () => KvMachine;
   readonly snapshotSync?: SnapshotSyncOptions;
-  /** Instead of the ways to catch up that the reference cluster has. */
+  /** Replaces the reference cluster's sync strategies. */
   readonly sync?: (id: string) => readonly AnyStateSync[];
 }
 
-/** The ways to catch up of the reference cluster, with options for checkpoints. */
+/** Returns the reference cluster's sync strategies, with the given snapshot sync options. */
 export function waysOfKv(options: SnapshotSyncOptions = {}): readonly AnyStateSync[] {
   return [autoSync([logReplay(), snapshotSync(options)])];
 }
 
-/** Machines of the reference cluster, which keep checkpoints. What a store of them kept outlives the processes of its node. */
+/** A cluster of the reference state machine with checkpoints. Stored checkpoints survive a node's restart. */
 export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachine> {
   readonly stores = new Map<string, MemorySnapshotStore>();
-  /** The checkpoints that each node has committed to its store, as it cut or installed them: `n1`, index, root. */
+  /** The checkpoints that each node has created or installed, in commit order. */
   readonly committed: { readonly id: string; readonly index: number; readonly root: PartName }[] = [];
   readonly #checkpoints: (id: string) => Omit<CheckpointOptions, 'store'>;
 
@@ -60,7 +60,7 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
   }
 
   override joinOptions(id: string): JoinOptions<KvCommand, KvQuery, KvResult> {
-    // Its ports are those of the process that is about to join.
+    // These are the ports of the process that is about to join.
     const { ports } = this.sim.node(id);
     const old = this.stores.get(id);
     old?.crash();
@@ -81,7 +81,7 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
     return store;
   }
 
-  /** Its checkpoints go as well. */
+  /** Also discards the node's checkpoints. */
   override wipe(id: string): void {
     super.wipe(id);
     this.store(id).crash();
@@ -93,7 +93,7 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
     return await this.boot(id, { peers: {}, join: JOIN_AT, preference: 'observer', ...more });
   }
 
-  /** Writes all, each as a command, through a node that leads or follows. */
+  /** Writes each command separately, through a leader or a follower. */
   async each(commands: readonly KvCommand[], by: KvMember = this.member('n1')): Promise<void> {
     for (let from = 0; from < commands.length; from += AT_ONCE) {
       const calls = commands
@@ -104,20 +104,20 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
   }
 
   /**
-   * Takes checkpoints, and waits until the log of every node that runs begins behind what is there now. Two of them, since
-   * the log goes back to the one before the newest.
+   * Takes checkpoints and waits until every running node has compacted its log past the current end. It takes two, because
+   * the log is kept back to the second-newest.
    */
   async freeze(): Promise<void> {
     const { checkpoints } = this.member('n1').group;
     const { marker } = await this.sim.complete(checkpoints.take(), 60_000);
-    // There is no second one after nothing.
+    // A second checkpoint requires a new committed entry.
     await this.each([{ op: 'del', keys: ['what is not there'] }]);
     await this.sim.complete(checkpoints.take(), 60_000);
     const cut = (): boolean => this.running.every(({ group }) => group.status().log.first > marker.index);
     expect(await this.sim.runUntil(cut, 60_000), this.show()).toBe(true);
   }
 
-  /** Runs until the node has applied what its leader has committed by now. Gives for how many milliseconds. */
+  /** Runs until the node has applied everything its leader has committed by now. Returns the milliseconds elapsed. */
   async untilEqual({ group }: KvMember, limitMs: number): Promise<number> {
     const began = this.sim.now;
     const end = (await this.untilLeader()).group.status().committed.index;
@@ -126,7 +126,7 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
     return this.sim.now - began;
   }
 
-  /** Every running node holds the same, and so much of it. */
+  /** Asserts that all running nodes hold the same state, of this size. */
   async expectEqual(size: number): Promise<void> {
     await this.converge(60_000);
     const digests = await Promise.all(this.running.map(({ machine }) => machine.capture().digest()));
@@ -135,7 +135,7 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
   }
 }
 
-/** So many keys from a first one on, with values of about so many bytes. */
+/** Returns `count` keys starting at `first`, with values of about `bytes` bytes. */
 export function items(count: number, first = 0, bytes = 10): [string, string][] {
   return Array.from({ length: count }, (_, i) => {
     const name = String(first + i).padStart(8, '0');
@@ -143,12 +143,12 @@ export function items(count: number, first = 0, bytes = 10): [string, string][] 
   });
 }
 
-/** Each of them set by a command of its own. */
+/** Returns one command per item. */
 export function singles(all: readonly (readonly [string, string])[]): KvCommand[] {
   return all.map(([key, value]) => ({ op: 'set', key, value, when: 'always', expiry: 'never', get: false }));
 }
 
-/** All of them set by one command. */
+/** Returns one command that sets all items. */
 export function bulk(all: readonly (readonly [string, string])[]): KvCommand[] {
   return [{ op: 'mset', items: all }];
 }

@@ -3,17 +3,17 @@ import type { SnapshotSyncOptions } from '@smalti/snapshot-sync';
 import { expect } from 'vitest';
 import { KvCluster, type KvClusterOptions, type KvMember } from './kv-cluster.ts';
 
-/** What an item of these rows has in a checkpoint, about, and what an answer may be, in bytes. */
+/** The approximate size of an item in a checkpoint, and the bounds on a response, in bytes. */
 const ITEM_BYTES = 32;
 const MIN_BATCH_BYTES = 4 * 1024;
 const MAX_BATCH_BYTES = 16 * 1024 * 1024;
 
-/** The bytes of answers that carry about so many items of the usual length. */
+/** Returns the response size that carries about `count` typical items. */
 export function batchBytesFor(count: number): number {
   return Math.min(MAX_BATCH_BYTES, Math.max(MIN_BATCH_BYTES, count * ITEM_BYTES));
 }
 
-/** A cluster that holds this, and has nothing of its log but what comes after a checkpoint. */
+/** Creates a cluster with these commands applied, and compacts its log up to a checkpoint. */
 export async function frozen(
   commands: readonly KvCommand[],
   snapshotSync: SnapshotSyncOptions = {},
@@ -26,7 +26,7 @@ export async function frozen(
   return cluster;
 }
 
-/** What the reader has came by an install, and no entry from before the checkpoint. */
+/** Asserts that the reader installed a checkpoint and received no entry from before it. */
 export function expectInstalled(cluster: KvCluster, { id, group }: KvMember): void {
   const { log, sync } = group.status();
   const anchors = cluster.ids.map((voter) => cluster.member(voter).group.checkpoints.list());
@@ -42,7 +42,7 @@ export function expectInstalled(cluster: KvCluster, { id, group }: KvMember): vo
   expect(sync?.totals.entries, shown).toBeLessThanOrEqual(log.last - log.first + 1);
 }
 
-/** Runs until the reader has begun to fetch parts. */
+/** Runs until the reader has started fetching chunks. */
 export async function untilFetching(cluster: KvCluster, { group }: KvMember): Promise<void> {
   const begun = (): boolean => group.status().sync?.session?.progress?.phase === 'fetching';
   expect(await cluster.sim.runUntil(begun, 20_000), cluster.show()).toBe(true);

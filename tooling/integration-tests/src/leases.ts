@@ -1,6 +1,6 @@
 import type { ApplyContext, Codec, StateMachine } from '@smalti/core';
 
-/** Takes a lease of a name for so many milliseconds. */
+/** A command that leases a name for `ms` milliseconds. */
 export interface Lease {
   readonly name: string;
   readonly ms: number;
@@ -13,7 +13,7 @@ function json<T>(): Codec<T> {
   };
 }
 
-/** Leases that end by group time, and everything that was told to it, for tests to look at. */
+/** A machine of leases that expire by group time. It records all calls for tests to inspect. */
 export class LeaseMachine implements StateMachine<Lease, string, boolean> {
   readonly descriptor = {
     name: 'leases',
@@ -28,7 +28,7 @@ export class LeaseMachine implements StateMachine<Lease, string, boolean> {
   readonly history: { readonly index: number; readonly time: number; readonly held: string }[] = [];
   readonly #ends = new Map<string, number>();
   ticks = 0;
-  /** What the next call to this method does instead. */
+  /** Replaces the next call to this method. */
   sabotage: { readonly method: 'tick' | 'nextDeadline'; readonly run: () => number } | null = null;
 
   /** True if the lease was free. */

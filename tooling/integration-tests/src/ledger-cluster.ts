@@ -21,11 +21,11 @@ const WINDOW_BYTES = 4000;
 
 const codec = logReplay().messages(1);
 
-/** A cluster whose machine is a ledger, on slow lines, of whose providers each can be told to lie. */
+/** A ledger cluster on slow links, in which any provider can be made to lie. */
 export class LedgerCluster extends SimCluster<number, void, number, LedgerMachine> {
   readonly liars: Map<string, Liar>;
   readonly tap: WireTap;
-  /** Entries that were sent to each node in answer to what it asked. */
+  /** The entries sent to each node in response to its requests. */
   readonly served = new Map<string, number>();
   /** A number below all that clients use. */
   #next = -1;
@@ -91,7 +91,7 @@ export class LedgerCluster extends SimCluster<number, void, number, LedgerMachin
     return new Clients(this, { clients: count, pauseMs: 60 });
   }
 
-  /** What is wrong with the nodes that run, if anything. */
+  /** Returns the inconsistencies among the running nodes. */
   problems(): string[] {
     const [first, ...others] = this.running;
     const problems = [...this.members.values()].flatMap(({ id, faults }) =>

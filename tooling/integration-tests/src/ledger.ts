@@ -1,7 +1,7 @@
 import type { StateMachine } from '@smalti/core';
 import { CounterMachine } from './counter.ts';
 
-/** Keeps every number it is given, in order; tells how many there are. */
+/** Stores every number in order. A query returns their count. */
 export class LedgerMachine implements StateMachine<number, void, number> {
   readonly descriptor = { ...new CounterMachine().descriptor, name: 'ledger' };
   readonly signature = 'test/ledger/1';

@@ -1,13 +1,13 @@
 import type { LogFields, Logger } from '@smalti/core';
 
-/** A line of a node's log, with the fields of all that it came through. */
+/** A node's log line, including the fields of all parent loggers. */
 export interface LogLine {
   readonly level: 'debug' | 'info' | 'warn' | 'error';
   readonly message: string;
   readonly fields: LogFields;
 }
 
-/** A logger that keeps its lines. */
+/** Returns a logger that appends to `lines`. */
 export function logTo(lines: LogLine[], fields: LogFields = {}): Logger {
   const at =
     (level: LogLine['level']) =>

@@ -1,13 +1,13 @@
 import type { AnyStateMachine, Codec, StateSync } from '@smalti/core';
 import { type SnapshotSyncOptions, snapshotSync } from '@smalti/snapshot-sync';
 
-/** What a liar makes of the parts of an answer. */
+/** Falsifies the chunks of a response. */
 export type Lie = (parts: readonly Uint8Array[]) => readonly Uint8Array[];
 
 type Strategy = ReturnType<typeof snapshotSync>;
 type Message = Strategy extends StateSync<AnyStateMachine, infer M> ? M : never;
 
-/** Snapshot sync that answers with something else than it should. In everything else it is as it always is. */
+/** Returns a snapshot sync that serves false chunks and otherwise behaves normally. */
 export function lyingParts(lie: Lie, options: SnapshotSyncOptions = {}): Strategy {
   const honest = snapshotSync(options);
   const { descriptor, name, wireVersions, signature } = honest;

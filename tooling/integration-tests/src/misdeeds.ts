@@ -18,28 +18,28 @@ import { simHasher } from '@smalti/simulator';
 
 export type BadContext = SyncSessionContext<AnyStateMachine, Uint8Array>;
 
-/** What a bad session does when it is polled. What it answers is its own affair. */
+/** What a misbehaving session does when polled. It may return its own poll result. */
 export type Misdeed = (context: BadContext, tools: Tools) => SessionPoll | undefined;
 
-/** What misdeeds are done with. */
+/** The helpers available to a misdeed. */
 export interface Tools {
-  /** An entry as a leader of this cluster might have made it. */
+  /** Builds an entry that a leader of this cluster could have written. */
   entry(index: number, term: number): Entry;
-  /** Called back with what became of an append. */
+  /** The callback for the result of an append. */
   done(error: SmaltiError | null): void;
 }
 
 const DRAFT: EntryDraft = { kind: EntryKind.empty, payload: new Uint8Array(0) };
 
-/** A strategy whose sessions do one bad thing, and give up when they have been refused. */
+/** A strategy whose sessions perform one misdeed, and give up once it is refused. */
 export class BadStrategy {
-  /** What its requests were answered, and what its calls threw. */
+  /** The errors that its requests received and its calls threw. */
   readonly errors: SmaltiError[] = [];
-  /** Requests that were carried out. */
+  /** The number of requests that succeeded. */
   accepted = 0;
   readonly contexts: BadContext[] = [];
   closed = 0;
-  /** Of the cluster, which has to be born first. */
+  /** The cluster id, known only after bootstrap. */
   cluster = '';
   readonly #misdeed: Misdeed;
 
@@ -62,7 +62,7 @@ export class BadStrategy {
     };
   }
 
-  /** Does something, and keeps what it throws. */
+  /** Runs `work` and records any error that it throws. */
   attempt(work: () => unknown): void {
     try {
       work();

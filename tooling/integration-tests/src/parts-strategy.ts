@@ -13,8 +13,8 @@ import type { MemorySnapshotStore } from '@smalti/storage-memory';
 type Context = SyncSessionContext<AnyStateMachine, Uint8Array>;
 
 /**
- * Installs what the leader announces, with all parts of another node's store, which it takes from there by itself: a way
- * to catch up that has nothing to go wrong but the install. What follows the anchor is left to the next strategy.
+ * A strategy that installs the announced checkpoint by copying its chunks directly from another node's store, so that
+ * only the install can fail. It leaves the entries after the checkpoint to the next strategy.
  */
 export function partsFrom(other: () => MemorySnapshotStore): StateSync<AnyStateMachine, Uint8Array> {
   return {

@@ -5,10 +5,10 @@ import type { JoinExtras } from './sim-cluster.ts';
 import { TallyCluster, type TallyMember } from './tally-cluster.ts';
 import { TallyMachine } from './tally-machine.ts';
 
-/** A word at which the machine fails, when it has changed half of its state. */
+/** A word on which the machine fails halfway through changing its state. */
 export const POISON = 'poison';
 
-/** Fails at poison, unless it is of a program that can apply it. */
+/** Fails on the poison word unless `cured` is set. */
 export class PoisonTally extends TallyMachine {
   readonly cured: boolean;
 
@@ -24,7 +24,7 @@ export class PoisonTally extends TallyMachine {
   }
 }
 
-/** How a cluster of such machines is made. */
+/** The options of a {@link PoisonCluster}. */
 export interface PoisonOptions {
   readonly checkpoints?: Omit<CheckpointOptions, 'store'>;
   readonly simulation?: SimulationOptions;
@@ -32,9 +32,9 @@ export interface PoisonOptions {
   readonly join?: JoinExtras;
 }
 
-/** A cluster whose machines fail at poison, with an operator. */
+/** A cluster whose machines fail on the poison word, with helpers for the operator's actions. */
 export class PoisonCluster extends TallyCluster {
-  /** Nodes that have a program that can apply it when they are started the next time. */
+  /** The nodes that get a fixed program at their next start. */
   readonly cured = new Set<string>();
   readonly #box: { booting: string };
 
@@ -45,7 +45,7 @@ export class PoisonCluster extends TallyCluster {
   }
 
   override async boot(...[id, join]: Parameters<TallyCluster['boot']>): ReturnType<TallyCluster['boot']> {
-    // Starts come one after the other: what is made now is that node's.
+    // Nodes start one at a time, so the next machine created belongs to this node.
     this.#box.booting = id;
     return super.boot(id, join);
   }
@@ -55,24 +55,24 @@ export class PoisonCluster extends TallyCluster {
     return this.boot(id);
   }
 
-  /** Where the machine of that node has failed; 0 if it has not. */
+  /** Returns the index at which the node's machine failed, or 0. */
   failedAt(id: string): number {
     return this.member(id).group.status().machineFailure?.at.index ?? 0;
   }
 
-  /** Every one of them has failed at the same entry. @returns which. */
+  /** Waits until all these nodes have failed at the same entry. @returns its index. */
   async untilFailed(ids: readonly string[] = this.ids): Promise<number> {
     const [first = ''] = ids;
     const failed = (): boolean =>
       this.failedAt(first) > 0 && ids.every((id) => this.failedAt(id) === this.failedAt(first));
     if (!(await this.sim.runUntil(failed, 60_000))) throw new Error(`not all have failed\n${this.show()}`);
     await this.untilLeader();
-    // What they say of it is on its way.
+    // Their failure reports are still in flight.
     await this.sim.runFor(1_000);
     return this.failedAt(first);
   }
 
-  /** The words of every running node, which are the same. */
+  /** The state of every running node. All should be equal. */
   get states(): string[] {
     return this.running.map(({ machine }) => JSON.stringify([...machine.counts].sort()));
   }

@@ -2,29 +2,29 @@ import type { SmaltiError } from '@smalti/core';
 import { POISON, PoisonCluster } from './poison-cluster.ts';
 import type { TallyMember } from './tally-cluster.ts';
 
-/** What became of a run of random troubles. */
+/** The result of a run with random faults. */
 export interface PoisonRun {
-  /** Commands that were skipped. */
+  /** The number of skipped commands. */
   readonly skipped: number;
-  /** Skips that were refused, by the reason. */
+  /** The number of refused skips, by reason. */
   readonly refused: ReadonlyMap<string, number>;
   readonly states: ReadonlySet<string>;
   readonly roots: ReadonlySet<string>;
-  /** What should not be: answers that do not hold, replicas that differ. */
+  /** The violations: false responses and diverged replicas. */
   readonly troubles: readonly string[];
 }
 
-/** What was said of a word, each of which is sent once. */
+/** The reported outcome of a word. Each word is sent once. */
 type Said = 'applied' | 'not-applied';
 
 /**
- * Clients write, now and then poison, nodes die and the network is cut; an operator has skipped what no node can apply, or
- * gives nodes a program that can. In the end all that was answered has to hold.
+ * Clients write, sometimes poison, while nodes crash and the network is partitioned. An operator skips commands that no
+ * node can apply, or deploys a fixed program. At the end, every response must still be true.
  */
 class Run {
   readonly cluster: PoisonCluster;
   readonly #said = new Map<string, Said>();
-  /** Words that a strong read has shown. */
+  /** The words that a linearizable read has returned. */
   readonly #seen = new Set<string>();
   readonly #refused = new Map<string, number>();
   readonly #skipped = new Set<number>();
@@ -54,7 +54,7 @@ class Run {
     );
   }
 
-  /** Looks at every node as an operator would, and does what its status says. */
+  /** Checks every node as an operator would, and follows the advice in its status. */
   async operate(cures: boolean): Promise<void> {
     const { cluster } = this;
     const { leader } = cluster;
@@ -79,7 +79,7 @@ class Run {
     await this.cluster.again(id);
   }
 
-  /** Everybody is up, and poison is dealt with. */
+  /** Starts all nodes and resolves all poison commands. */
   async settle(): Promise<void> {
     const { cluster } = this;
     const { sim } = cluster;
@@ -88,7 +88,7 @@ class Run {
     for (let round = 0; round < 40; round++) {
       await sim.runFor(2_000);
       await this.operate(false);
-      // Where one has applied it, the others need what that one has.
+      // If one node has applied the command, the others need the same fixed program.
       const isRefused = cluster.ids.some((id) => cluster.failedAt(id) === 0) && round % 10 === 9;
       if (isRefused) for (const id of cluster.ids) if (cluster.failedAt(id) > 0) await this.cure(id);
     }
@@ -124,7 +124,7 @@ class Run {
   }
 }
 
-/** @param cures whether nodes are given a program that can apply poison now and then. */
+/** @param cures whether nodes occasionally get a program that can apply poison. */
 export async function poisonRun(seed: number, cures: boolean): Promise<PoisonRun> {
   const run = new Run(seed);
   const { cluster } = run;

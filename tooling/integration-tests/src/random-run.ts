@@ -7,10 +7,10 @@ import { WireTap } from './wire-tap.ts';
 
 type Ledger = SimCluster<number, void, number, LedgerMachine>;
 
-/** For how long a leader may take to read from its disk what is not committed, and is meanwhile. */
+/** How long a leader's disk read of uncommitted entries may take. They may become committed meanwhile. */
 const READ_MS = 50;
 
-/** Something goes wrong. A minority or a majority may be down at a time: what was acknowledged has to last. */
+/** Injects a fault. A minority or a majority may be down, and acknowledged writes must survive either. */
 async function trouble(cluster: Ledger, durable: boolean): Promise<string> {
   const { sim } = cluster;
   const { random, network } = sim;
@@ -69,19 +69,19 @@ async function trouble(cluster: Ledger, durable: boolean): Promise<string> {
   return 'the network heals';
 }
 
-/** What a run was: its clients, its sessions, and a hash of everything that happened. */
+/** The result of a run: its clients, its sync sessions, and a digest of all events. */
 export interface Run {
   readonly clients: Clients;
   readonly sessions: SessionWatch;
   readonly digest: string;
 }
 
-/** What is otherwise than usual in a run. */
+/** Overrides for a run's defaults. */
 export interface RunOptions {
   readonly windowBytes?: number;
 }
 
-/** A cluster under load, in which one thing after the other goes wrong, for 20 s; then it has to come to rest. */
+/** Injects successive faults into a cluster under load for 20 s, after which it must converge. */
 export async function randomRun(
   seed: number,
   size: number,
@@ -124,7 +124,7 @@ export async function randomRun(
   }
   const tell = (): string =>
     `seed ${seed}, ${size} nodes, ${storage}\n${story.join('\n')}\n${cluster.show()}`;
-  // Ten election timeouts to a leader and an accepted write.
+  // Allow ten election timeouts for electing a leader and accepting a write.
   const before = clients.lastAt;
   const alive = await sim.runUntil(() => clients.lastAt > Math.max(before, sim.now - 50), 20_000);
   expect(alive, `writes go on: ${tell()}`).toBe(true);

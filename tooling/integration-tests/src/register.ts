@@ -8,7 +8,7 @@ export class RegisterMachine implements StateMachine<number, void, number> {
   readonly commands = new CounterMachine().commands;
   readonly results = this.commands;
   readonly queries = new CounterMachine().queries;
-  /** All that was ever set, in order. */
+  /** All values ever set, in order. */
   readonly history: number[] = [];
 
   apply(command: number): number {

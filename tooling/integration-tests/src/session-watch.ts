@@ -2,16 +2,16 @@ import type { SyncStatus } from '@smalti/raft';
 import type { LedgerMachine } from './ledger.ts';
 import type { SimCluster } from './sim-cluster.ts';
 
-/** How often it looks, in milliseconds. */
+/** The polling interval in milliseconds. */
 const EVERY_MS = 50;
-/** After which a session without progress has to be over, in milliseconds: the deadline, and a look. */
+/** The time by which a session without progress must have ended, in milliseconds: its deadline plus polling slack. */
 const DEADLINE_MS = 30_000 + 2 * EVERY_MS;
 
-/** Looks at the sessions of all nodes as they run. */
+/** Monitors the sync sessions of all nodes. */
 export class SessionWatch {
   readonly problems: string[] = [];
   readonly #cluster: SimCluster<number, void, number, LedgerMachine>;
-  /** Of each process, what it counted last. */
+  /** The last totals of each process. */
   readonly #totals = new Map<string, SyncStatus['totals']>();
   readonly #progress = new Map<string, { readonly seen: string; readonly since: number }>();
   #running = true;
@@ -21,7 +21,7 @@ export class SessionWatch {
     this.#look();
   }
 
-  /** Sessions that began, on all nodes. */
+  /** The number of sessions started on all nodes. */
   get begun(): number {
     return this.#sum(({ sessions }) => sessions);
   }
@@ -34,7 +34,7 @@ export class SessionWatch {
     return this.#sum(({ failed }) => failed);
   }
 
-  /** Entries that came by sessions. */
+  /** The number of entries received through sessions. */
   get entries(): number {
     return this.#sum(({ entries }) => entries);
   }

@@ -18,41 +18,41 @@ import { type Hub, memoryHub } from '@smalti/transport-memory';
 
 export const KEY = new TextEncoder().encode('a group key of the tests');
 
-/** How a cluster is made. */
+/** The options of a simulated cluster. */
 export interface SimClusterOptions<Machine> {
   readonly size: number;
   readonly machine: () => Machine;
   readonly storage?: 'memory' | 'wal';
   readonly simulation?: SimulationOptions;
-  /** What every node joins with, besides what the harness fills in. */
+  /** Join options for every node, in addition to those that the harness sets. */
   readonly join?: JoinExtras;
-  /** How a node catches up, asked at each start of it. Default: log replay. */
+  /** Returns a node's sync strategies at each start. Default: log replay. */
   readonly sync?: (id: string) => readonly AnyStateSync[];
-  /** Stands between a node and its transport, at each start of it. */
+  /** Wraps a node's transport at each start. */
   readonly tap?: (transport: Transport, id: string) => Transport;
   readonly bonds?: Partial<BondLimits>;
-  /** Where a node's log goes, asked at each start of it. Default: nowhere. */
+  /** Returns a node's logger at each start. By default nothing is logged. */
   readonly logger?: (id: string) => Logger;
 }
 
-/** What a test may want otherwise of how a node joins. */
+/** The join options that a test may override. */
 export type JoinExtras = Partial<Omit<JoinOptions<never, never, never>, 'machine'>>;
 
-/** One node of the cluster: the machine it runs on outlives its processes. */
+/** One node of the cluster. Its simulated host outlives its processes. */
 export interface Member<C, Q, R, Machine> {
   readonly id: string;
-  /** Where others reach it. */
+  /** The address at which peers reach the node. */
   readonly address: string;
   readonly sim: SimNode;
-  /** The process that the following are of: while a new one starts, they are of one that is dead. */
+  /** The process to which the following fields belong. While a new one starts, this is still the dead one. */
   readonly process: SimNode['process'];
-  /** Of the process that runs. */
+  /** The state machine of the running process. */
   machine: Machine;
   group: Group<C, Q, R>;
   node: SmaltiNode;
   store: LogStore;
   readonly faults: string[];
-  /** What a memory store keeps over a crash. */
+  /** The data that a memory store keeps across a crash. */
   data: MemoryData | null;
 }
 
@@ -60,7 +60,7 @@ function isUp({ sim, process }: { readonly sim: SimNode; readonly process: SimNo
   return sim.running && sim.process === process;
 }
 
-/** Whole nodes, of the real parts, on virtual time. */
+/** A cluster of real nodes on virtual time. */
 export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> {
   readonly sim: Simulation;
   readonly hub: Hub;
@@ -78,13 +78,13 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> {
     });
   }
 
-  /** Starts nodes n1, n2, …; n1 founds the cluster. */
+  /** Starts nodes n1, n2, …; n1 bootstraps the cluster. */
   async start(): Promise<this> {
     for (const id of this.ids) await this.boot(id, { bootstrap: id === 'n1' });
     return this;
   }
 
-  /** Starts it, and waits until it has a leader and every node is a member. */
+  /** Starts the cluster, and waits until it has a leader and every node is a member. */
   async ready(): Promise<this> {
     await this.start();
     await this.untilLeader();
@@ -106,7 +106,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> {
     return [...this.members.values()].filter((member) => isUp(member) && member.faults.length === 0);
   }
 
-  /** The node that leads, if exactly one of the highest term says so. */
+  /** The leader, if exactly one node claims to lead the highest term. */
   get leader(): Member<C, Q, R, Machine> | null {
     const leaders = this.running.filter((member) => member.group.status().role === 'leader');
     leaders.sort((a, b) => b.group.status().term - a.group.status().term);
@@ -122,7 +122,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> {
     return this.leader as Member<C, Q, R, Machine>;
   }
 
-  /** Starts a process on a machine, with what is on its disk. */
+  /** Starts a node's process on its existing disk. */
   async boot(id: string, join: JoinExtras = {}, address = id): Promise<Member<C, Q, R, Machine>> {
     const sim = this.sim.node(id);
     const ports = sim.running && !this.members.has(id) ? sim.ports : sim.restart();
@@ -145,7 +145,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> {
     return member;
   }
 
-  /** What a node joins with. */
+  /** Returns a node's join options. */
   joinOptions(id: string): JoinOptions<C, Q, R> {
     const machine = this.members.get(id)?.machine ?? this.#options.machine();
     const peers = Object.fromEntries(this.ids.map((peer) => [peer, peer]));
@@ -162,7 +162,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> {
     return memoryStore({ ...ports, node, ...(data === null ? {} : { data }) });
   }
 
-  /** As a loss of power: what was not on the disk may be lost. */
+  /** Simulates a power loss, in which unsynced data may be lost. */
   crash(id: string): void {
     const { sim, store, address } = this.member(id);
     sim.crash();
@@ -170,7 +170,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> {
     if (store instanceof MemoryStore) store.crash();
   }
 
-  /** As `kill -9`. */
+  /** Kills a node, like `kill -9`. */
   kill(id: string): void {
     const { sim, store, address } = this.member(id);
     sim.kill();
@@ -178,14 +178,14 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> {
     if (store instanceof MemoryStore) store.crash();
   }
 
-  /** The store of a node, where it is a memory store. */
+  /** Returns a node's store, which must be a memory store. */
   memory(id: string): MemoryStore {
     const { store } = this.member(id);
     if (!(store instanceof MemoryStore)) throw new Error(`${id} has no memory store`);
     return store;
   }
 
-  /** A copy of a node's disk as it is now, which can be put back when the node is down. */
+  /** Copies a node's disk, so that it can be restored while the node is down. */
   copy(id: string): SimDisk {
     return this.member(id).sim.disk.clone();
   }
@@ -194,7 +194,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> {
     this.member(id).sim.disk.putBack(copy);
   }
 
-  /** Every other node. */
+  /** Returns all other nodes. */
   others(member: Member<C, Q, R, Machine>): Member<C, Q, R, Machine>[] {
     return [...this.members.values()].filter((other) => other.id !== member.id);
   }
@@ -208,7 +208,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> {
     this.sim.network.heal();
   }
 
-  /** As a new machine under the old name. */
+  /** Replaces a node's host with an empty one under the same id. */
   wipe(id: string): void {
     const member = this.member(id);
     member.data = null;
@@ -216,7 +216,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> {
     for (const path of disk.paths()) this.sim.call<void>((done) => disk.unlink(path, done));
   }
 
-  /** Every running node has applied the same, up to the same index. */
+  /** Waits until all running nodes have applied the same entries. */
   async converge(limitMs = 20_000): Promise<void> {
     const same = (): boolean => {
       const all = this.running.map((member) => member.group.status());
@@ -226,13 +226,13 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> {
     await this.until('all nodes are equal', same, limitMs);
   }
 
-  /** Lets time go on until it holds. @throws Error if it does not in that many virtual milliseconds. */
+  /** Advances time until the condition holds. @throws Error after `limitMs` virtual milliseconds. */
   async until(what: string, holds: () => boolean, limitMs = 20_000): Promise<void> {
     if (await this.sim.runUntil(holds, limitMs)) return;
     throw new Error(`not within ${limitMs} virtual ms: ${what}\n${this.show()}`);
   }
 
-  /** For people. */
+  /** Describes the cluster for display. */
   show(): string {
     return [...this.members.values()]
       .map((member) => {

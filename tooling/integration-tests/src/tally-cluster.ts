@@ -5,7 +5,7 @@ import { TallyMachine } from './tally-machine.ts';
 
 export type TallyMember = Member<string, string, number, TallyMachine>;
 
-/** A cluster that keeps checkpoints. What a store of them kept outlives the processes of its node. */
+/** A cluster with checkpoints. Stored checkpoints survive a node's restart. */
 export class TallyCluster extends SimCluster<string, string, number, TallyMachine> {
   readonly stores = new Map<string, MemorySnapshotStore>();
   readonly #checkpoints: Omit<CheckpointOptions, 'store'>;
@@ -27,7 +27,7 @@ export class TallyCluster extends SimCluster<string, string, number, TallyMachin
   }
 
   override joinOptions(id: string): JoinOptions<string, string, number> {
-    // Its ports are those of the process that is about to join.
+    // These are the ports of the process that is about to join.
     const { ports } = this.sim.node(id);
     const old = this.stores.get(id);
     old?.crash();

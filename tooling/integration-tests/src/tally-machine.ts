@@ -12,7 +12,7 @@ const count: Codec<number> = {
   decode: (bytes) => Number(textCodec.decode(bytes)),
 };
 
-/** Counts how often each word was said. Can be captured, and made to differ from what its replicas have. */
+/** Counts the occurrences of each word. It supports snapshots, and can be made to diverge from its replicas. */
 export class TallyMachine implements SnapshotStateMachine<string, string, number> {
   readonly descriptor = {
     name: 'test/tally',
@@ -24,7 +24,7 @@ export class TallyMachine implements SnapshotStateMachine<string, string, number
   readonly commands = textCodec;
   readonly queries = textCodec;
   readonly results = count;
-  /** Replaced and never changed: captures share it. */
+  /** Replaced instead of mutated, because snapshots share it. */
   counts: ReadonlyMap<string, number> = new Map();
 
   apply(word: string, _context: Pick<ApplyContext, 'at' | 'version'>): number {

@@ -3,17 +3,17 @@ import type { SimulationOptions } from '@smalti/simulator';
 import { type Account, NewTally, OldTally } from './double-tally.ts';
 import { TallyCluster } from './tally-cluster.ts';
 
-/** How an upgrade goes. */
+/** The options of an upgrade. */
 export interface UpgradeOptions {
   readonly checkpoints?: Omit<CheckpointOptions, 'store'>;
   readonly simulation?: SimulationOptions;
-  /** A bug: new code does what is new at once. */
+  /** A deliberate bug: the new code uses its new behaviour before the version is in force. */
   readonly atOnce?: boolean;
 }
 
-/** A cluster of old code, whose nodes can be started again with new code. */
+/** A cluster that starts with old code, and whose nodes can be restarted with new code. */
 export class UpgradeCluster extends TallyCluster {
-  /** Nodes that have the new code when they are started the next time. */
+  /** The nodes that get the new code at their next start. */
   readonly upgraded = new Set<string>();
   readonly #box: { booting: string };
 
@@ -27,7 +27,7 @@ export class UpgradeCluster extends TallyCluster {
   }
 
   override async boot(...[id, join]: Parameters<TallyCluster['boot']>): ReturnType<TallyCluster['boot']> {
-    // Starts come one after the other: what is made now is that node's.
+    // Nodes start one at a time, so the next machine created belongs to this node.
     this.#box.booting = id;
     return super.boot(id, join);
   }
@@ -39,7 +39,7 @@ export class UpgradeCluster extends TallyCluster {
     await this.boot(id);
   }
 
-  /** Of each running node: the version in force, and the newest that it knows. */
+  /** For each running node, the version in force and the newest that it supports. */
   get versions(): string[] {
     return this.running.map(({ group }) => {
       const { inForce, newest } = group.status().machineVersion;
@@ -48,18 +48,18 @@ export class UpgradeCluster extends TallyCluster {
   }
 }
 
-/** What became of a run of random troubles. */
+/** The result of a run with random faults. */
 export interface UpgradeRun {
   readonly versions: readonly string[];
   readonly states: ReadonlySet<string>;
   readonly roots: ReadonlySet<string>;
-  /** What should not be: replicas that differ, machines that failed. */
+  /** The violations: diverged replicas and failed machines. */
   readonly troubles: readonly string[];
 }
 
 /**
- * Old nodes are upgraded one by one, in whichever order, while clients write, nodes die and the network is cut.
- * Checkpoints are taken all the time, and old nodes and new ones have to agree on them.
+ * Upgrades nodes one by one in random order while clients write, nodes crash and the network is partitioned.
+ * Checkpoints are taken throughout, and old and new nodes must agree on them.
  */
 export async function upgradeRun(seed: number, atOnce = false): Promise<UpgradeRun> {
   const checkpoints = { everyEntries: 15, keepBytes: 0 };

@@ -10,10 +10,10 @@ import {
 } from '@smalti/core';
 import { decodeMessage, type GroupMessage } from '@smalti/wire';
 
-/** What an entry costs in a leader's window besides its frame. */
+/** The overhead of an entry in a leader's window, in addition to its frame. */
 const ENTRY_OVERHEAD_BYTES = 256;
 
-/** A message that a node gave to its transport. */
+/** A message that a node passed to its transport. */
 export interface Sent {
   readonly at: number;
   readonly from: string;
@@ -24,37 +24,37 @@ export interface Sent {
 
 type Pushing = Extract<GroupMessage, { type: 'append' | 'catch-up' }>;
 
-/** What a tap is made with. */
+/** The options of a {@link WireTap}. */
 export interface WireTapOptions {
-  /** The leader's window, in bytes, as its limits say. */
+  /** The configured size of the leader's window, in bytes. */
   readonly windowBytes: number;
   /**
-   * For how long an entry that is committed by now may still be pushed, in milliseconds: a leader that reads
-   * uncommitted entries from its disk may learn meanwhile that they are committed. Default 0.
+   * How long after its commit an entry may still be pushed, in milliseconds. An entry can be committed while the leader
+   * reads it from disk. Default 0.
    */
   readonly readMs?: number;
   readonly now: () => number;
 }
 
 /**
- * Looks at every message between the nodes of a group as it is sent. Counts what leaders push, and finds each committed
- * entry that was pushed from beyond the window.
+ * Inspects every message sent between a group's nodes. It counts the entries that leaders push, and detects committed
+ * entries pushed from outside the window.
  */
 export class WireTap {
-  /** Entries that were pushed to each node while they were committed already. */
+  /** The number of already committed entries pushed to each node. */
   readonly pushedCommitted = new Map<string, number>();
   readonly violations: string[] = [];
   /** How many messages of each type went over each lane: `bulk sync`, `control append`, … */
   readonly counts = new Map<string, number>();
-  /** The most bytes that waited in a lane of one bond. */
+  /** The peak bytes queued in each lane of any one bond. */
   readonly most: Record<Lane, number> = { control: 0, bulk: 0 };
   readonly #options: WireTapOptions;
   readonly #listeners: ((sent: Sent) => void)[] = [];
   /** The shortest frame that was seen at an index. */
   readonly #sizes = new Map<number, number>();
   /**
-   * When a commit index was first told by each leader of each term, in ascending order: what others committed before is
-   * news to a new leader.
+   * When each term's leader first announced each commit index, in ascending order. It is per leader because a new
+   * leader does not yet know what earlier ones committed.
    */
   readonly #commits = new Map<string, { readonly index: number; readonly at: number }[]>();
 
@@ -66,7 +66,7 @@ export class WireTap {
     this.#listeners.push(listener);
   }
 
-  /** The number of messages of that type, on whatever lane. */
+  /** Returns the number of messages of this type on all lanes. */
   countOf(type: GroupMessage['type']): number {
     return (this.counts.get(`control ${type}`) ?? 0) + (this.counts.get(`bulk ${type}`) ?? 0);
   }
@@ -157,7 +157,7 @@ export class WireTap {
     }
   }
 
-  /** A window holds so many bytes at most, but for one entry. What was never seen counts as short as can be. */
+  /** A window is bounded in bytes, except that it always holds one entry. Unseen entries count with the minimum size. */
   #isBeyond(index: number, logEnd: number): boolean {
     let bytes = 0;
     for (let i = index; i <= logEnd; i++) {

@@ -1,6 +1,6 @@
 /**
- * Compiles a program that imports every entry point of the published packages, with all declarations checked, as it is
- * installed: with what packages depend on, and without what only their development needs. Needs a build.
+ * Compiles a program that imports every entry point of the published packages, with all declarations checked. The
+ * packages are laid out as installed: with their dependencies and without their devDependencies. Needs a build.
  */
 import { spawnSync } from 'node:child_process';
 import {
@@ -17,10 +17,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type Package, TSC, type Violation } from './repository.ts';
 
-/** Where a consumer's compiler has the types of its host from: the library `dom`, or `@types/node`. */
+/** The source of a consumer's host types: the `dom` library or `@types/node`. */
 export type Host = 'DOM' | 'Node.js';
 
-/** Both have `AbortSignal` and the like; what one of them has alone is not to be needed. */
+/** Both hosts declare `AbortSignal` and similar types. Packages must not need types that only one of them declares. */
 const OPTIONS: Readonly<Record<Host, object>> = {
   DOM: { lib: ['es2023', 'dom'], types: [] },
   'Node.js': { lib: ['es2023'], types: ['node'] },
@@ -57,7 +57,7 @@ export function checkConsumer(root: string, published: readonly Package[], host:
   }
 }
 
-/** Its declarations, and the libraries that come with it. Copied: from where they are built, more would be found. */
+/** Installs a package's declarations and libraries. They are copied, because more modules would resolve from the build folder. */
 function install(root: string, { folder, manifest }: Package, modules: string): void {
   const [from, to] = [join(root, folder), join(modules, manifest.name)];
   mkdirSync(to, { recursive: true });

@@ -1,11 +1,11 @@
 /**
- * Checks what a guide shows of a file. Blocks marked `ts of <path>` are the parts of that file, in order and with
- * nothing left out, so that prose can stand between them and what is read is what is compiled and tested.
+ * Checks guides that quote a file. The blocks marked `ts of <path>` must be that whole file in order, so that prose can
+ * go between them and readers see exactly the code that is compiled and tested.
  */
 import { blocksOf } from './docs.ts';
 import type { SourceFile, Violation } from './repository.ts';
 
-/** `read` gives the text of a file, by its path from the root. */
+/** `read` returns the text of a file, given its path from the root. */
 export function checkParts(document: SourceFile, read: (path: string) => string | undefined): Violation[] {
   const shown = new Map<string, Line[]>();
   for (const { info, line, code } of blocksOf(document)) {
@@ -13,7 +13,7 @@ export function checkParts(document: SourceFile, read: (path: string) => string 
     if (path === undefined) continue;
     const lines = shown.get(path) ?? [];
     shown.set(path, lines);
-    // Parts are what an empty line parts in the file.
+    // In the file, consecutive parts are separated by an empty line.
     if (lines.length > 0) lines.push({ text: '', at: line - 1 });
     for (const [i, text] of linesOf(code).entries()) lines.push({ text, at: line + i });
   }
@@ -22,7 +22,7 @@ export function checkParts(document: SourceFile, read: (path: string) => string 
 
 interface Line {
   readonly text: string;
-  /** Its place in the document. */
+  /** The line's position in the document. */
   readonly at: number;
 }
 

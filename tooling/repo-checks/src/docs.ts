@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { type SourceFile, TSC, type Violation } from './repository.ts';
 
 export interface Block {
-  /** What stands behind the backquotes. */
+  /** The info string after the opening fence. */
   readonly info: string;
   /** The line of the first line of code, from 1. */
   readonly line: number;
@@ -39,8 +39,8 @@ export function readDocuments(root: string): SourceFile[] {
 }
 
 /**
- * What the doc comments of published packages say where they have examples: each is a block of code that stands by itself. Lines
- * are those of the source.
+ * Extracts the doc comments of published packages that have examples. Each example is a self-contained code block. Line numbers
+ * match the source.
  */
 export function readComments(root: string): SourceFile[] {
   return globSync('packages/*/src/**/*.ts', { cwd: root })
@@ -52,7 +52,7 @@ export function readComments(root: string): SourceFile[] {
 
 const EXAMPLE = ' * @example';
 
-/** Examples are to be marked as code: else nobody would look at them. */
+/** Examples must be fenced as code, or they would not be checked. */
 export function commentsOf(source: string): string {
   return source
     .split('\n')
@@ -91,7 +91,7 @@ export function examplesOf(document: SourceFile): Example[] {
 
 export function checkExamples(examples: readonly Example[]): Violation[] {
   if (examples.length === 0) return [];
-  // Inside this package, so that the examples find what it depends on: all published packages.
+  // The folder is inside this package, so that examples can import its dependencies, which are all published packages.
   const scratchRoot = join(packageFolder, '.examples');
   mkdirSync(scratchRoot, { recursive: true });
   const scratch = mkdtempSync(join(scratchRoot, 'run-'));
@@ -105,7 +105,7 @@ export function checkExamples(examples: readonly Example[]): Violation[] {
   }
 }
 
-/** Empty lines come first, so that a line of the file is a line of the document. */
+/** Pads the file with empty lines, so that its line numbers match the document's. */
 function writeExample(scratch: string, example: Example, index: number): string {
   const file = join(scratch, `example-${index}.ts`);
   writeFileSync(file, '\n'.repeat(example.line - 1) + example.code);
@@ -143,7 +143,7 @@ function runExample(example: Example, file: string): Violation[] {
   return [{ path: example.path, line: example.line, message: `the example ${reason}` }];
 }
 
-/** An example as it is, but for ports of this machine that others may use now. */
+/** Replaces an example's local ports with free ones. */
 function withFreePorts(code: string): string {
   const ports = [...new Set([...code.matchAll(/127\.0\.0\.1:([1-9]\d*)/g)].map(([, port = '']) => port))];
   if (ports.length === 0) return code;
@@ -156,7 +156,7 @@ function withFreePorts(code: string): string {
   );
 }
 
-/** A program that tells as many ports as it is asked for. */
+/** A program that prints the requested number of free ports. */
 const FREE_PORTS = `
 const { createServer } = require('node:net');
 const servers = Array.from({ length: Number(process.argv[1]) }, () => createServer());

@@ -7,9 +7,9 @@ export interface NamedHazard {
   readonly line: number;
 }
 
-/** A row of a table begins with the identifiers of what it is about: `| H38, H45 | …`. */
+/** A table row starts with the identifiers of its hazards: `| H38, H45 | …`. */
 const row = /^\| (H\d+(?:, H\d+)*) \|/;
-/** The title of a test or of a group of tests, as far as its colon: `H23 and H32: …`. */
+/** Matches the title of a test or suite up to its colon: `H23 and H32: …`. */
 const title = /\b(?:it|test|describe)(?:\.each\([^\n]*\))?\(\s*(['"`])((?:H\d+)[^'"`:\n]*):/g;
 
 export function hazardsOf(document: string): NamedHazard[] {
@@ -19,7 +19,7 @@ export function hazardsOf(document: string): NamedHazard[] {
     .filter(({ id }) => id !== '');
 }
 
-/** Identifier to the files whose tests carry it in their names. */
+/** Maps each identifier to the files that have it in a test title. */
 export function namesIn(files: readonly SourceFile[]): Map<string, Set<string>> {
   const names = new Map<string, Set<string>>();
   for (const { path, text } of files) {

@@ -5,7 +5,7 @@ import { type Import, parse } from './parse.ts';
 import { type Package, packageOf, type Repository, type SourceFile, type Violation } from './repository.ts';
 import { anyLibrary, node, withoutCycles, type Zone, zones } from './rules.ts';
 
-/** Imports between packages: by published entry point and never by a path. */
+/** Checks that packages import each other by published entry point, never by path. */
 export function checkEntryPoints(repository: Repository): Violation[] {
   return eachImport(repository, (file, owner, imported) => {
     if (imported.name.startsWith('/') || imported.name.startsWith('file:')) return 'imports an absolute path';
@@ -25,7 +25,7 @@ export function checkEntryPoints(repository: Repository): Violation[] {
 /** The one source file that imports a path which the user names. */
 const CONFIG_LOADER = 'packages/cli/src/settings/config-module.ts';
 
-/** Every library that published sources import is installed with them. */
+/** Checks that every library imported by published sources is a declared dependency. */
 export function checkDeclared(repository: Repository): Violation[] {
   return eachImport(repository, (file, owner, imported) => {
     if (!isSource(file.path) || isRelative(imported.name) || isNode(imported.name)) return undefined;
@@ -39,7 +39,7 @@ export function checkDeclared(repository: Repository): Violation[] {
   });
 }
 
-/** Who may import whom. */
+/** Checks imports against the table of zones. */
 export function checkZones(repository: Repository, table: readonly Zone[] = zones): Violation[] {
   return eachImport(repository, (file, owner, imported) => {
     const zone = zoneOf(table, file.path);
@@ -52,7 +52,7 @@ export function checkZones(repository: Repository, table: readonly Zone[] = zone
   });
 }
 
-/** Every published package has its row in the table. */
+/** Checks that every published package has a row in the table. */
 export function checkEveryPackageHasZone(
   repository: Repository,
   table: readonly Zone[] = zones,
@@ -67,7 +67,7 @@ export function checkEveryPackageHasZone(
     }));
 }
 
-/** Packages depend on each other without cycles, dependencies for development included. */
+/** Checks that package dependencies, including devDependencies, have no cycles. */
 export function checkCycles({ packages }: Repository): Violation[] {
   const graph = new Map(
     packages.map(({ manifest }) => [
@@ -82,7 +82,7 @@ export function checkCycles({ packages }: Repository): Violation[] {
   });
 }
 
-/** Where one has to find a way, files import each other without cycles, types included. */
+/** Checks that files in the listed folders have no import cycles, including type imports. */
 export function checkFileCycles(
   { files }: Repository,
   folders: readonly string[] = withoutCycles,
@@ -101,7 +101,7 @@ export function checkFileCycles(
   }));
 }
 
-/** Each as its members in order, the first one again at the end. */
+/** Returns each cycle as its members in order, with the first repeated at the end. */
 function cyclesIn(graph: ReadonlyMap<string, readonly string[]>): (readonly string[])[] {
   const cycles: (readonly string[])[] = [];
   const finished = new Set<string>();
@@ -133,7 +133,7 @@ function eachImport(repository: Repository, rule: Rule): Violation[] {
   return violations;
 }
 
-/** What an import stands for in the table: a folder of the own package, a package, `node` or a library. */
+/** Classifies an import for the table: a folder of the same package, a package, `node` or a library. */
 function targetOf(repository: Repository, file: SourceFile, owner: Package, imported: Import) {
   if (isRelative(imported.name)) return resolve(file, imported.name);
   if (isNode(imported.name)) return node;
@@ -185,6 +185,6 @@ function packageName(specifier: string): string {
 function exportsEntry(target: Package, entry: string): boolean {
   const { exports } = target.manifest;
   if (typeof exports === 'object') return entry in exports;
-  // A package of settings has no exports: its files are its entry points.
+  // A settings package has no `exports`, so its files are its entry points.
   return exports === undefined || entry === '.';
 }

@@ -1,4 +1,4 @@
-/** Checks that the links of documents lead to files that are there, and to headings that they have. */
+/** Checks that links in documents point to existing files and headings. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import type { SourceFile, Violation } from './repository.ts';
@@ -6,9 +6,9 @@ import type { SourceFile, Violation } from './repository.ts';
 const LINK = /\[(?:[^[\]]|\[[^\]]*\])*\]\(([^()\s]+)\)/g;
 const HEADING = /^#{1,6} +(.+?)\s*$/gm;
 
-/** What documents may link to. */
+/** The possible targets of links. */
 export interface Target {
-  /** The text that a link to this path shows: of a file, or of the README of a folder. Null if there is no such path. */
+  /** Returns the text of the file, or of the folder's README, at this path. Returns null if the path does not exist. */
   textAt(path: string): string | null;
 }
 
@@ -38,7 +38,7 @@ export function checkLinks({ path, text }: SourceFile, target: Target): Violatio
   });
 }
 
-/** What the headings of a document can be linked by, as GitHub and others make it of their text. */
+/** Returns the anchors of a document's headings, derived as GitHub does. */
 export function anchorsOf(text: string): ReadonlySet<string> {
   const anchors = new Set<string>();
   for (const [, heading = ''] of withoutCode(text).matchAll(HEADING)) {
@@ -51,7 +51,7 @@ export function anchorsOf(text: string): ReadonlySet<string> {
   return anchors;
 }
 
-/** Blocks of code become empty lines, so that lines keep their numbers. */
+/** Replaces code blocks with empty lines, which preserves line numbers. */
 function withoutCode(text: string): string {
   return text.replaceAll(/^( *)(```+)[\s\S]*?^\1\2 *$/gm, (block) => block.replaceAll(/[^\n]/g, ''));
 }

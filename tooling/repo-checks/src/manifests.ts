@@ -1,4 +1,4 @@
-/** Checks the manifests of published packages: the rules of the house, and what publint knows of npm. */
+/** Checks the manifests of published packages against this repository's rules and with publint. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type PackFile, publint } from 'publint';
@@ -11,14 +11,14 @@ export function publishedPackages(repository: Repository): Package[] {
   return repository.packages.filter(({ manifest }) => manifest.private !== true);
 }
 
-/** The rules of the house. */
+/** Checks this repository's own rules for manifests. */
 export function checkManifests(repository: Repository): Violation[] {
   return publishedPackages(repository).flatMap(({ folder, manifest }) =>
     problemsOf(folder, manifest).map((message) => ({ path: `${folder}/package.json`, message })),
   );
 }
 
-/** What publint finds in what would be published. Needs a build. */
+/** Runs publint on the files that would be published. Needs a build. */
 export async function checkPublished(root: string, { folder, manifest }: Package): Promise<Violation[]> {
   const files = publishedFiles(join(root, folder), manifest);
   const { messages } = await publint({ pkgDir: TARBALL, strict: true, pack: { files } });
@@ -28,10 +28,10 @@ export async function checkPublished(root: string, { folder, manifest }: Package
   }));
 }
 
-/** The folder that a tarball of npm has everything in. */
+/** The top-level folder of an npm tarball. */
 const TARBALL = 'package';
 
-/** As npm chooses them by the manifest, which takes it a second for each package. */
+/** Selects files by the manifest as npm does. Asking npm would take a second per package. */
 function publishedFiles(folder: string, { files }: Manifest): PackFile[] {
   const listed = (files as readonly string[]).map((each) => `${each}/**`);
   return globSync(['package.json', 'README.md', 'CHANGELOG.md', ...listed], {
@@ -46,7 +46,7 @@ function publishedFiles(folder: string, { files }: Manifest): PackFile[] {
     }));
 }
 
-/** Packages that no program imports beside others: one brings these along, and one is a command. */
+/** Packages that programs do not import alongside the others: one includes them all, and one is a command. */
 const BY_THEMSELVES = ['packages/smalti', 'packages/create-smalti-plugin'];
 
 function problemsOf(folder: string, manifest: Manifest): string[] {
@@ -60,7 +60,7 @@ function problemsOf(folder: string, manifest: Manifest): string[] {
   const name = `${byItself ? '' : '@smalti/'}${folder.split('/')[1]}`;
   expect(manifest.name === name, `the name is not ${name}`);
   expect(/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(String(manifest.version)), 'version is missing');
-  // Plugins that were written for version 1 of the contracts ask for ^0.1.0.
+  // Plugins written for version 1 of the contracts depend on ^0.1.0.
   const isServed = manifest.name !== core || String(manifest.version).startsWith('0.1.');
   expect(isServed, 'version is not 0.1.x: plugins for version 1 of the contracts could not be installed');
   expect(typeof manifest.description === 'string', 'description is missing');
@@ -86,7 +86,7 @@ function problemsOf(folder: string, manifest: Manifest): string[] {
   expect(keywords.includes('smalti'), 'keywords is not a list with smalti');
   for (const entry of badEntries(manifest.exports)) problems.push(`exports '${entry}' is not types, default`);
 
-  // Of what programs bring along, they have whichever version they have.
+  // Peer dependencies use their own catalog, because programs bring whichever version they have.
   const all = { dependencies, devDependencies, peerDependencies };
   for (const [kind, ranges] of Object.entries(all)) {
     const catalog = kind === 'peerDependencies' ? 'catalog:peers' : 'catalog:';
@@ -98,7 +98,7 @@ function problemsOf(folder: string, manifest: Manifest): string[] {
   for (const name of Object.keys(peerDependencies)) {
     expect(name in devDependencies, `${name} is a peer but not in devDependencies: its tests cannot find it`);
   }
-  // What an application brings along is its own.
+  // Applications are exempt, because they own their dependencies.
   if (folder.startsWith('packages/') && !byItself && manifest.name !== core) {
     const isPeer = core in peerDependencies && !(core in dependencies);
     expect(isPeer, `${core} is not a peer, and an application may get it more than once`);

@@ -1,4 +1,4 @@
-/** What a source file refers to, from its syntax tree. */
+/** Extracts a source file's imports and references from its syntax tree. */
 import { type ImportDeclaration, parseSync, Visitor } from 'oxc-parser';
 import type { SourceFile } from './repository.ts';
 
@@ -8,7 +8,7 @@ export interface Reference {
 }
 
 export interface Import extends Reference {
-  /** `import type`: nothing of it is left when the code runs. */
+  /** True for `import type`, which is erased at run time. */
   readonly isOfTypes: boolean;
 }
 
@@ -27,7 +27,7 @@ const hosts = new Set(['globalThis', 'window', 'self', 'global']);
 
 const parsed = new WeakMap<SourceFile, Syntax>();
 
-/** Many checks ask for the same file. */
+/** Parses a file. The result is cached, because many checks need the same file. */
 export function parse(file: SourceFile): Syntax {
   const syntax = parsed.get(file) ?? syntaxOf(file);
   parsed.set(file, syntax);
@@ -40,9 +40,9 @@ function syntaxOf(file: SourceFile): Syntax {
   if (error !== undefined) throw new Error(`${file.path}: ${error.message}`);
 
   const imports: Import[] = [];
-  /** By name and place: in `{ setTimeout }` one identifier is both key and value. */
+  /** Keyed by name and position, because in `{ setTimeout }` one identifier is both key and value. */
   const globals = new Map<string, Reference & { readonly start: number }>();
-  /** Where identifiers stand that name a property and refer to nothing. */
+  /** The positions of identifiers that are property names and not references. */
   const keys = new Set<number>();
   const currentDates: Reference[] = [];
   const notReExports: number[] = [];

@@ -1,4 +1,4 @@
-/** What the checks look at: manifests and source files, read once. Tests make their own. */
+/** The input of the checks: manifests and source files, read once. Tests build their own. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -30,7 +30,7 @@ export interface SourceFile {
 export interface Repository {
   /** The package.json of the root. */
   readonly root: Manifest;
-  /** Versions of libraries, as pnpm-workspace.yaml has them, by what manifests say: `catalog:`, `catalog:peers`. */
+  /** The library versions in pnpm-workspace.yaml, keyed by the specifier in manifests: `catalog:`, `catalog:peers`. */
   readonly catalogs: ReadonlyMap<string, ReadonlyMap<string, string>>;
   readonly packages: readonly Package[];
   readonly files: readonly SourceFile[];
@@ -38,7 +38,7 @@ export interface Repository {
 
 export interface Violation {
   readonly path: string;
-  /** From 1, if it is about a line. */
+  /** The line number from 1, if the violation concerns a line. */
   readonly line?: number;
   readonly message: string;
 }
@@ -72,7 +72,7 @@ function readManifest(root: string, path: string): Manifest {
   return JSON.parse(readFileSync(join(root, path), 'utf8')) as Manifest;
 }
 
-/** What stands indented below `catalog:`, and below each name in `catalogs:`. */
+/** Parses the entries under `catalog:`, and under each name in `catalogs:`. */
 function catalogsIn(settings: string): Repository['catalogs'] {
   const [, common = ''] = /^catalog:\n((?: .*\n)+)/m.exec(settings) ?? [];
   const [, named = ''] = /^catalogs:\n((?: .*\n)+)/m.exec(settings) ?? [];

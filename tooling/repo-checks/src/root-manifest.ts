@@ -1,6 +1,6 @@
 /**
- * Checks the root package.json. npm reads it, too, when somebody installs Smalti from git: so it has versions where other
- * manifests say `catalog:`, and names what the packages need that are then made one.
+ * Checks the root package.json. npm reads it when Smalti is installed from git, so it has explicit versions instead of
+ * `catalog:`, and lists the dependencies of the packages that are bundled into one.
  */
 import type { Manifest, Repository, Violation } from './repository.ts';
 
@@ -30,7 +30,7 @@ export function checkRootManifest({ root, catalogs, packages }: Repository): Vio
   return problems.map((message) => ({ path: 'package.json', message }));
 }
 
-/** Libraries that a package and those of this repository need that it needs. */
+/** Returns the libraries needed by a package and by its workspace dependencies. */
 function librariesOf(
   manifest: Manifest,
   manifests: ReadonlyMap<string, Manifest>,
@@ -38,7 +38,7 @@ function librariesOf(
 ): ReadonlySet<string> {
   seen.add(manifest);
   const { dependencies, peerDependencies, peerDependenciesMeta = {} } = manifest;
-  // What is optional, programs bring along or do without.
+  // Programs either supply optional peer dependencies or do without them.
   const names = Object.keys({ ...dependencies, ...peerDependencies }).filter(
     (name) => peerDependenciesMeta[name]?.optional !== true,
   );

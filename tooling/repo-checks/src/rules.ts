@@ -1,6 +1,6 @@
 /**
- * Who may import whom, and what reaches past the ports: the table that the checks read. A package that is not in the
- * table fails, so whoever adds one decides here what it may import.
+ * The table of allowed imports, and the list of globals that bypass the ports. A package that is missing from the table
+ * fails the check, so the imports of a new package must be declared here.
  */
 
 /** Any package that is not one of this repository and not part of Node.js. */
@@ -9,16 +9,16 @@ export const anyLibrary = 'any library';
 export const node = 'node';
 
 export interface Zone {
-  /** A folder, `*` standing for the rest of a folder's name. Files belong to the first zone that holds them. */
+  /** A folder, where `*` matches the rest of a folder name. A file belongs to the first zone that contains it. */
   readonly folder: string;
   /**
    * What files of the zone may import besides each other: packages, folders of their own package, `anyLibrary`,
    * `node`.
    */
   readonly mayImport: readonly string[];
-  /** The same, with `import type` only. */
+  /** Like `mayImport`, but only with `import type`. */
   readonly mayImportTypesOf?: readonly string[];
-  /** Whether time, chance and timers come through ports only. */
+  /** Whether time, randomness and timers must come through ports. */
   readonly portsOnly: boolean;
 }
 
@@ -26,18 +26,18 @@ const core = '@smalti/core';
 const wire = '@smalti/wire';
 const syncKit = '@smalti/sync-kit';
 
-/** Sources of published packages, and what guides show. Their tests are bound by the general rules of `imports.ts` only. */
+/** The sources of published packages and of the guides' examples. Their tests follow only the general rules in `imports.ts`. */
 export const zones: readonly Zone[] = [
   { folder: 'packages/core/src', portsOnly: true, mayImport: [] },
   { folder: 'packages/wire/src', portsOnly: true, mayImport: [core, 'protobufjs'] },
 
   { folder: 'packages/raft/src/engine', portsOnly: true, mayImport: [core], mayImportTypesOf: [wire] },
-  // The rooms around the engine may know each other, without a circle.
+  // The folders around the engine may import each other, but without cycles.
   { folder: 'packages/raft/src', portsOnly: true, mayImport: ['packages/raft/src/engine', wire, core] },
 
   { folder: 'packages/simulator/src', portsOnly: true, mayImport: [core, anyLibrary] },
   { folder: 'packages/platform-node/src', portsOnly: false, mayImport: [core, anyLibrary, node] },
-  // Walks over a capture yield by the host's clock. `apply` never calls them.
+  // Iterations over a snapshot yield according to the host's clock. `apply` never calls them.
   { folder: 'packages/keyspace/src/inspect', portsOnly: false, mayImport: [core, 'packages/keyspace/src'] },
   { folder: 'packages/keyspace/src', portsOnly: true, mayImport: [core, 'packages/keyspace/src/inspect'] },
   { folder: 'packages/machine/src', portsOnly: true, mayImport: [core, '@smalti/keyspace'] },
@@ -57,7 +57,7 @@ export const zones: readonly Zone[] = [
     ],
   },
 
-  // Plugins: never another plugin, never raft or wire.
+  // Plugins never import another plugin, raft or wire.
   { folder: 'packages/storage-wal/src', portsOnly: true, mayImport: [core, anyLibrary] },
   { folder: 'packages/storage-memory/src', portsOnly: true, mayImport: [core, anyLibrary] },
   { folder: 'packages/storage-chunks/src', portsOnly: true, mayImport: [core, anyLibrary] },
@@ -65,7 +65,7 @@ export const zones: readonly Zone[] = [
   { folder: 'packages/transport-memory/src', portsOnly: true, mayImport: [core, anyLibrary] },
   { folder: 'packages/transport-*/src', portsOnly: false, mayImport: [core, anyLibrary, node] },
 
-  // Ways to catch up.
+  // Sync strategies.
   { folder: 'packages/sync-kit/src', portsOnly: true, mayImport: [core, anyLibrary] },
   { folder: 'packages/log-replay/src', portsOnly: true, mayImport: [core, syncKit, anyLibrary] },
   { folder: 'packages/snapshot-sync/src', portsOnly: true, mayImport: [core, syncKit, anyLibrary] },
@@ -73,11 +73,11 @@ export const zones: readonly Zone[] = [
 
   { folder: 'packages/backup/src', portsOnly: true, mayImport: [core] },
 
-  // What a guide shows: a program's own database; and a plugin as its author would write it.
+  // The guides' examples: a program's own database, and a plugin as a third party would write it.
   { folder: 'tooling/docs-examples/src/database', portsOnly: false, mayImport: [node] },
   { folder: 'tooling/docs-examples/src', portsOnly: true, mayImport: [core] },
 
-  // What the tests of ways to catch up share.
+  // The shared test harness of the sync strategies.
   {
     folder: 'tooling/sync-harness/src',
     portsOnly: true,
@@ -89,16 +89,16 @@ export const zones: readonly Zone[] = [
   { folder: 'packages/cli/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
   { folder: 'packages/server/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
 
-  // A program of its own.
+  // A standalone program.
   { folder: 'packages/create-smalti-plugin/src', portsOnly: false, mayImport: [node] },
 
-  // One import for programs: it puts the others together.
+  // The single entry package for programs, which combines the others.
   { folder: 'packages/smalti/src', portsOnly: false, mayImport: ['@smalti/*', node] },
 
   { folder: 'apps/*/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
 ];
 
-/** Folders in which no file imports another that imports it, however indirectly. */
+/** The folders that must have no import cycles, direct or indirect. */
 export const withoutCycles: readonly string[] = [
   'packages/raft/src',
   'packages/node/src',
@@ -109,7 +109,7 @@ export const withoutCycles: readonly string[] = [
   'packages/smalti/src',
 ];
 
-/** What reaches past the ports. Each is a global, or a member of one. */
+/** The globals, and members of globals, that bypass the ports. */
 export const pastPorts: readonly string[] = [
   'Date.now',
   'performance.now',

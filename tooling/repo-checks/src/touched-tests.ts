@@ -1,19 +1,19 @@
-/** Which tests a change touches, by who imports whom. */
+/** Finds the tests that a change affects, from the import graph. */
 import { posix } from 'node:path';
 import { parse } from './parse.ts';
 import { type Manifest, packageOf, type Repository, type SourceFile } from './repository.ts';
 
-/** A file with tests, and how many imports are between it and the nearest file that has changed. */
+/** A test file, and its distance in imports from the nearest changed file. */
 export interface TouchedTest {
   readonly path: string;
   readonly distance: number;
 }
 
-/** What is no source touches the tests of its package, after those that import what has changed. */
+/** A changed non-source file affects all tests of its package. They rank after tests that import a changed file. */
 const FAR = 1_000;
 
 /**
- * The nearest first. Tests of real processes are left out: they take minutes.
+ * Returns the affected tests, nearest first. Process tests are omitted, because they take minutes.
  *
  * @param changed paths relative to the root.
  */
@@ -39,7 +39,7 @@ export function touchedTests(repository: Repository, changed: readonly string[])
     .sort((a, b) => a.distance - b.distance || (a.path < b.path ? -1 : 1));
 }
 
-/** Who imports each file, as a value or as a type; of a package, its entry point. */
+/** Maps each file to its importers, of values or types. A package import counts for its entry point. */
 function importersIn(repository: Repository): ReadonlyMap<string, readonly string[]> {
   const importers = new Map<string, string[]>();
   for (const file of repository.files) {
@@ -58,7 +58,7 @@ function resolve(file: SourceFile, name: string): string {
   return posix.normalize(posix.join(posix.dirname(file.path), name));
 }
 
-/** The source of what a package of the house exports under that name. */
+/** Returns the source file of the workspace entry point with this name. */
 function entryOf({ packages }: Repository, name: string): string | undefined {
   const found = packages.find(
     ({ manifest }) => name === manifest.name || name.startsWith(`${manifest.name}/`),

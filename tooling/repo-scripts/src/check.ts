@@ -1,6 +1,6 @@
 /**
- * The command `check`: is what has changed sound? Types, lint, and the tests that are nearest to it, as many as fit into
- * two minutes. What was not run is said; the test command runs all.
+ * The `check` command: a quick check of what has changed. It runs the typecheck, lint, and as many of the nearest tests
+ * as fit into two minutes, and reports what it skipped. The test command runs everything.
  *
  * Usage: node run.js check [--since COMMIT]
  */
@@ -11,7 +11,7 @@ import { type Package, packageOf, readRepository, type TouchedTest, touchedTests
 import { lint, root, run, turbo } from './turbo.ts';
 
 const LIMIT_MS = 110_000;
-/** What a file of tests takes that was never run here, and what each package takes besides its tests. */
+/** The assumed duration of a test file that has never run here, and the startup overhead per package. */
 const UNKNOWN_MS = 1_000;
 const START_MS = 3_000;
 
@@ -45,7 +45,7 @@ function check(): boolean {
   return test() && isSound;
 }
 
-/** @returns false if one fails. */
+/** @returns false if a test fails. */
 function test(): boolean {
   const repository = readRepository();
   const touched = touchedTests(repository, changed);
@@ -57,7 +57,7 @@ function test(): boolean {
       path.startsWith(`${folder}/`) ? [path.slice(folder.length + 1)] : [],
     );
     const result = runTests(folder, files);
-    // It was interrupted: how much of it was run is not known.
+    // The run was interrupted, so it is unknown how many files completed.
     if (result === null) return true;
     done += files.length;
     return step(`tests of ${folder}`, result);
@@ -74,13 +74,13 @@ function runTests(folder: string, files: readonly string[]) {
   if (timeoutMs <= 0) return null;
   const cwd = join(root, folder);
   const args = [join(cwd, 'node_modules/vitest/vitest.mjs'), 'run', ...files];
-  // As the package manager runs them: tests call tools of their package by name.
+  // Set PATH as the package manager does, because tests call their package's tools by name.
   const env = { PATH: [join(cwd, 'node_modules/.bin'), process.env.PATH].join(delimiter) };
   const result = run(process.execPath, args, { output: 'inherit', cwd, env, timeoutMs });
   return (result.error as NodeJS.ErrnoException | undefined)?.code === 'ETIMEDOUT' ? null : result;
 }
 
-/** As many as there is time for, by how long they took last. */
+/** Selects as many tests as fit in the time limit, based on their last durations. */
 function choose(touched: readonly TouchedTest[]): readonly TouchedTest[] {
   const durations = lastDurations();
   const packages = new Set<string>();
@@ -95,7 +95,7 @@ function choose(touched: readonly TouchedTest[]): readonly TouchedTest[] {
   });
 }
 
-/** Of the runs of Vitest on this machine. */
+/** Reads the test durations that Vitest has cached on this machine. */
 function lastDurations(): ReadonlyMap<string, number> {
   const durations = new Map<string, number>();
   for (const path of globSync('*/*/node_modules/.vite/vitest/*/results.json', { cwd: root })) {
@@ -106,7 +106,7 @@ function lastDurations(): ReadonlyMap<string, number> {
         for (const [name, { duration }] of Object.entries(files))
           durations.set(`${folder}/${name}`, duration);
     } catch {
-      // Written by another version: then nothing is known.
+      // Another Vitest version wrote the cache, so the durations are unknown.
     }
   }
   return durations;
@@ -121,7 +121,7 @@ function step(
   return false;
 }
 
-/** Where this branch left `main`; on `main` itself, what was pushed of it. */
+/** Returns the merge base with `main`, or on `main` itself, the last pushed commit. */
 function commonWithMain(): string {
   const [branch] = git('rev-parse', '--abbrev-ref', 'HEAD');
   const main = branch === 'main' ? 'origin/main' : 'main';

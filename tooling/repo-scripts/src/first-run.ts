@@ -1,6 +1,6 @@
 /**
- * Tries the commands of the README as they are on a fresh machine: on a new clone of what is committed here, with an
- * empty home and so without any package, for each version of pnpm and of the Node.js that a machine may have.
+ * Runs the README's commands as on a fresh machine: in a new clone of the committed state, with an empty home directory
+ * and so no cached packages, for each given version of pnpm and Node.js.
  *
  * Usage: node run.js first-run [--pnpm 10.34.9,10.34.10] [--node 20,22,24] [--base-port 7000] [--test]
  */
@@ -16,7 +16,7 @@ const { values } = parseArgs({
   options: {
     pnpm: { type: 'string', default: '10.34.9,10.34.10' },
     node: { type: 'string', default: '20,22,24' },
-    /** Where the ports of the README are taken. */
+    /** Use this if the README's ports are taken. */
     'base-port': { type: 'string' },
     /** Runs the tests as well, after each start. */
     test: { type: 'boolean', default: false },
@@ -24,7 +24,7 @@ const { values } = parseArgs({
 });
 using machine = new Machine('first-run');
 
-/** The folder of the program of a Node.js. */
+/** Installs a version of Node.js and returns the folder of its binary. */
 function installNode(version: string): string {
   const folder = join(machine.place, `node-${version}`);
   mkdirSync(folder);

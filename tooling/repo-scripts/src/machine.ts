@@ -1,11 +1,11 @@
-/** What the commands have in common that try Smalti as on a machine that has nothing of it yet. */
+/** Shared code of the commands that test Smalti as on a fresh machine. */
 import { execFile, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 
-/** Nothing of the tools that run this. */
+/** Exclude this repository's tools from the PATH. */
 const paths = (process.env.PATH ?? '').split(delimiter).filter((path) => !path.includes('node_modules'));
 
 const BUFFER = { encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 } as const;
@@ -27,12 +27,12 @@ function networkEnv(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   );
 }
 
-/** A machine with some Node.js, npm and git, and an empty home. */
+/** A simulated fresh machine with Node.js, npm, git and an empty home directory. */
 export class Machine implements Disposable {
-  /** An empty folder, which holds whatever is tried. */
+  /** An initially empty working folder. */
   readonly place: string;
   readonly env: NodeJS.ProcessEnv;
-  /** Whether the folder stays for whoever looks for what went wrong. */
+  /** Whether to keep the folder for debugging. */
   keep = false;
 
   constructor(name: string) {
@@ -52,7 +52,7 @@ export class Machine implements Disposable {
       const value = [configured[setting] ?? []].flat().join(setting === 'ca' ? '\n\n' : ',');
       return value === '' ? [] : [[`npm_config_${setting.replace('-', '_')}`, value]];
     });
-    // npm has nothing to say of its own, and asks nobody for it.
+    // Turn off npm's notices, and the network requests behind them.
     const quiet = {
       npm_config_audit: 'false',
       npm_config_fund: 'false',
@@ -61,7 +61,7 @@ export class Machine implements Disposable {
     this.env = { ...own, ...quiet, ...Object.fromEntries(registry), HOME: home };
   }
 
-  /** Runs a program to its end, and returns what it said. @throws Error with what it said, if it fails. */
+  /** Runs a program to completion and returns its output. @throws Error with the output if it fails. */
   must(command: string, args: readonly string[], env = this.env, cwd = this.place): string {
     const result = spawnSync(command, args, { ...BUFFER, cwd, env });
     if (result.status !== 0) {
@@ -71,7 +71,7 @@ export class Machine implements Disposable {
     return result.stdout.trim();
   }
 
-  /** The same, while this process goes on: it may have to answer that program. */
+  /** Like `must`, but asynchronous, because this process may have to serve the program's requests. */
   async run(command: string, args: readonly string[], env = this.env, cwd = this.place): Promise<string> {
     try {
       const { stdout } = await promisify(execFile)(command, args, { ...BUFFER, cwd, env });
@@ -87,7 +87,7 @@ export class Machine implements Disposable {
   }
 }
 
-/** The same environment, with programs of a folder before all others. */
+/** Returns the environment with a folder prepended to its PATH. */
 export function withPath(env: NodeJS.ProcessEnv, folder: string): NodeJS.ProcessEnv {
   return { ...env, PATH: [folder, env.PATH].join(delimiter) };
 }

@@ -15,7 +15,7 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 const packages = join(root, 'packages');
 const whole = join(root, 'dist');
 
-/** pnpm calls `prepare` after each install in a clone, too, and npm calls both. */
+/** pnpm also calls `prepare` after each install in a clone, and npm calls both scripts. */
 const isPnpm = (process.env.npm_config_user_agent ?? '').startsWith('pnpm/');
 const unwanted = isPnpm ? 'prepare' : 'prepack';
 if (process.env.npm_lifecycle_event !== unwanted) await make();
@@ -70,7 +70,7 @@ async function make() {
   });
 }
 
-/** A package and what it needs of this repository, by their names. */
+/** Collects a package and its workspace dependencies, by name. */
 function partsOf(name, parts = new Map()) {
   if (parts.has(name)) return parts;
   const folder = name.replace('@smalti/', '');
@@ -82,7 +82,7 @@ function partsOf(name, parts = new Map()) {
   return parts;
 }
 
-/** Where each entry point is in `dist`, by what programs call it. Beside its declarations is what was compiled, bundled or not. */
+/** Maps each import specifier to its entry point in `dist`. The compiled code, bundled or not, is beside its declarations. */
 function entriesOf(parts) {
   const entries = new Map();
   for (const [name, { folder, manifest }] of parts) {
@@ -95,7 +95,7 @@ function entriesOf(parts) {
   return entries;
 }
 
-/** Types were checked when this was committed. */
+/** Compiles without a typecheck, which was done before the commit. */
 function compile(parts, entries) {
   const sourceOf = (entry) =>
     `../packages/${entry.replaceAll('\\', '/').replace('/dist/', '/src/').replace(/js$/, 'ts')}`;
@@ -125,7 +125,7 @@ function copyGenerated(from, to) {
   }
 }
 
-/** Has a compiled file import other packages by their paths. What comments show stays as programs write it. */
+/** Rewrites a compiled file's package imports to paths. Imports in comments are left as users write them. */
 function link(file, entries) {
   const toEntry = (all, before, name) => {
     const entry = entries.get(name);
@@ -138,7 +138,7 @@ function link(file, entries) {
       ? line
       : line
           .replace(/(\b(?:from|import)\s*\(?\s*['"])([^'"]+)(?=['"])/g, toEntry)
-          // Types that nobody wrote down are imported from the file that has them.
+          // Inferred types are imported from the file that declares them.
           .replace(/(import\("(?:\.\.\/)+[\w-]+\/)src\//g, '$1dist/'),
   );
   writeFileSync(file, linked.join('\n'));

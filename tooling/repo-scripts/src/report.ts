@@ -1,4 +1,4 @@
-/** Counts tests from the JSON reports of Vitest, and says which failed. */
+/** Counts the tests in Vitest's JSON reports, and lists the failures. */
 import { basename } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 
@@ -7,7 +7,7 @@ export interface Counts {
   readonly failed: number;
 }
 
-/** The part of Vitest's JSON report that is counted, and told of what failed. */
+/** The fields of Vitest's JSON report that are used for counts and failures. */
 export interface VitestReport {
   readonly success: boolean;
   readonly numPassedTests: number;
@@ -16,10 +16,10 @@ export interface VitestReport {
 }
 
 interface FileReport {
-  /** The file. */
+  /** The path of the test file. */
   readonly name: string;
   readonly status: string;
-  /** Why it could not be loaded. */
+  /** The error, if the file could not be loaded. */
   readonly message: string;
   readonly assertionResults: readonly {
     readonly fullName: string;
@@ -28,7 +28,7 @@ interface FileReport {
   }[];
 }
 
-/** Of a failure so many lines are repeated: the error, what was expected, and where. */
+/** The number of lines repeated per failure: the error, the expectation and the location. */
 const REPEATED_LINES = 24;
 
 /**
@@ -43,7 +43,7 @@ export function countReport(report: VitestReport): Counts {
   return { passed: report.numPassedTests, failed: failed === 0 && !report.success ? 1 : failed };
 }
 
-/** Which tests failed, and how: the end of a long output is all that some who look at it are shown. */
+/** Lists the failed tests and their errors, because some readers see only the end of a long output. */
 export function failuresOf({ testResults }: VitestReport): string[] {
   return testResults.flatMap(({ name, status, message, assertionResults }) => {
     const failed = assertionResults.filter((test) => test.status === 'failed');

@@ -1,6 +1,6 @@
 /**
- * Runs a script of this folder. Whatever Node.js a machine has gets this far, and so does a package manager that
- * installs nothing by itself: where the tools are missing, one line says what to type.
+ * Runs a script of this folder. This file works on any Node.js version and without installed dependencies. If the tools
+ * are missing, it prints the command that installs them.
  *
  * Usage: node run.js <script> <arguments of the script>
  */
@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 
 const modules = fileURLToPath(new URL('../../../node_modules', import.meta.url));
 const installed = existsSync(join(modules, '.bin', 'turbo')) && Boolean(process.features.typescript);
-// Turborepo runs the scripts of packages by it.
+// Turborepo needs pnpm to run package scripts.
 const hasPnpm = (process.env.PATH ?? '')
   .split(delimiter)
   .some((folder) => ['pnpm', 'pnpm.cmd', 'pnpm.exe'].some((name) => existsSync(join(folder, name))));
@@ -22,7 +22,7 @@ if (installed && hasPnpm) {
   await import(`./${script}.ts`);
 } else {
   const command = `npx pnpm@10 ${process.env.npm_lifecycle_event ?? 'install'}`;
-  // An installation that lacks a tool, as after a failed download, passes for a complete one.
+  // The package manager treats an installation that lacks a tool, as after a failed download, as complete.
   const remedy =
     hasPnpm && existsSync(modules) ? `remove ${modules}, then type: ${command}` : `type: ${command}`;
   console.error(`this needs pnpm, and the tools that it installs; ${remedy}`);

@@ -2,7 +2,7 @@ import type { WriteStream } from 'node:tty';
 
 type Terminal = Pick<WriteStream, 'isTTY' | 'columns' | 'write'>;
 
-/** A line on a terminal that says what goes on, and leaves nothing behind. Anywhere else it says nothing. */
+/** A temporary progress line on a terminal. On any other stream it prints nothing. */
 export class StatusLine {
   readonly #stream: Terminal;
   #said = false;
@@ -11,10 +11,10 @@ export class StatusLine {
     this.#stream = stream;
   }
 
-  /** Takes the place of what was said before. */
+  /** Replaces the current text. */
   say(text: string): void {
     if (!this.#stream.isTTY) return;
-    // A line that is broken in two could not be taken back.
+    // Truncate the text, because a wrapped line could not be erased.
     this.#stream.write(`\r\x1b[K${text.slice(0, (this.#stream.columns || 80) - 1)}`);
     this.#said = true;
   }

@@ -1,6 +1,6 @@
 /**
- * The test command of the repository: builds, checks and tests everything, goes on after a failure so that one run
- * shows all of them, and closes with the line `N passed, N failed`.
+ * The repository's test command. It builds, checks and tests everything, continues after failures so that one run shows
+ * them all, and ends with the line `N passed, N failed`.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
@@ -25,10 +25,10 @@ const steps: { readonly name: string; readonly run: () => { readonly status: num
   { name: 'typecheck', run: () => turbo([...task('typecheck'), '--output-logs=errors-only'], checking) },
   { name: 'lint', run: lint },
 ];
-/** Which packages are tested in a step, and which of their tests: see the Vitest settings of the house. */
+/** The packages that a step tests, and which of their tests it runs: see the shared Vitest settings. */
 interface TestStep {
   readonly name: string;
-  /** Packages that are tested beside each other: of each list so many at once as there are cores. */
+  /** The lists of packages tested in parallel. Each list runs as many at once as there are cores. */
   readonly filters: readonly (readonly string[])[];
   readonly which: 'others' | 'processes' | 'all';
   /** The folders of the packages, relative to the root. */
@@ -36,7 +36,7 @@ interface TestStep {
 }
 
 const apart = timed.filter(({ others }) => !others);
-/** They take longest, and Turborepo would begin with what they depend on: all others would be done, and cores idle. */
+/** These take longest. Turborepo would start with their dependencies, leaving them to run last while other cores are idle. */
 const longest = ['@smalti/simulation', '@smalti/integration-tests'];
 const testSteps: readonly TestStep[] = [
   {
@@ -74,7 +74,7 @@ for (const step of testSteps) {
   const env = {
     SMALTI_TEST_REPORTS: reportsOf(step),
     SMALTI_TESTS: step.which,
-    // Tests start hundreds of processes, most of them of the same programs.
+    // Tests start hundreds of processes, mostly of the same programs.
     NODE_COMPILE_CACHE: join(reports, 'compiled'),
   };
   const how = [...task('test'), `--concurrency=${availableParallelism()}`, '--output-logs=new-only'];

@@ -14,11 +14,11 @@ export interface StartCommand {
   readonly env: NodeJS.ProcessEnv;
   /** Its `--base-port`. */
   readonly basePort: number;
-  /** The file for what it says. */
+  /** The file that receives its output. */
   readonly log: string;
 }
 
-/** Starts the nodes, writes at one, reads at another, and stops them as Ctrl-C does. Tells how long it took. */
+/** Starts the nodes, writes to one, reads from another, and stops them as Ctrl-C does. Returns a description of the time taken. */
 export async function tryStart({ command, args, cwd, env, basePort, log }: StartCommand): Promise<string> {
   const file = openSync(log, 'w');
   const began = performance.now();

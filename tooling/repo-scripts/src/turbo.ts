@@ -1,5 +1,5 @@
 /**
- * Runs Turborepo on this repository and on nothing else: no telemetry, no remote cache, no news of updates.
+ * Runs Turborepo on this repository without telemetry, remote cache or update notices.
  *
  * Usage: node turbo.ts <arguments of turbo>
  */
@@ -17,17 +17,17 @@ const BIOME = join(root, 'node_modules/@biomejs/biome/bin/biome');
 const quiet = { TURBO_TELEMETRY_DISABLED: '1', TURBO_NO_UPDATE_NOTIFIER: '1' };
 
 export interface CommandOptions {
-  /** Variables on top of this process's own. */
+  /** Environment variables in addition to this process's own. */
   readonly env?: Record<string, string>;
   /** 'inherit' streams to the terminal, 'pipe' collects. */
   readonly output: 'inherit' | 'pipe';
   /** Default: the root of the repository. */
   readonly cwd?: string;
-  /** It is interrupted after so many milliseconds. Default: never. */
+  /** The command is interrupted after this many milliseconds. Default: never. */
   readonly timeoutMs?: number;
 }
 
-/** Runs a command of this repository's own tools to its end. */
+/** Runs one of this repository's tools to completion. */
 export function run(
   command: string,
   args: readonly string[],
@@ -52,7 +52,7 @@ export function turbo(args: readonly string[], options: CommandOptions): SpawnSy
   return run(process.execPath, [TURBO, ...args], { ...options, env: { ...quiet, ...options.env } });
 }
 
-/** Runs Turborepo to its end while others run, to the same terminal. @returns its exit code. */
+/** Runs Turborepo concurrently with other commands on the same terminal. @returns its exit code. */
 export function turboBeside(args: readonly string[], env: Record<string, string>): Promise<number | null> {
   const all = { ...process.env, ...quiet, ...env };
   const child = spawn(process.execPath, [TURBO, ...args], {
@@ -66,7 +66,7 @@ export function turboBeside(args: readonly string[], env: Record<string, string>
   });
 }
 
-/** Runs Turborepo while this process goes on. */
+/** Starts Turborepo in the background. */
 export function startTurbo(args: readonly string[]): ChildProcessByStdio<null, Readable, null> {
   const env = { ...process.env, ...quiet };
   return spawn(process.execPath, [TURBO, ...args], { cwd: root, env, stdio: ['ignore', 'pipe', 'ignore'] });

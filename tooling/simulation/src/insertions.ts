@@ -1,4 +1,4 @@
-/** Text that is put into a source around a part of it, or before it if nothing ends it. */
+/** Text to insert around a range of a source, or only before it if there is no closing text. */
 export interface Insertion {
   readonly start: number;
   readonly opening: string;
@@ -7,12 +7,12 @@ export interface Insertion {
 }
 
 /**
- * The source with all of them in it.
+ * Returns the source with all insertions applied.
  *
- * @param insertions of two that begin at one place the outer one comes first.
+ * @param insertions if two start at the same offset, the outer one must come first.
  */
 export function withInsertions(source: string, insertions: readonly Insertion[]): string {
-  // Of two that end at one place the inner one has to end first, and whatever ends there does before anything begins.
+  // At the same offset, inner insertions close before outer ones, and all closings precede any opening.
   const closings = insertions.map(({ end, closing }) => ({ at: end, text: closing })).reverse();
   const openings = insertions.map(({ start, opening }) => ({ at: start, text: opening }));
   let at = 0;

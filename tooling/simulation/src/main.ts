@@ -2,10 +2,10 @@ import './limits/load.ts';
 import { Coverage } from './reach/coverage.ts';
 
 const args = process.argv.slice(2);
-/** One run by itself says little of what seeds reach, and is to begin at once. */
+/** A single run says little about coverage and should start quickly, so skip the instrumentation. */
 const isAlone =
   args.some((arg) => /^(-h|--(help|seed|plan)(=.*)?)$/.test(arg)) && !args.includes('--coverage');
-// What is marked has to be loaded afterwards.
+// The instrumented code must be imported after coverage has started.
 const coverage = isAlone ? null : new Coverage();
 const { sim } = await import('./command/sim.ts');
 

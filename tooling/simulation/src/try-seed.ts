@@ -1,4 +1,4 @@
-/** `node try-seed.ts <seed> <milliseconds>`: runs one seed, and prints its digest. For other versions of Node.js. */
+/** Runs one seed and prints its digest, for comparing Node.js versions: `node try-seed.ts <seed> <milliseconds>`. */
 import './limits/load.ts';
 
 const { draw } = await import('./run/plan.ts');

@@ -25,23 +25,23 @@ import { framer, identityOf } from './source.ts';
 import type { Said, SyncBench } from './sync-bench.ts';
 
 export interface JoinerOptions {
-  /** Where the session has to get to. Default: the end of the source. */
+  /** The index that the session must reach. Default: the end of the source. */
   readonly position?: number;
   /** Default: the end of the source. */
   readonly ceiling?: number;
-  /** Entries that are there already, committed. */
+  /** The committed entries that the joiner already has. */
   readonly held?: readonly Entry[];
-  /** Entries of a deposed leader after it. */
+  /** A deposed leader's entries, which follow `held`. */
   readonly phantoms?: readonly Entry[];
-  /** The log alone cannot fill the gap. Default: false. */
+  /** True if the log alone cannot fill the gap. Default: false. */
   readonly mustInstall?: boolean;
 }
 
-/** What a runtime lets one session have under way. */
+/** The runtime's limits on one session's appends in flight. */
 const MAX_APPENDS = 1024;
 const MAX_APPEND_BYTES = 64 * 1024 * 1024;
 
-/** The node that lags, and the checks that its runtime makes. */
+/** The lagging node, with the checks that its runtime would make. */
 export class BenchJoiner<M extends Said> {
   readonly id: PeerId = identityOf('joiner').id;
   readonly log: GroupLog;
@@ -49,24 +49,24 @@ export class BenchJoiner<M extends Said> {
   ceiling: number;
   mustInstall: boolean;
   verified: Cursor;
-  /** The state is repaired, and the log goes on by itself: what comes after `verified` is not on disk yet. */
+  /** True if only the state is being repaired while the log grows independently. Entries after `verified` are not on disk yet. */
   repairs = false;
   committed: Cursor = ORIGIN;
   end: Exclude<SessionPoll, 'pending' | 'again'> | null = null;
-  /** What the session has put into the log. */
+  /** The entries that the session has appended. */
   readonly appended: Entry[] = [];
   readonly refusals: string[] = [];
   readonly reports: SyncProgress[] = [];
   readonly installs: Anchor[] = [];
-  /** Where the leader's log begins: of what comes before, no terms are told. */
+  /** The start of the leader's log. The terms of earlier entries are unknown. */
   toldFrom = 1;
-  /** Where the table ends that the leader has sent: of what comes after, none are told yet. */
+  /** The end of the term table that the leader has sent. Later terms are not known yet. */
   toldTo = Number.POSITIVE_INFINITY;
-  /** Holds completions of appends back while it is set. */
+  /** While true, append completions are held back. */
   stalled = false;
-  /** Refuses the next appends, with that error. */
+  /** The errors with which the next appends are refused. */
   refuseNext: SmaltiError[] = [];
-  /** What verify has let through. */
+  /** The bytes that passed verification. */
   verifiedBytes = 0;
   #session: SyncSession<AnyStateMachine, M> | null = null;
   #stalled: (() => void)[] = [];
@@ -97,7 +97,7 @@ export class BenchJoiner<M extends Said> {
     this.wake();
   }
 
-  /** Asks a new session for so long what it would cost, and gives its last word. */
+  /** Polls a new session for its cost estimate for `ms`, and returns the last estimate. */
   estimate(ms: number, sentMeanwhile?: { readonly count: number; readonly bytes: number }): SyncCost | null {
     const bench = this.#bench;
     const session = this.#newSession();
@@ -119,7 +119,7 @@ export class BenchJoiner<M extends Said> {
     this.#close((peer, message) => this.#bench.send(this.id, peer, message));
   }
 
-  /** Its process ends, and says nothing more. */
+  /** Ends the joiner's process without sending any further message. */
   crash(): void {
     this.#close(() => false);
     this.#stalled = [];
@@ -146,20 +146,20 @@ export class BenchJoiner<M extends Said> {
     this.wake();
   }
 
-  /** Lets held-back completions come. */
+  /** Delivers the completions that were held back. */
   release(): void {
     this.stalled = false;
     for (const work of this.#stalled.splice(0)) work();
   }
 
-  /** How much came from whom: entries, or parts. */
+  /** Returns the entries or chunks received from each peer. */
   sources(): Record<string, number> {
     return Object.fromEntries(this.reports.at(-1)?.sources ?? []);
   }
 
   readonly cx: SyncSessionContext<AnyStateMachine, M> = this.#context();
 
-  /** Its store of checkpoints, as the session sees it. */
+  /** The joiner's checkpoint store, as the session sees it. */
   protected snapshots(): SnapshotWriter | null {
     return null;
   }
@@ -168,7 +168,7 @@ export class BenchJoiner<M extends Said> {
     invariant(false, 'a strategy without checkpoints installs one');
   }
 
-  /** Calls back only while the session lives, and lets it be polled. */
+  /** Wraps a callback so that it runs only while the session is alive, and triggers a poll. */
   protected answer<T>(done: StoreCallback<T>): StoreCallback<T> {
     const session = this.#session;
     return (error, value) => {

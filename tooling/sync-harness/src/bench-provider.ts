@@ -17,40 +17,40 @@ import { viewOf } from './log-view.ts';
 import { identityOf } from './source.ts';
 import type { Said, SyncBench } from './sync-bench.ts';
 
-/** What of the source a provider has: all by default. */
+/** The part of the source log that a provider has. Default: all of it. */
 export interface ProviderPart {
   readonly last?: number;
-  /** Entries before it are pruned. */
+  /** Entries before this index are compacted. */
   readonly first?: number;
-  /** Other entries than the source's. */
+  /** Entries to use instead of the source's. */
   readonly entries?: readonly Entry[];
 }
 
-/** A node that serves, with the switches that tests need. */
+/** A serving node, with the switches that tests need. */
 export class BenchProvider<M extends Said> {
   readonly id: PeerId;
   readonly log: GroupLog;
   bonded = true;
   paused = false;
   boot = 0;
-  /** Counts bonds: what is on its way when one ends is lost. */
+  /** Counts the provider's bonds. Messages in flight are lost when a bond ends. */
   epoch = 0;
   committed: Cursor;
-  /** Bytes that the lane takes, both ways together, or null. */
+  /** The lane's capacity in bytes, for both directions together, or null for no limit. */
   lane: number | null = null;
   inLane = 0;
-  /** What its link carries, in bytes, or null for everything at once. */
+  /** The link's bandwidth, or null for no limit. */
   bytesPerMs: number | null = null;
   busyUntil = 0;
-  /** How much longer its messages take. */
+  /** The extra delay of the provider's messages. */
   extraMs = 0;
-  /** Changes what it says. */
+  /** Falsifies the provider's messages. */
   lie: ((message: M) => M) | null = null;
-  /** What it sends cannot be read. */
+  /** If true, the provider's messages cannot be decoded. */
   garbled = false;
   /** How often the log was read. */
   reads = 0;
-  /** Parts that it has asked its store for. */
+  /** The number of chunks that the provider has requested from its store. */
   partsRead = 0;
   provider: SyncProvider<AnyStateMachine, M>;
   #waiting: (() => void)[] = [];
@@ -58,7 +58,7 @@ export class BenchProvider<M extends Said> {
   readonly #node: SimNode;
   readonly #snapshots: SnapshotView | null;
 
-  /** @param store of its checkpoints, if it has one. */
+  /** @param store the provider's checkpoint store, if it has one. */
   constructor(bench: SyncBench<M>, name: string, part: ProviderPart, store: SnapshotStore | null = null) {
     this.#bench = bench;
     this.id = identityOf(name).id;
@@ -107,13 +107,13 @@ export class BenchProvider<M extends Said> {
     });
   }
 
-  /** The lane has room again. */
+  /** Signals that the lane has capacity again. */
   writable(): void {
     this.#soon(() => this.provider.poll?.(this.cx));
     this.#bench.joiner.wake();
   }
 
-  /** Its bond ends, and with it all that is on its way. */
+  /** Ends the provider's bond, which drops all messages in flight. */
   leave(): void {
     this.bonded = false;
     this.#unbond();
@@ -121,7 +121,7 @@ export class BenchProvider<M extends Said> {
     this.#bench.joiner.wake();
   }
 
-  /** It is there again, as a new process. */
+  /** Restarts the provider as a new process. */
   restart(): void {
     this.provider.close?.();
     this.boot++;
@@ -142,13 +142,13 @@ export class BenchProvider<M extends Said> {
     for (const work of this.#waiting.splice(0)) work();
   }
 
-  /** It loses its log. */
+  /** Deletes the provider's log. */
   wipe(): void {
     this.log.write({ truncateFrom: (this.log.base.index + 1) as Index }, () => {});
     this.committed = { ...this.log.last };
   }
 
-  /** Entries up to there are pruned. */
+  /** Compacts the log through this index. */
   prune(through: number): void {
     this.log.prunePrefix(through as Index, () => {});
   }
@@ -175,7 +175,7 @@ export class BenchProvider<M extends Said> {
     };
   }
 
-  /** What is done by a process that may be paused. */
+  /** Schedules work, or defers it while the process is paused. */
   #soon(work: () => void): void {
     if (this.paused) this.#waiting.push(work);
     else work();

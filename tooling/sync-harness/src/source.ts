@@ -19,7 +19,7 @@ export const group = toGroupId('ab'.repeat(32));
 export const network = toNetworkId('test');
 export const framer = new Framer(cluster, simHasher);
 
-/** A log: its length, and from which index on which term begins (the first from 1 on). */
+/** Builds a log from its length and the index at which each term starts. The first term starts at 1. */
 export function makeLog(
   length: number,
   terms: Readonly<Record<number, number>> = { 1: 1 },
@@ -32,7 +32,7 @@ export function makeLog(
   });
 }
 
-/** Entries of one term. Their payloads name index and term, and differ in nothing else. */
+/** Builds entries of one term. Their payloads differ only in the index and term that they name. */
 export function sealed(first: number, last: number, term: number, bytes = 8): Entry[] {
   const drafts = Array.from({ length: Math.max(0, last - first + 1) }, (_, i) => {
     const payload = new Uint8Array(bytes).fill(first + i);
@@ -42,7 +42,7 @@ export function sealed(first: number, last: number, term: number, bytes = 8): En
   return framer.seal(drafts, first as Index, term as Term, 1_000);
 }
 
-/** A copy of the frames in which the last byte is another one. */
+/** Returns a copy of the frames with the last byte changed. */
 export function damaged(frames: Uint8Array): Uint8Array {
   const copy = Uint8Array.from(frames);
   copy[copy.length - 1] = (copy.at(-1) ?? 0) ^ 1;

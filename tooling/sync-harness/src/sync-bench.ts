@@ -19,18 +19,18 @@ import { group, identityOf, network } from './source.ts';
 
 export const TIMING = { heartbeatMs: 50, electionMs: 500 };
 
-/** A message of a strategy, told apart by its type. */
+/** A strategy's message, discriminated by its type. */
 export interface Said {
   readonly type: string;
 }
 
-/** How messages travel. Times in milliseconds of virtual time. */
+/** The network conditions. Times are in virtual milliseconds. */
 export interface Conditions {
-  /** One way. Default: 5. */
+  /** The one-way latency. Default: 5. */
   latencyMs?: number;
-  /** The most by which a message is late, at random: messages overtake each other. Default: 0. */
+  /** The maximum random extra delay, which reorders messages. Default: 0. */
   jitterMs?: number;
-  /** The share of messages that is lost, and that comes twice. Default: 0. */
+  /** The fractions of messages that are lost and duplicated. Default: 0. */
   lost?: number;
   doubled?: number;
 }
@@ -63,9 +63,9 @@ export abstract class SyncBench<
   readonly maxMessageBytes: number;
   readonly providers = new Map<PeerId, P>();
   abstract readonly joiner: BenchJoiner<M>;
-  /** All that was delivered, in order. */
+  /** All delivered messages, in order. */
   readonly delivered: Delivered<M>[] = [];
-  /** What was logged as a warning. */
+  /** The logged warnings. */
   readonly warnings: { readonly text: string; readonly peer: unknown }[] = [];
   leader: PeerId;
   /** The checkpoint that the leader has announced. */
@@ -80,12 +80,12 @@ export abstract class SyncBench<
     this.leader = identityOf(leader).id;
   }
 
-  /** As all nodes have it. */
+  /** Creates the strategy that every node uses. */
   abstract strategy(): StateSync<AnyStateMachine, M>;
 
   protected abstract make(name: string, part?: Part): P;
 
-  /** One more node that serves. */
+  /** Adds a provider. */
   add(name: string, part?: Part): P {
     const provider = this.make(name, part);
     this.providers.set(provider.id, provider);
@@ -102,7 +102,7 @@ export abstract class SyncBench<
     return { node, log };
   }
 
-  /** What the contexts of all have in common. */
+  /** Returns the fields shared by all contexts. */
   common(id: PeerId, node: SimNode) {
     return {
       machine: noopMachine() as unknown as SyncContext<never, never>['machine'],
@@ -124,7 +124,7 @@ export abstract class SyncBench<
     return { debug: nothing, info: nothing, warn, error: nothing, with: () => this.#logger() };
   }
 
-  /** Encodes, carries and delivers, as far as the network lets it. */
+  /** Encodes and delivers a message, subject to the network conditions. */
   send(from: PeerId, to: PeerId, message: M): boolean {
     const provider = this.providers.get(from === this.joiner.id ? to : from);
     if (provider?.bonded !== true) return false;
@@ -140,7 +140,7 @@ export abstract class SyncBench<
       if (provider.epoch === epoch && provider.bonded) this.#deliver(from, to, bytes, provider);
       if (last) provider.writable();
     };
-    // A link carries so much at a time, or everything would be there at once.
+    // Model the link's bandwidth. Otherwise everything would arrive at once.
     const begin = Math.max(this.sim.now, provider.busyUntil);
     provider.busyUntil = begin + (provider.bytesPerMs === null ? 0 : bytes.length / provider.bytesPerMs);
     const carryMs = provider.busyUntil - this.sim.now;
@@ -168,7 +168,7 @@ export abstract class SyncBench<
     this.joiner.take(message, from);
   }
 
-  /** How many requests a peer was sent. */
+  /** Returns the number of requests sent to a peer. */
   fetches(id: string): number {
     return this.delivered.filter(({ to, message }) => to === id && message.type === 'fetch').length;
   }
@@ -183,7 +183,7 @@ export abstract class SyncBench<
     this.runUntil(() => false, ms);
   }
 
-  /** Runs until that is so, the session has ended, or the time has passed. */
+  /** Runs until `over` returns true, the session has ended, or the time has passed. */
   protected runUntil(over: () => boolean, ms: number): void {
     const until = this.sim.now + ms;
     while (!over() && this.joiner.end === null && this.sim.now < until) {

@@ -1,7 +1,7 @@
 /**
- * `node src/checkpoints/checkpoint-cost.ts [MiB] [rounds] [seconds]`: what writes at a quarter of the top rate feel of a
- * state that is cut on all three nodes, at the rate that is the default, beside what they feel when nothing is cut. Rounds
- * of both take turns, and each cuts a state of which nothing has been cut before.
+ * `node src/checkpoints/checkpoint-cost.ts [MiB] [rounds] [seconds]` compares write latency, at a quarter of peak
+ * throughput, with and without a checkpoint being created on all three nodes at the default rate. The two kinds of round
+ * alternate, and each checkpoint is of a state that has never been chunked.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { quantile, Steps } from '../distribution.ts';
@@ -12,12 +12,12 @@ const [mebibytes = 1024, rounds = 2, seconds = 15] = process.argv.slice(2).map(N
 const VALUE_BYTES = 1024;
 const IN_FLIGHT = 256;
 const TOP_MS = 4_000;
-/** Latencies are looked at by the second: one stall of the machine is one second, and not the figure. */
+/** Latencies are measured per second, so that one stall of the machine affects one sample and not the result. */
 const WINDOW_MS = 1_000;
 const { cutBytesPerSecond: _, abandonMs: __, ...checkpoints } = FAST_CUTTING;
 
 interface Seen {
-  /** Of each second. */
+  /** One value per second. */
   readonly p50: number[];
   readonly p99: number[];
   max: number;
@@ -38,7 +38,7 @@ try {
   print(`${keys} keys of ${VALUE_BYTES} B; top rate of writes ${top}/s with ${IN_FLIGHT} in flight`);
 
   const loops = (): Promise<Held[]> => Promise.all(peers.members.map((peer) => peer.ask('loop')));
-  /** Looks at windows until it is over. */
+  /** Samples latency windows until `isOver` returns true. */
   const watch = async (isOver: () => boolean): Promise<Seen> => {
     const seen: Seen = { p50: [], p99: [], max: 0, writes: 0, failed: 0, all: new Steps() };
     await leader.ask('latencies');
@@ -92,7 +92,7 @@ try {
     await inQuiet();
     const from = performance.now();
     let over = false;
-    // Its log is cut as well: that is part of what a checkpoint costs.
+    // Log compaction is included, because it is part of a checkpoint's cost.
     const taken = leader.ask('take').then(async () => {
       while (await cuts()) {
         if (performance.now() - from > PATIENCE_MS) throw new Error('the cutting does not end');

@@ -1,18 +1,15 @@
 import { openSync, writeSync } from 'node:fs';
 import type { StateSync } from '@smalti/core';
 
-/** What went over the wire for catching up, in bytes of encoded messages. */
+/** The sync traffic, in bytes of encoded messages. */
 export interface Counts {
   readonly sent: number;
   readonly received: number;
-  /** Of what was received: messages that bring parts of a checkpoint. */
+  /** The received bytes that carry checkpoint chunks. */
   readonly parts: number;
 }
 
-/**
- * A strategy whose messages are counted. What is received stands in a file as well, so that it is known of a process that
- * was killed.
- */
+/** Wraps a sync strategy and counts its traffic. The received count is also written to a file, so that it survives a kill. */
 export class CountedSync {
   sent = 0;
   received = 0;

@@ -1,6 +1,6 @@
 /**
- * `node src/checkpoints/delta.ts [keys] [valueBytes]`: how much of a checkpoint a node fetches that has the one before,
- * when 1 % of the keys have changed: keys that lie together, and keys that are spread evenly.
+ * `node src/checkpoints/delta.ts [keys] [valueBytes]` measures how much of a checkpoint a node fetches if it has the
+ * previous one and 1% of the keys have changed, both for adjacent keys and for evenly spread keys.
  */
 import { KEY_BYTES } from './filled-machine.ts';
 import { Peers, print } from './peers.ts';

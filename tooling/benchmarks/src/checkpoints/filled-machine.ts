@@ -8,7 +8,7 @@ import {
 } from '@smalti/core';
 import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '@smalti/node-cluster';
 
-/** Sets `count` keys of those numbered `first`, `first + step`, …, to values that follow from number and version. */
+/** Sets `count` keys, numbered `first`, `first + step`, …, to values derived from the number and the version. */
 export interface Fill {
   readonly first: number;
   readonly count: number;
@@ -19,7 +19,7 @@ export interface Fill {
 
 export type FilledCommand = Fill | KvCommand;
 
-/** Bytes of a key. */
+/** The size of a key in bytes. */
 export const KEY_BYTES = 16;
 
 const kv = new KvMachine().commands;
@@ -47,14 +47,14 @@ const commands: Codec<FilledCommand> = {
   },
 };
 
-/** The key of that number. They are in order. */
+/** Returns the key with this number. Keys sort by number. */
 export function keyOf(number: number): string {
   return Buffer.from(`key-${String(number).padStart(KEY_BYTES - 4, '0')}`, 'latin1').toString('latin1');
 }
 
 /**
- * The machine of the reference cluster, with one more command: a large state would take minutes to send through the log,
- * and what is measured is what comes after.
+ * The reference cluster's state machine plus a fill command. Sending a large state through the log would take minutes,
+ * and the benchmarks measure what comes afterwards.
  */
 export class FilledMachine implements SnapshotStateMachine<FilledCommand, KvQuery, KvResult> {
   readonly signature = 'bench/filled-kv/1';
@@ -98,12 +98,12 @@ export class FilledMachine implements SnapshotStateMachine<FilledCommand, KvQuer
   }
 }
 
-/** All strings are flat, as those that a client sent are. */
+/** All strings are flat in V8, like those received from a client. */
 function itemsOf({ first, count, step, valueBytes, version }: Fill): [string, string][] {
   const items: [string, string][] = [];
   const value = Buffer.alloc(Math.ceil(valueBytes / 4) * 4);
   for (let number = first; items.length < count; number += step) {
-    // Nothing repeats, so that no part of a checkpoint is like another.
+    // Pseudo-random values keep checkpoint chunks from being deduplicated.
     let state = (Math.imul(number + 1, 0x9e3779b1) ^ Math.imul(version + 1, 0x85ebca6b)) | 1;
     for (let at = 0; at < value.length; at += 4) {
       state ^= state << 13;

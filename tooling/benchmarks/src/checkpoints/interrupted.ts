@@ -1,6 +1,6 @@
 /**
- * `node src/checkpoints/interrupted.ts [MB]`: how much is fetched in all when the node that fetches is killed at 10, 50 and
- * 90 % of the way, when one that serves is, and while the leader changes every five seconds.
+ * `node src/checkpoints/interrupted.ts [MB]` measures the total bytes fetched when the fetching node is killed at 10, 50
+ * and 90% progress, when a provider is killed, and when the leader changes every five seconds.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../systems/child.ts';
@@ -12,7 +12,7 @@ const [megabytes = 500] = process.argv.slice(2).map(Number);
 const ITEM_BYTES = 1_000;
 const POINTS = [0.1, 0.5, 0.9];
 const LEADER_MS = 5_000;
-/** Slow enough that the points are not missed, and that leaders change some times; but not for longer than that takes. */
+/** Just slow enough to hit each kill point and to see several leader changes. */
 const FETCH_SECONDS = 15;
 const PROVIDERS = 3;
 const SYNC = {
@@ -22,7 +22,7 @@ const SYNC = {
 const keys = Math.round((megabytes * 1e6) / ITEM_BYTES);
 const mb = (bytes: number): string => (bytes / 1e6).toFixed(2);
 
-/** How far the fetching is, or 1 when it is over. */
+/** Returns the progress of the fetch, or 1 when it is done. */
 async function share(peer: Peer, target: number): Promise<number> {
   const { session, applied } = await peer.ask('status');
   if (applied >= target) return 1;
@@ -48,7 +48,7 @@ try {
     peers.leave(peer);
   };
 
-  /** A follower that serves it, as soon as there is one; none if it has all before. */
+  /** Waits for a follower that serves the peer. Returns undefined if the fetch finishes first. */
   const serving = async (peer: Peer): Promise<Peer | undefined> => {
     while ((await share(peer, target)) < 1) {
       const { session, leader } = await peer.ask('status');
@@ -59,7 +59,7 @@ try {
     return undefined;
   };
 
-  /** What the disturbances cost, beside a run without. */
+  /** Prints the cost of the interruptions relative to an undisturbed run. */
   const cost = (count: number, received: number, plain: number): void => {
     if (count > 0) print(`    ${mb((received - plain) / count)} MB each more than undisturbed`);
   };

@@ -1,6 +1,6 @@
 /**
- * `node src/checkpoints/join-under-load.ts [MB] [perSecond] [seconds]`: five nodes that commit so many writes a second
- * take in a sixth from nothing to a voter; what the writes feel of it, and how long the logs are on disk meanwhile.
+ * `node src/checkpoints/join-under-load.ts [MB] [perSecond] [seconds]` adds an empty sixth node as a voter to five
+ * nodes under a steady write load. It measures write latency and the size of the logs on disk meanwhile.
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,14 +12,14 @@ const [megabytes = 100, perSecond = 1_000, seconds = 20] = process.argv.slice(2)
 const ITEM_BYTES = 1_000;
 const MIB = 1024 * 1024;
 const LOOK_MS = 2_000;
-/** A checkpoint comes every ten seconds or so at a thousand writes a second. */
+/** This gives a checkpoint about every ten seconds at 1,000 writes per second. */
 const CHECKPOINTS = { ...FAST_CUTTING, everyBytes: 2 * MIB, cutBytesPerSecond: 32 * MIB };
 const LIMITS = { windowBytes: 4 * MIB, maxInflightBytes: MIB };
 
 const keys = Math.round((megabytes * 1e6) / ITEM_BYTES);
 
 function sizeOf(directory: string): number {
-  // A node that is about to start has none.
+  // A node that is still starting has no directory yet.
   if (!existsSync(directory)) return 0;
   const files = readdirSync(directory, { recursive: true, encoding: 'utf8' });
   return files.reduce((sum, file) => {

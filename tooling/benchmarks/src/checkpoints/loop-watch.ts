@@ -1,19 +1,19 @@
 import { PerformanceObserver } from 'node:perf_hooks';
 import { quantile } from '../distribution.ts';
 
-/** How long the event loop was held up, in milliseconds. */
+/** How long the event loop was blocked, in milliseconds. */
 export interface Held {
   readonly max: number;
-  /** The most that this thread computed in one go: other processes that want the same cores do not count. */
+  /** The longest CPU time of this thread in one turn. It excludes other processes that compete for the cores. */
   readonly maxBusy: number;
   readonly p99Busy: number;
-  /** The most that it computed in one go but for collecting garbage. */
+  /** The longest CPU time in one turn, excluding garbage collection. */
   readonly maxOwn: number;
-  /** The longest that a collection of garbage took. */
+  /** The longest garbage collection pause. */
   readonly maxCollection: number;
 }
 
-/** A turn is looked at more closely if it computed for longer than this. */
+/** Turns with more CPU time than this are analysed in detail. */
 const LONG_MS = 3;
 
 interface Span {
@@ -21,7 +21,7 @@ interface Span {
   readonly to: number;
 }
 
-/** Looks every millisecond how late it is. What it tells is a turn of the loop, and at times two. */
+/** Samples event loop delay every millisecond. A sample covers one turn of the loop, and sometimes two. */
 export class LoopWatch {
   #max = 0;
   #busy: number[] = [];
@@ -47,7 +47,7 @@ export class LoopWatch {
     }, 1).unref();
   }
 
-  /** Since it was asked last. */
+  /** Returns the figures since the previous call. */
   take(): Held {
     const busy = this.#busy;
     const maxBusy = busy.reduce((most, each) => Math.max(most, each), 0);

@@ -5,18 +5,18 @@ import { getHeapSpaceStatistics } from 'node:v8';
 export interface Memory {
   readonly rss: number;
   readonly heapUsed: number;
-  /** Pages of V8's heap that are there, whatever is in them. */
+  /** The allocated pages of V8's heap, used or not. */
   readonly heapTotal: number;
-  /** Of them, those of the young generation. */
+  /** The part of `heapTotal` in the young generation. */
   readonly young: number;
-  /** Outside of the heap: buffers, above all. */
+  /** Memory outside the heap, mostly buffers. */
   readonly external: number;
   readonly arrayBuffers: number;
 }
 
 /**
- * The memory after so many forced collections: what the first one frees of one kind may hold what is of another. With
- * `all` they are such as V8 does before it would run out of memory, after which it also gives back pages that are empty.
+ * Returns the memory use after this many forced garbage collections. Several are needed because one can release objects
+ * that retain others. With `all`, they are V8's last-resort collections, which also release empty pages.
  */
 export async function memoryAfter(collections: number, all = false): Promise<Memory> {
   for (let i = 0; i < collections; i++) {

@@ -5,7 +5,7 @@ import type { Held } from './loop-watch.ts';
 import type { Memory } from './memory.ts';
 import type { Latencies } from './write-load.ts';
 
-/** How a node of a benchmark is started, as JSON. */
+/** The startup options of a benchmark node, passed as JSON. */
 export interface PeerOptions {
   readonly id: string;
   readonly port: number;
@@ -17,11 +17,11 @@ export interface PeerOptions {
   readonly sync: SnapshotSyncOptions;
   readonly limits: Partial<Limits>;
   readonly timing: Partial<Timing>;
-  /** Whether its members are changed by the group itself. */
+  /** Whether the group makes membership changes automatically. */
   readonly autopilot: boolean;
 }
 
-/** Of the session that catches up, as it reported last. */
+/** The last progress report of a sync session. */
 export interface SessionView {
   readonly strategy: string;
   readonly phase: string;
@@ -39,11 +39,11 @@ export interface PeerStatus {
   readonly first: number;
   readonly last: number;
   readonly logBytes: number;
-  /** What the process has computed since it began, in milliseconds. */
+  /** The process's CPU time since it started, in milliseconds. */
   readonly cpuMs: number;
-  /** Keys of the state. */
+  /** The number of keys in the state. */
   readonly keys: number;
-  /** Checkpoints that are agreed on and here. */
+  /** The agreed checkpoints that this node has. */
   readonly kept: readonly { readonly index: number; readonly bytes: number }[];
   readonly cutting: boolean;
   readonly session: SessionView | null;
@@ -53,30 +53,30 @@ export interface PeerStatus {
   readonly counts: Counts;
 }
 
-/** What a node can be asked for; answers come as messages. */
+/** The calls that a node accepts. Results arrive as messages. */
 export interface PeerCalls {
   status(): PeerStatus;
   applied(): number;
-  /** On a leader. Resolves when all is applied. */
+  /** Fills the state through a leader. Resolves when everything is applied. */
   fill(first: number, count: number, step: number, valueBytes: number, version: number): void;
   /** Commits a command that changes nothing. */
   touch(): void;
-  /** Takes a checkpoint; gives its index. */
+  /** Takes a checkpoint and returns its index. */
   take(): number;
   transfer(): void;
   promote(id: string): void;
-  /** Writes a second that a leader commits, with so many under way. */
+  /** Measures a leader's peak writes per second with `inFlight` concurrent writes. */
   top(ms: number, inFlight: number, keys: number): number;
-  /** Begins to write so much a second, over so many of the state's keys. */
+  /** Starts a steady write load over `keys` of the state's keys. */
   load(perSecond: number, keys: number): void;
-  /** What those writes took since it was asked last. */
+  /** Returns the load's latencies since the previous call. */
   latencies(): Latencies;
   endLoad(): void;
-  /** How long the event loop was held up since it was asked last. The first time nothing is known. */
+  /** Returns the event loop delays since the previous call. The first call has no data. */
   loop(): Held;
   /** See {@link memoryAfter}. */
   memory(collections: number, all?: boolean): Memory;
-  /** The most of `external` since it was asked last, looked at every few milliseconds from then on. */
+  /** Returns the peak of `external` since the previous call. The first call starts sampling it every few milliseconds. */
   mostExternal(): number;
   end(): void;
 }

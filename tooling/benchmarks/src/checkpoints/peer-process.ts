@@ -1,4 +1,4 @@
-/** One node, told what to do by its parent: `node peer-process.ts OPTIONS`. */
+/** Runs one node under the control of its parent process: `node peer-process.ts OPTIONS`. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { deriveGroupId, silentLogger, toNetworkId, toPeerId } from '@smalti/core';
@@ -16,7 +16,7 @@ import { memoryAfter } from './memory.ts';
 import type { PeerCalls, PeerOptions, PeerStatus } from './peer-options.ts';
 import { NO_LATENCIES, topRate, WriteLoad } from './write-load.ts';
 
-/** Keys of one command, about, in bytes of what it makes: some milliseconds of applying. */
+/** The approximate bytes of state that one fill command creates. Applying it takes a few milliseconds. */
 const FILL_BYTES = 128 * 1024;
 const FILLS_UNDER_WAY = 16;
 const LOOK_MS = 5;
@@ -65,7 +65,7 @@ const group = await node.join({
 });
 
 let load: WriteLoad | null = null;
-// Looking costs something: nothing is looked at before it is asked for.
+// Sampling has overhead, so it starts only on request.
 let loop: LoopWatch | null = null;
 let mostExternal = 0;
 let watched = false;

@@ -8,7 +8,7 @@ interface Waiting {
   reject(error: Error): void;
 }
 
-/** With what every process of a benchmark is started. */
+/** The Node.js flags of every benchmark process. */
 export const EXEC_ARGV = [
   '--expose-gc',
   '--max-old-space-size=8192',
@@ -16,7 +16,7 @@ export const EXEC_ARGV = [
   '--v8-pool-size=1',
 ];
 
-/** A node in a process of its own. */
+/** A node that runs in a child process. */
 export class Peer {
   readonly options: PeerOptions;
   readonly #process: ChildProcess;
@@ -31,7 +31,7 @@ export class Peer {
       execArgv: EXEC_ARGV,
     });
     this.up = new Promise((resolve, reject) => this.#waiting.set(0, { resolve, reject }));
-    // Whoever kills it does not wait for it.
+    // Nobody awaits `up` for a node that gets killed.
     this.up.catch(() => {});
     this.#process.on(
       'message',
@@ -70,7 +70,7 @@ export class Peer {
     });
   }
 
-  /** Bytes of parts that it has received; known of a process that was killed, too. */
+  /** The bytes of chunks that the node has received. It is available even after the process was killed. */
   get received(): number {
     const bytes = readFileSync(join(this.options.directory, 'received'));
     return new Float64Array(bytes.buffer.slice(bytes.byteOffset, bytes.byteOffset + 8))[0] ?? 0;
@@ -80,7 +80,7 @@ export class Peer {
     await this.#end(() => this.#process.kill('SIGKILL'));
   }
 
-  /** Orderly. */
+  /** Shuts the node down gracefully. */
   async end(): Promise<void> {
     await this.#end(() => this.ask('end').catch(() => {}));
   }

@@ -6,14 +6,14 @@ import { Peer } from './peer.ts';
 import type { PeerOptions } from './peer-options.ts';
 
 const MIB = 1024 * 1024;
-/** As fast as it goes, where cutting is not what is measured. */
+/** Unthrottled checkpoint creation, for benchmarks that do not measure it. */
 export const FAST_CUTTING = {
   everyMs: 86_400_000,
   everyBytes: 2 ** 40,
   everyEntries: 2 ** 40,
   keepBytes: 0,
   cutBytesPerSecond: 2 ** 40,
-  // A machine that is busy with something else takes as long as it takes.
+  // Never abandon a checkpoint, however busy the machine is.
   abandonMs: 86_400_000,
 };
 export const PATIENCE_MS = 600_000;
@@ -22,7 +22,7 @@ export type PeerSettings = Partial<
   Pick<PeerOptions, 'checkpoints' | 'sync' | 'limits' | 'timing' | 'autopilot'>
 >;
 
-/** Nodes on this machine, each a process, with write-ahead logs and checkpoints on its disk and WebSockets between. */
+/** A local cluster with one process per node, write-ahead logs and checkpoints on disk, and WebSocket connections. */
 export class Peers {
   readonly directory = mkdtempSync(join(process.env.SMALTI_BENCH_DIR ?? tmpdir(), 'smalti-bench-'));
   readonly members: Peer[] = [];
@@ -40,7 +40,7 @@ export class Peers {
     };
   }
 
-  /** So many voters of a new group. */
+  /** Starts a new group with `count` voters. */
   static async start(count: number, settings: PeerSettings = {}): Promise<Peers> {
     const peers = new Peers(settings);
     const ports = await freePorts(count);
@@ -50,7 +50,7 @@ export class Peers {
     return peers;
   }
 
-  /** A node that begins with nothing. */
+  /** Starts an empty node that joins the group. */
   async join(id: string): Promise<Peer> {
     const [port = 0] = await freePorts(1);
     return this.#launch(
@@ -62,19 +62,19 @@ export class Peers {
     );
   }
 
-  /** It has been killed: nobody waits for it until it comes again. */
+  /** Removes a killed node from the members to wait for, until it is restarted. */
   leave(peer: Peer): void {
     this.members.splice(this.members.indexOf(peer), 1);
   }
 
-  /** A node that has left, in a new process. */
+  /** Restarts a node that has left, in a new process. */
   again(peer: Peer): Peer {
     const next = new Peer({ ...peer.options, bootstrap: false });
     this.members.push(next);
     return next;
   }
 
-  /** Whoever leads, when somebody does and all of the members know it. */
+  /** Waits until there is a leader that all members know, and returns it. */
   async leader(): Promise<Peer> {
     let found: Peer | undefined;
     await until(
@@ -92,13 +92,13 @@ export class Peers {
   }
 
   /**
-   * Takes two checkpoints, since logs go back to the one before the newest, and waits until the logs of all members begin
-   * after the first. Gives the bytes of one.
+   * Takes two checkpoints, because logs are kept back to the second-newest, and waits until every member's log starts
+   * after the first. Returns the size of one checkpoint in bytes.
    */
   async checkpoint(): Promise<number> {
     const leader = await this.leader();
     const index = await leader.ask('take');
-    // There is no second one while nothing was committed since.
+    // A second checkpoint requires a new committed entry.
     await leader.ask('touch');
     await leader.ask('take');
     for (const peer of this.members) {
@@ -112,7 +112,7 @@ export class Peers {
     return (await leader.ask('status')).kept.at(-1)?.bytes ?? Number.NaN;
   }
 
-  /** How long it takes until that node has applied what the leader has committed now, in milliseconds. */
+  /** Returns the milliseconds until the node has applied everything that the leader has committed by now. */
   async caughtUp(peer: Peer, everyMs = 5): Promise<number> {
     const began = performance.now();
     const target = await (await this.others(peer)).ask('applied');
@@ -130,7 +130,7 @@ export class Peers {
     rmSync(this.directory, { recursive: true });
   }
 
-  /** The leader, as far as the members other than that one know. */
+  /** Returns the leader as known to the members other than `peer`. */
   async others(peer: Peer): Promise<Peer> {
     const other = this.members.find((each) => each !== peer);
     const leader = (await other?.ask('status'))?.leader;

@@ -1,6 +1,6 @@
 /**
- * `node src/checkpoints/smoke.ts`: runs each benchmark of checkpoints at a size that takes seconds, to see that it works.
- * What they print then says nothing. Fails if one of them does.
+ * `node src/checkpoints/smoke.ts` runs each checkpoint benchmark at a size that takes seconds, and fails if one does. The
+ * figures that they print are meaningless.
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';

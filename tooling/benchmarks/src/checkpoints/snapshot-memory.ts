@@ -1,6 +1,6 @@
 /**
- * `node src/checkpoints/snapshot-memory.ts [MiB]`: what a node holds in buffers while it fetches a state, and while it
- * serves it, and how much more memory it takes afterwards than the state alone.
+ * `node src/checkpoints/snapshot-memory.ts [MiB]` measures a node's buffer memory while it fetches and serves a state,
+ * and how much memory it uses afterwards beyond the state itself.
  */
 import { fork } from 'node:child_process';
 import { join } from 'node:path';
@@ -12,17 +12,17 @@ import { mib, Peers, print } from './peers.ts';
 const [mebibytes = 1024] = process.argv.slice(2).map(Number);
 const VALUE_BYTES = 1024;
 const LOOK_MS = 20;
-/** A forced collection takes long with a large state: now and then is enough. */
+/** A forced collection is slow with a large state, so do it only occasionally. */
 const COLLECT_MS = 5_000;
 const keys = Math.round((mebibytes * 1024 * 1024) / VALUE_BYTES);
 
-/** Of a process, after collections as usual, and after those that give back what can be. */
+/** A process's memory after normal collections, and after collections that release all they can. */
 interface Afterwards {
   readonly usual: Memory;
   readonly all: Memory;
 }
 
-/** The memory of a process that has nothing but the state. */
+/** Measures the memory of a process that holds only the state. */
 function alone(): Promise<Afterwards> {
   return new Promise((resolve, reject) => {
     const file = join(import.meta.dirname, 'state-alone.ts');
@@ -65,7 +65,7 @@ try {
   const began = performance.now();
   const live = { joiner: 0, provider: 0 };
   const look = async (peer: Peer, before: Memory): Promise<number> =>
-    // What the first collection frees may be counted until the second one.
+    // Memory freed by the first collection may be counted until the second.
     (await peer.ask('memory', 2)).external - before.external;
   for (let next = began + COLLECT_MS / 5; (await joiner.ask('applied')) < target; ) {
     if (performance.now() >= next) {
@@ -84,7 +84,7 @@ try {
   const after = { joiner: await afterwards(joiner), provider: await afterwards(provider) };
   const before = { joiner: joinerBefore, provider: providerBefore };
   for (const who of ['joiner', 'provider'] as const) {
-    // What has come to stay is the index of the parts on its disk.
+    // The memory that remains is the index of the chunks on disk.
     const stays = after[who].all.external - before[who].external;
     print(
       `  buffers of the ${who}: ${mib(live[who])} live, ${mib(most[who])} with what was not collected yet, ` +

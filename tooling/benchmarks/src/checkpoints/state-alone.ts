@@ -1,4 +1,4 @@
-/** A process that holds a state and nothing else: `node state-alone.ts KEYS BYTES` tells its memory. */
+/** `node state-alone.ts KEYS BYTES` holds only a state and reports its memory use. */
 import { FilledMachine } from './filled-machine.ts';
 import { memoryAfter } from './memory.ts';
 

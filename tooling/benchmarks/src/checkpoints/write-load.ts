@@ -4,7 +4,7 @@ import { type FilledCommand, keyOf } from './filled-machine.ts';
 
 type FilledGroup = Group<FilledCommand, never, unknown>;
 
-/** Milliseconds. */
+/** Latencies in milliseconds. */
 export interface Latencies {
   readonly count: number;
   readonly failed: number;
@@ -19,7 +19,7 @@ export const NO_LATENCIES: Latencies = { count: 0, failed: 0, p50: 0, p99: 0, ma
 
 const VALUE = 'v'.repeat(112);
 
-/** Overwrites keys that lie far apart: each is of another node of the state's tree, which a capture holds. */
+/** Overwrites keys that are far apart, so that each is in a different node of the tree that a snapshot shares. */
 function write(number: number, { spread, keys }: Keys): FilledCommand {
   const key = keyOf((number % spread) * Math.max(1, Math.floor(keys / spread)));
   return { op: 'set', key, value: VALUE, when: 'always', expiry: 'never', get: false };
@@ -30,7 +30,7 @@ interface Keys {
   readonly spread: number;
 }
 
-/** Writes of 128 B at a steady rate, in this process. Latencies are counted from when a write was due. */
+/** Makes 128 B writes at a steady rate in this process. Latency is measured from each write's scheduled time. */
 export class WriteLoad {
   #seen: number[] = [];
   #failed = 0;
@@ -71,7 +71,7 @@ export class WriteLoad {
   }
 }
 
-/** Writes a second, with so many under way. */
+/** Measures peak writes per second at a given concurrency. */
 export async function topRate(
   group: FilledGroup,
   ms: number,

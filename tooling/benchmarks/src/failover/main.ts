@@ -1,14 +1,14 @@
 /**
- * `node src/failover/main.ts [kills] [stops] [nodes]`: how long a group of real processes is without a write when its
- * leader is killed, and when it is told to stop. Timeouts are the defaults.
+ * `node src/failover/main.ts [kills] [stops] [nodes]` measures how long a group of real processes accepts no writes
+ * after its leader is killed or stopped gracefully. It uses the default timeouts.
  */
 import { Cluster, SteadyWrites } from '@smalti/integration-tests/processes';
 import { showDistribution } from '../distribution.ts';
 
 const [kills = 100, stops = 20, size = 3] = process.argv.slice(2).map(Number);
-/** The defaults of the library. */
+/** The library's default. */
 const ELECTION_MAX_MS = 2_000;
-/** Writes that go through before anything is done, so that every round begins alike. */
+/** The writes that must succeed before each fault, so that all rounds start alike. */
 const CALM = 300;
 
 const cluster = await Cluster.start({ nodes: size });
@@ -32,7 +32,7 @@ try {
   await cluster[Symbol.asyncDispose]();
 }
 
-/** Does it to the leader again and again, and tells how long nothing was acknowledged each time. */
+/** Applies a fault to the leader repeatedly, and prints how long no write was acknowledged each time. */
 async function tell(
   what: string,
   times: number,

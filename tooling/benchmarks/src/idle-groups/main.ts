@@ -1,4 +1,4 @@
-/** `node src/idle-groups/main.ts [groups] [seconds]`: three processes with many groups in which nothing happens. */
+/** `node src/idle-groups/main.ts [groups] [seconds]` measures three processes with many idle groups. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

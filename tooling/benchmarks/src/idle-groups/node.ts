@@ -1,4 +1,4 @@
-/** One node with many groups, told what to do by its parent: `node node.ts ID PORT PORTS DIRECTORY GROUPS`. */
+/** Runs one node with many groups under the control of its parent: `node node.ts ID PORT PORTS DIRECTORY GROUPS`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { silentLogger, toNetworkId, toPeerId } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
@@ -8,7 +8,7 @@ import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
 import { registerMachine } from '../register.ts';
 
-/** What a node says. */
+/** A message from a node to its parent. */
 export type Said =
   | { readonly type: 'joined'; readonly ms: number; readonly rssBefore: number }
   | { readonly type: 'led'; readonly ms: number; readonly leads: number; readonly rss: number }
@@ -36,7 +36,7 @@ async function begin(): Promise<void> {
   for (let i = 0; i < Number(count); i++) {
     const key = new TextEncoder().encode(`the key of group ${i}`.padEnd(32, '.'));
     const machine = registerMachine();
-    // Bootstrapped by each node in turn.
+    // The nodes take turns bootstrapping the groups.
     const bootstrap = id === `n${(i % 3) + 1}`;
     groups.push(await node.join({ keys: [key], machine, sync: [logReplay()], peers, bootstrap }));
   }

@@ -1,17 +1,17 @@
 import type { LoadTask } from './load-task.ts';
 import type { Prepared } from './prepared.ts';
 
-/** What a connection has to know of a load. */
+/** The part of a load's settings that a connection needs. */
 export type ClientTask = Pick<LoadTask, 'endpoint' | 'operation' | 'depth' | 'together' | 'bytes'>;
 
-/** A connection that sends some commands at once, and says when all are answered. */
+/** A connection that sends a pipeline of commands and calls back when all are answered. */
 export interface Client {
-  /** What is sent next. It may be changed whenever nothing is under way. */
+  /** The next request. It may be modified whenever none is in flight. */
   readonly prepared: Prepared;
-  /** @param answered is called once, when all are answered. */
+  /** @param answered called once, when all commands are answered. */
   send(answered: () => void): void;
   close(): void;
 }
 
-/** The answer is not what it should be, or there is none. */
+/** Called when a response is wrong or missing. */
 export type Failed = (error: Error) => void;

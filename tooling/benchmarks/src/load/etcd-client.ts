@@ -6,7 +6,7 @@ import { KEY, KEY_BYTES, makeValue, Prepared } from './prepared.ts';
 
 const NOTHING = Buffer.alloc(0);
 
-/** Messages of etcd's `rpc.proto`, by the numbers of their fields. */
+/** Encodes messages of etcd's `rpc.proto` by field number. */
 function putRequest(writer: Writer, value: Buffer): Writer {
   return writer.uint32(0x0a).bytes(KEY).uint32(0x12).bytes(value);
 }
@@ -31,16 +31,16 @@ function requestsOf({
 }
 
 /**
- * As little of a client of etcd's gRPC as there can be: each request is a stream of prepared frames, and only numbers
- * change. Node.js' own HTTP/2 computes two to four times as much for each request, which etcd would lack on the same cores.
+ * A minimal gRPC client for etcd. Each request is a stream of prepared frames in which only numbers change. Node.js's own
+ * HTTP/2 uses two to four times as much CPU per request, which etcd would lose on the shared cores.
  */
 export class EtcdClient implements Client {
   readonly prepared: Prepared;
   readonly #socket: Socket;
   readonly #failed: Failed;
-  /** Where the number of each stream is, twice. */
+  /** The two offsets of each stream's id. */
   readonly #streams: (readonly [number, number])[] = [];
-  /** Of a value that is asked for, or less than any answer has. */
+  /** The size of the requested value, or a lower bound on any response. */
   readonly #leastBytes: number;
   #nextStream = 1;
   #rest: Buffer = NOTHING;
@@ -126,7 +126,7 @@ export class EtcdClient implements Client {
     }
   }
 
-  /** An error, or a key that is not there, comes without the content that was asked for. */
+  /** A response with an error or a missing key lacks the requested content. */
   #end(): void {
     this.#ended += 1;
     if (this.#contents < this.#ended)

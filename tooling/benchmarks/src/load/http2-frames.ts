@@ -1,4 +1,4 @@
-/** As much of HTTP/2 as a prepared request needs: RFC 9113 §4 and §6. */
+/** The subset of HTTP/2 that a prepared request needs: RFC 9113 §4 and §6. */
 export const DATA = 0;
 export const HEADERS = 1;
 export const RESET = 3;
@@ -6,18 +6,18 @@ export const SETTINGS = 4;
 export const PING = 6;
 export const GOAWAY = 7;
 
-/** Of DATA and HEADERS. */
+/** A flag of DATA and HEADERS. */
 export const END_STREAM = 1;
-/** Of SETTINGS and PING. */
+/** A flag of SETTINGS and PING. */
 export const ACK = 1;
 const END_HEADERS = 4;
 const WINDOW_UPDATE = 8;
 
-/** Before what a frame carries. */
+/** The size of a frame header. */
 export const HEAD_BYTES = 9;
-/** The most that a frame carries, unless both sides know better. */
+/** The maximum frame payload, unless a larger one is negotiated. */
 export const MAX_FRAME_BYTES = 16_384;
-/** In the head of a frame. */
+/** The offset of the stream id in a frame header. */
 export const STREAM_AT = 5;
 const MAX_WINDOW = 2 ** 31 - 1;
 const FIRST_WINDOW = 65_535;
@@ -32,8 +32,8 @@ export function frame(type: number, flags: number, stream: number, payload: Buff
 }
 
 /**
- * What a client says first: that headers refer to none before them, and that so much may be sent to it as never comes.
- * So it has no windows to keep.
+ * Builds the client preface. It disables the dynamic header table and opens a window too large ever to fill, so the
+ * client needs no flow control.
  */
 export function greeting(): Buffer {
   const settings = Buffer.alloc(12);
@@ -49,10 +49,10 @@ export function greeting(): Buffer {
   ]);
 }
 
-/** A request of gRPC that is one message: its headers, and its data. Streams have no number yet. */
+/** Builds the header and data frames of a unary gRPC request. Stream ids are filled in later. */
 export function grpcRequest(path: string, message: Uint8Array): { headers: Buffer; data: Buffer } {
   const text = (value: string): Buffer => Buffer.concat([Buffer.from([value.length]), Buffer.from(value)]);
-  // RFC 7541: names and values of the static table by number, and everything else as it is.
+  // RFC 7541: static table entries are sent by index, and everything else as literals.
   const headers = Buffer.concat([
     Buffer.from([0x83, 0x86]), // :method: POST, :scheme: http
     Buffer.concat([Buffer.from([0x04]), text(path)]),

@@ -1,4 +1,4 @@
-/** Makes a load, and tells what came of it: `node load-process.ts TASK`. */
+/** Generates a load and prints its results: `node load-process.ts TASK`. */
 import type { Client, Failed } from './client.ts';
 import type { LoadFigures, LoadTask } from './load-task.ts';
 import { openClient } from './open-client.ts';
@@ -7,7 +7,7 @@ import { Window } from './window.ts';
 
 const task = JSON.parse(process.argv[2] ?? '{}') as LoadTask;
 
-/** All connections go on, each by itself, until there is nothing left to send. */
+/** Each connection runs independently until there is nothing left to send. */
 function run(
   clients: readonly Client[],
   window: Window,

@@ -1,37 +1,37 @@
-/** Where commands go, and how they are said. */
+/** The destination and protocol of a load. */
 export interface Endpoint {
   readonly protocol: 'resp' | 'etcd';
-  /** At 127.0.0.1. */
+  /** A port on 127.0.0.1. */
   readonly port: number;
 }
 
-/** What the process that makes the load is told, as JSON. */
+/** The task of the load generator process, passed as JSON. */
 export interface LoadTask {
   readonly endpoint: Endpoint;
   readonly operation: 'set' | 'get';
   readonly connections: number;
-  /** Commands that a connection sends at once. It sends the next ones when all of them are answered. */
+  /** The pipeline depth: a connection sends this many commands, and the next ones when all are answered. */
   readonly depth: number;
-  /** Whether what etcd is sent at once is one transaction: for states that are made, and not measured. */
+  /** Whether each pipeline goes to etcd as one transaction. This is for filling a state, not for measuring. */
   readonly together: boolean;
-  /** Of key and value together. */
+  /** The combined size of key and value. */
   readonly bytes: number;
-  /** A multiple of `depth`, if each is sent once. */
+  /** Must be a multiple of `depth` if each key is sent once. */
   readonly keys: number;
-  /** For how long, with the keys again and again; null to send each key once. */
+  /** How long to cycle through the keys; null to send each key once. */
   readonly time: { readonly warmMs: number; readonly ms: number } | null;
-  /** Whose processor time counts. */
+  /** The processes whose CPU time is measured. */
   readonly pids: readonly number[];
 }
 
-/** What came of a load while it was counted. */
+/** The results of a load during its measurement window. */
 export interface LoadFigures {
   readonly operations: number;
   readonly ms: number;
-  /** How many answers took how long: see {@link Steps}. Of commands that are sent at once it is the time of all. */
+  /** The latency histogram: see {@link Steps}. For a pipeline, the latency is that of all its commands. */
   readonly steps: readonly (number | null)[];
-  /** What the processes that were named computed, in milliseconds of a core. */
+  /** The CPU time of the measured processes, in core-milliseconds. */
   readonly cpuMs: number;
-  /** What the load itself computed. */
+  /** The CPU time of the load generator. */
   readonly ownCpuMs: number;
 }

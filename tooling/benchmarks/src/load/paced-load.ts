@@ -6,7 +6,7 @@ import { STRIDE } from './prepared.ts';
 
 const SECOND_MS = 1_000;
 
-/** What was seen of a load for a while. Milliseconds. Nothing is sorted: that would hold up what is measured. */
+/** The latencies of a load over a period, in milliseconds. It sorts nothing, because that would delay the load. */
 export class Seen {
   readonly #all = new Steps();
   readonly #seconds: number[] = [];
@@ -24,12 +24,12 @@ export class Seen {
     return this.#all.quantile(0.99);
   }
 
-  /** Of the p99 of each second the median: a stall of the machine is one second in it, or two. */
+  /** The median of the per-second p99 values, so that a stall of the machine affects only one or two samples. */
   get typicalP99(): number {
     return quantile(this.#seconds, 0.5);
   }
 
-  /** @param steps of the latencies of a second. One that was cut short has no p99. */
+  /** @param steps the latency histogram of one second. A partial second contributes no p99. */
   addSecond(steps: Steps, isWhole: boolean): void {
     const count = steps.counts.reduce((sum, each) => sum + (each ?? 0), 0);
     this.#all.add(steps.counts, 0);
@@ -45,17 +45,17 @@ export class Seen {
 }
 
 export interface Pace {
-  /** Over all connections. */
+  /** The total over all connections. */
   readonly perSecond: number;
-  /** Of key and value together. */
+  /** The combined size of key and value. */
   readonly bytes: number;
-  /** So many keys are written, again and again. */
+  /** The number of keys that the load cycles through. */
   readonly keys: number;
 }
 
 /**
- * Writes at a steady rate, however long each write takes, until it is stopped. Latencies are counted from when a write
- * was due, so that a stall is seen by all writes that it held up.
+ * Writes at a steady rate until stopped, however long each write takes (an open-loop load). Latency is measured from
+ * each write's scheduled time, so a stall counts for every write that it delayed.
  */
 export class PacedLoad {
   readonly #clients: readonly Client[];
@@ -69,7 +69,7 @@ export class PacedLoad {
   #second = new Steps();
   #until = this.#began + SECOND_MS;
 
-  /** @param clients have nothing under way. They are closed in the end. */
+  /** @param clients idle connections, which are closed when the load stops. */
   constructor(clients: readonly Client[], pace: Pace) {
     this.#clients = clients;
     this.#free = [...clients];
@@ -77,7 +77,7 @@ export class PacedLoad {
     this.#timer = setInterval(() => this.#turn(), 1);
   }
 
-  /** @param connections more than are under way at that pace, or writes wait for one that is free. */
+  /** @param connections must exceed the writes in flight at this rate, or writes wait for a free connection. */
   static async start(endpoint: Endpoint, pace: Pace, connections: number): Promise<PacedLoad> {
     const task = { endpoint, operation: 'set', depth: 1, together: false, bytes: pace.bytes } as const;
     let load: PacedLoad | null = null;
@@ -88,7 +88,7 @@ export class PacedLoad {
   }
 
   /**
-   * What has been seen since it was asked last.
+   * Returns the latencies since the previous call.
    *
    * @throws Error if a write has failed.
    */
@@ -106,13 +106,13 @@ export class PacedLoad {
     this.#free.length = 0;
   }
 
-  /** A write has failed, or a connection: there will be no more. */
+  /** Records a failed write or connection, which ends the load. */
   fail(error: Error): void {
     this.#failure ??= error;
     this.stop();
   }
 
-  /** Sends what is due, as long as there is a connection for it. */
+  /** Sends the writes that are due, while connections are free. */
   #turn(): void {
     const { perSecond, keys } = this.#pace;
     while (this.#free.length > 0) {

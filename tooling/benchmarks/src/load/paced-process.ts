@@ -1,4 +1,4 @@
-/** Makes a steady load until it is killed, and tells for each line that it reads what it has seen: `node paced-process.ts TASK`. */
+/** Generates a steady load until killed, and prints its latencies for each line of input: `node paced-process.ts TASK`. */
 import { createInterface } from 'node:readline';
 import { PacedLoad } from './paced-load.ts';
 import type { Latencies, PacedTask } from './paced-worker.ts';

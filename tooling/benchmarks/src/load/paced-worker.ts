@@ -12,8 +12,8 @@ export interface PacedTask {
 export type Latencies = Pick<Seen, 'count' | 'p50' | 'p99'>;
 
 /**
- * A steady load in a process of its own. In the benchmark's it would stand still while that starts a member or reads a
- * status, and count the time against the system.
+ * A steady load in a separate process. In the benchmark's own process it would stall while that starts a member or
+ * reads a status, and the delay would count against the system.
  */
 export class PacedWorker extends Worker {
   constructor(task: PacedTask) {
@@ -21,7 +21,7 @@ export class PacedWorker extends Worker {
   }
 
   /**
-   * Gives the latencies since it was asked last.
+   * Returns the latencies since the previous call.
    *
    * @throws Error if a write has failed.
    */

@@ -1,12 +1,12 @@
-/** Where the number of a key goes, in bytes that are prepared: eight digits, and a text that nothing else holds. */
+/** The placeholder for a key's eight-digit number in prepared bytes. It occurs nowhere else in them. */
 const NUMBER = '########';
-/** Bytes of each key. They are in order. */
+/** The size of each key in bytes. Keys sort by number. */
 export const KEY_BYTES = 16;
 export const KEY = Buffer.from(`key-0000${NUMBER}`);
-/** Keys that are written one after the other lie so far apart: no multiple of any count of keys that is used. */
+/** The distance between consecutively written keys. It is not a multiple of any key count in use. */
 export const STRIDE = 7_919;
 
-/** A value like no other: it begins with the number of its key, so that no store keeps two of them as one. */
+/** Creates a value that starts with its key's number, so that no store can deduplicate values. */
 export function makeValue(bytes: number): Buffer {
   const value = Buffer.alloc(bytes);
   let state = 0x9e3779b1;
@@ -14,17 +14,17 @@ export function makeValue(bytes: number): Buffer {
     state ^= state << 13;
     state ^= state >>> 17;
     state ^= state << 5;
-    // Letters and digits, and what is between.
+    // Digits, letters and the characters between them.
     value[i] = 48 + ((state >>> 8) % 75);
   }
   if (bytes >= NUMBER.length) value.write(NUMBER, 'latin1');
   return value;
 }
 
-/** Bytes that are sent again and again, with other numbers of keys. */
+/** A request that is sent repeatedly with different key numbers. */
 export class Prepared {
   readonly bytes: Buffer;
-  /** Places of numbers, those of one command side by side. */
+  /** The offsets of the key numbers, grouped by command. */
   readonly #places: readonly number[];
   readonly #perCommand: number;
 
@@ -37,7 +37,7 @@ export class Prepared {
     this.#perCommand = places.length / commands;
   }
 
-  /** Makes that command one about the key of that number. */
+  /** Sets the key number of one command. */
   number(command: number, key: number): void {
     const first = command * this.#perCommand;
     for (let i = first; i < first + this.#perCommand; i++) {

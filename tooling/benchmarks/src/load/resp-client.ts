@@ -3,7 +3,7 @@ import type { Client, ClientTask, Failed } from './client.ts';
 import type { LoadTask } from './load-task.ts';
 import { KEY, KEY_BYTES, makeValue, Prepared } from './prepared.ts';
 
-/** A command in the Redis protocol. */
+/** Encodes a command in the Redis protocol. */
 function command(...words: readonly (string | Buffer)[]): Buffer {
   const parts = words.map((word) => Buffer.from(word));
   return Buffer.concat([
@@ -12,7 +12,7 @@ function command(...words: readonly (string | Buffer)[]): Buffer {
   ]);
 }
 
-/** What is sent for one key, and what it is answered if all is well. */
+/** Returns the request for one key and its expected reply. */
 export function dialogue({ operation, bytes }: Pick<LoadTask, 'operation' | 'bytes'>): {
   readonly request: Buffer;
   readonly reply: Buffer;
@@ -26,7 +26,7 @@ export function dialogue({ operation, bytes }: Pick<LoadTask, 'operation' | 'byt
       };
 }
 
-/** As little of a Redis client as there can be: it writes prepared bytes, and counts replies of a length that is known. */
+/** A minimal Redis client. It writes prepared bytes and counts replies of a known length. */
 export class RespClient implements Client {
   readonly prepared: Prepared;
   readonly #socket: Socket;
@@ -69,7 +69,7 @@ export class RespClient implements Client {
   }
 
   #hear(chunk: Buffer): void {
-    // An error, or a key that is not there, differs in one of the first two bytes.
+    // An error or a missing key differs from the expected reply in the first two bytes.
     const size = this.#reply.length;
     for (const offset of [0, 1]) {
       const first = (offset + size - (this.#got % size)) % size;

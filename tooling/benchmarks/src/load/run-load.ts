@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import { Worker } from '../systems/child.ts';
 import type { LoadFigures, LoadTask } from './load-task.ts';
 
-/** Far longer than any load takes: who gets no answer does not wait for ever. */
+/** Far longer than any load takes. It prevents an endless wait for a response. */
 const PATIENCE_MS = 600_000;
 
-/** Makes a load in a process of its own. @throws Error if anything is answered otherwise than it should be. */
+/** Runs a load in a child process. @throws Error if any response is unexpected. */
 export async function runLoad(task: LoadTask): Promise<LoadFigures> {
   const load = new Worker(process.execPath, [
     join(import.meta.dirname, 'load-process.ts'),
@@ -20,14 +20,14 @@ export async function runLoad(task: LoadTask): Promise<LoadFigures> {
   }
 }
 
-/** Writes each of so many keys once, as fast as it goes, for what is measured afterwards. */
+/** Writes each key once, as fast as possible, to prepare a later measurement. */
 export async function fill(
   endpoint: LoadTask['endpoint'],
   keys: number,
   bytes: number,
   { together = false }: { readonly together?: boolean } = {},
 ): Promise<LoadFigures> {
-  // A transaction fits into one frame of etcd's, and what is under way into the window of a connection.
+  // A transaction must fit in one frame to etcd, and the data in flight must fit in a connection's window.
   const fits = (depth: number): boolean => depth * (bytes + 24) <= 14_000 && keys % depth === 0;
   const depth = [100, 50, 20, 10, 5, 2].find(fits) ?? 1;
   return runLoad({

@@ -2,7 +2,7 @@ import { Steps } from '../distribution.ts';
 import { processorTime } from '../processor-time.ts';
 import type { LoadFigures } from './load-task.ts';
 
-/** Counts what is answered from its beginning to its end, and what is computed meanwhile. */
+/** Measures the responses and the CPU time within a time window. */
 export class Window {
   readonly #pids: readonly number[];
   readonly #steps = new Steps();
@@ -23,7 +23,7 @@ export class Window {
     this.#began = performance.now();
   }
 
-  /** So many were answered at once, as long after they were sent. */
+  /** Records that `operations` commands were answered `ms` after they were sent. */
   note(ms: number, operations: number): void {
     if (!this.#open) return;
     this.#operations += operations;

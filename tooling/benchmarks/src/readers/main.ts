@@ -1,6 +1,6 @@
 /**
- * `node src/readers/main.ts [readers] [rounds] [bytes]`: what 1,000 writes a second cost the leader of three voters, and
- * how long they take, without readers and with that many, which are nodes of one other process. Needs Linux.
+ * `node src/readers/main.ts [readers] [rounds] [bytes]` measures the leader's CPU cost and the latency of 1,000 writes
+ * per second on three voters, with and without reader nodes. All readers run in one other process. Requires Linux.
  */
 import { fork } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -36,10 +36,10 @@ async function measure(pid: number, load: PacedLoad): Promise<Measured> {
   return { cpuMsPerWrite: cpuMs / seen.count, seen };
 }
 
-/** Starts them, and resolves when all are online. */
+/** Starts the readers and resolves when all are online. */
 async function startReaders(cluster: Cluster): Promise<() => void> {
   const child = fork(join(import.meta.dirname, 'readers-process.ts'), { stdio: 'inherit' });
-  // Elsewhere they would have processors of their own: what they leave of these is not what is asked.
+  // In production the readers would have their own cores, so keep them from competing with the voters.
   if (child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
   const task: ReadersTask = {
     readers,
@@ -57,7 +57,7 @@ async function startReaders(cluster: Cluster): Promise<() => void> {
 const show = ({ p50, p99, typicalP99 }: Seen): string =>
   `p50 ${p50.toFixed(2)} p99 ${p99.toFixed(2)} (of a second ${typicalP99.toFixed(2)}) ms`;
 const times = (of: number, than: number): string => (of / than).toFixed(2);
-// The processes that are started inherit it.
+// Child processes inherit this variable.
 process.env.NODE_OPTIONS = NODE_OPTIONS;
 const costs: number[] = [];
 const tails: number[] = [];

@@ -1,4 +1,4 @@
-/** Many nodes that only read, in one process: with a log in memory, over real sockets. */
+/** Runs many read-only nodes in one process, with in-memory logs and real sockets. */
 import { join as joinPath } from 'node:path';
 import { autoSync } from '@smalti/auto-sync';
 import { type StateMachine, silentLogger, toNetworkId, toPeerId } from '@smalti/core';
@@ -9,15 +9,15 @@ import { snapshotSync } from '@smalti/snapshot-sync';
 import { memoryStore } from '@smalti/storage-memory';
 import { wsTransport } from '@smalti/transport-ws';
 
-/** What the process that starts this one sends. */
+/** The task that the parent process sends. */
 export interface ReadersTask {
   readonly readers: number;
-  /** Where the members of the group are. */
+  /** The addresses of the group's members. */
   readonly join: readonly string[];
   readonly key: string;
 }
 
-/** The server's own machine, of the build that the other nodes are processes of. */
+/** The server's own state machine, from the same build as the other nodes. */
 const SERVER = joinPath(import.meta.dirname, '../../../../apps/node-cluster/dist/index.js');
 
 process.once('message', (task: ReadersTask) => void run(task));

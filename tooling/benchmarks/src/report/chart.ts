@@ -24,7 +24,7 @@ function quoted(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('"', '&quot;');
 }
 
-/** Bars for each line of each row that compares systems, as long as one is fast beside the fastest of that line. */
+/** Draws a bar chart for each line of each row that compares systems. Bar length is speed relative to the line's fastest system. */
 export function chart(all: readonly Result[]): string {
   const results = all.filter(({ lines }) => lines.some(({ systems }) => systems.length > 1));
   const parts: string[] = [];
@@ -40,7 +40,7 @@ export function chart(all: readonly Result[]): string {
     text(8, title, 'title');
     y += BAR + GAP;
     for (const { line, systems } of lines) {
-      // What is first is as fast as itself, and all others are told by it.
+      // Speeds are relative to the first system, whose own ratio is 1.
       const fastest = Math.max(...systems.map(({ firstIs }) => 1 / firstIs));
       text(8, line, 'quiet');
       y += BAR;

@@ -3,20 +3,20 @@ import { chart } from './chart.ts';
 import { withFigures } from './page.ts';
 import type { Result } from './result.ts';
 
-/** What came of a row, and in which run. */
+/** A row's result, with the run that produced it. */
 export interface KeptResult extends Result {
-  /** When, where and with what it was measured, in words. */
+  /** A description of when, where and with what it was measured. */
   readonly machine: string;
 }
 
-/** The newest figures of all rows, and the page and the chart that show them. */
+/** The files with the latest figures of all rows, and the page and chart that show them. */
 export interface FigureFiles {
   readonly figures: string;
   readonly page: string;
   readonly chart: string;
 }
 
-/** The figures of one row take the place of its older ones. `rows` has all names, in the order in which they are shown. */
+/** Replaces the saved figures of one row. `rows` lists all row names in display order. */
 export function keepFigures(files: FigureFiles, result: KeptResult, rows: readonly string[]): void {
   const before: KeptResult[] = existsSync(files.figures)
     ? JSON.parse(readFileSync(files.figures, 'utf8'))

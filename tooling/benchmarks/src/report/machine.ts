@@ -12,7 +12,7 @@ function tell(command: string, ...args: readonly string[]): string {
   }
 }
 
-/** The file system of the longest place that a directory is in. */
+/** Returns the file system of the longest mount point that contains the directory. */
 export function fileSystemOf(directory: string, mounts: string): string {
   const places = mounts
     .split('\n')
@@ -22,12 +22,12 @@ export function fileSystemOf(directory: string, mounts: string): string {
   return places.toSorted((a, b) => a.place.length - b.place.length).at(-1)?.type ?? 'unknown';
 }
 
-/** Whether data is in memory, where nothing waits for a disk. */
+/** Returns true if the data directory is in memory, so that nothing waits for a disk. */
 export function hasNoDisk(): boolean {
   return fileSystemOf(SCRATCH, readFileSync('/proc/mounts', 'utf8')) === 'tmpfs';
 }
 
-/** When, where and with what a run is made, in words. */
+/** Describes the date, machine and software of a run. */
 export function aboutMachine(now: Date): string {
   const fileSystem = fileSystemOf(SCRATCH, readFileSync('/proc/mounts', 'utf8'));
   const etcd = /Version: (\S+)/.exec(tell('etcd', '--version'))?.[1];

@@ -13,7 +13,7 @@ function figures(results: readonly KeptResult[]): string {
     const doubts = doubtsOf(result);
     const medians = rounds === 1 ? 'One round' : `Medians of ${rounds} rounds`;
     const run = `${machine}. ${medians}.`;
-    // Once for all rows of a run.
+    // Describe each run only once, not for every row.
     const about = [
       ...(run === last ? [] : [run]),
       ...(doubts.length === 0 ? [] : [`Careful: ${doubts.join('; ')}.`]),
@@ -24,7 +24,7 @@ function figures(results: readonly KeptResult[]): string {
   return parts.join('\n\n');
 }
 
-/** The page with these figures in the place of those that it has. @throws Error if it has no such place. */
+/** Returns the page with its figures replaced by these. @throws Error if it has no markers for them. */
 export function withFigures(page: string, results: readonly KeptResult[]): string {
   const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)];
   if (begin < 0 || end < begin)

@@ -1,12 +1,12 @@
 import type { Contender, Measured, Row } from '../rows/row.ts';
 
-/** What all rounds of one system gave, in one line of a row. Each figure is the median of rounds. */
+/** One system's result in one line of a row. Each figure is the median over the rounds. */
 export interface SystemResult extends Measured {
   readonly name: string;
   readonly about: string;
-  /** Of `value`, the least and the most that a round gave. */
+  /** The minimum and maximum of `value` over the rounds. */
   readonly spread: readonly [number, number];
-  /** How many times as fast the first system is. */
+  /** The speed of the first system divided by this one's. */
   readonly firstIs: number;
 }
 
@@ -15,20 +15,20 @@ export interface LineResult {
   readonly systems: readonly SystemResult[];
 }
 
-/** What came of a row. */
+/** The result of a row. */
 export interface Result extends Pick<Row, 'name' | 'title' | 'unit' | 'each'> {
   readonly rounds: number;
-  /** The share of the machine's cores that other work took meanwhile. */
+  /** The fraction of the machine's cores that other work used meanwhile. */
   readonly others: number;
-  /** Systems that failed, and in how many rounds. */
+  /** The number of failed rounds by system. */
   readonly failed?: Readonly<Record<string, number>>;
   readonly lines: readonly LineResult[];
 }
 
-/** With more than this the figures are those of a busy machine. */
+/** Above this fraction of other work, the machine counts as busy. */
 const QUIET_SHARE = 0.1;
 
-/** Why figures are worth less than others. */
+/** Returns the caveats that make a result less reliable. */
 export function doubtsOf({ others, failed = {} }: Pick<Result, 'others' | 'failed'>): string[] {
   const percent = Math.round(others * 100);
   return [
@@ -41,10 +41,10 @@ export function doubtsOf({ others, failed = {} }: Pick<Result, 'others' | 'faile
   ];
 }
 
-/** What the rounds of each system gave, by its name; a round that failed is not there. */
+/** The results of each system's rounds, by system name. Failed rounds are omitted. */
 export type Rounds = ReadonlyMap<string, readonly ReadonlyMap<string, Measured>[]>;
 
-/** The one in the middle, or between the two in the middle. */
+/** Returns the middle value, or the mean of the two middle values. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   const middle = sorted.length / 2;

@@ -4,18 +4,18 @@ interface Place {
   readonly result: Result;
   readonly line: string;
   readonly system: SystemResult;
-  /** Whether it is the first system of its line, with which the others are compared. */
+  /** Whether this is the line's first system, with which the others are compared. */
   readonly isFirst: boolean;
 }
 
 interface Column {
   head(result: Result): string;
   cell(place: Place): string;
-  /** Figures stand at the right. */
+  /** Columns of figures are right-aligned. */
   readonly figures: boolean;
 }
 
-/** Three digits that count, and none that do not. */
+/** Formats a number with three significant digits. */
 function figure(value: number | null | undefined): string {
   if (value == null) return '';
   if (!Number.isFinite(value)) return '–';
@@ -23,7 +23,7 @@ function figure(value: number | null | undefined): string {
   return value.toLocaleString('en-US', { minimumFractionDigits: digits, maximumFractionDigits: digits });
 }
 
-/** What was measured: operations a second, or a time. */
+/** Formats a measurement: operations per second, or a duration. */
 export function valueText(value: number, unit: Result['unit']): string {
   return unit === 'ms' ? `${figure(value / 1_000)} s` : Math.round(value).toLocaleString('en-US');
 }
@@ -56,7 +56,7 @@ const AFTER: readonly Column[] = [
   { figures: false, head: () => 'note', cell: ({ system }) => system.about },
 ];
 
-/** What a row tells that no other does. */
+/** Returns the columns that are specific to this row. */
 function own(result: Result): Column[] {
   const all = result.lines.flatMap(({ systems }) => systems.flatMap(({ more = {} }) => Object.keys(more)));
   return [...new Set(all)].map((name) => ({
@@ -72,7 +72,7 @@ interface Cells {
   readonly rows: readonly (readonly string[])[];
 }
 
-/** A row for each system in each line. Columns that say nothing are left out. */
+/** Builds one table row per system and line. Empty columns are omitted. */
 function cellsOf(result: Result): Cells {
   const places = result.lines.flatMap(({ line, systems }) =>
     systems.map((system, i): Place => ({ result, line, system, isFirst: i === 0 })),
@@ -87,7 +87,7 @@ function cellsOf(result: Result): Cells {
   };
 }
 
-/** For a terminal. */
+/** Formats a result for a terminal. */
 export function textTable(result: Result): string {
   const { columns, head, rows } = cellsOf(result);
   const all = [head, ...rows];
@@ -97,7 +97,7 @@ export function textTable(result: Result): string {
   return all.map((row) => `  ${row.map(padded).join('  ')}`.trimEnd()).join('\n');
 }
 
-/** For a page. */
+/** Formats a result as Markdown. */
 export function markdownTable(result: Result): string {
   const { columns, head, rows } = cellsOf(result);
   const rule = columns.map(({ figures }) => (figures ? '---:' : '---'));

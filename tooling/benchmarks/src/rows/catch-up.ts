@@ -6,16 +6,19 @@ import { SmaltiMembers } from '../systems/smalti.ts';
 import { ETCD } from './peers.ts';
 import type { Build, Contender, Measured, Row, Size } from './row.ts';
 
-/** Checkpoints are taken when they are asked for. */
+/** Checkpoints are taken only on request. */
 export const WHEN_ASKED = { everyMs: 86_400_000, everyBytes: 2 ** 40, everyEntries: 1_000_000_000 };
-/** Checkpoints are cut as fast as it goes: they are not what is measured. */
+/** Checkpoint creation is unthrottled, because it is not what is measured. */
 const AT_ONCE = { cutBytesPerSecond: 2 ** 40, abandonMs: 86_400_000 };
 const FOR_CATCHING_UP = { ...WHEN_ASKED, ...AT_ONCE, keepBytes: 0 };
-/** So seldom that nobody ever needs a snapshot of etcd, and so often that whoever comes always does. */
+/**
+ * Snapshot intervals for etcd: one so long that no member ever needs a snapshot, and one so short that a new member
+ * always does.
+ */
 const NEVER = 100_000_000;
 const OFTEN = 1_000;
 
-/** Times `what`, and counts what all members compute from its beginning until the one that is watched has everything. */
+/** Measures the time, and the CPU time of all members, from calling `what` until the watched member has caught up. */
 async function timed(members: Members, what: () => void, operations: number): Promise<Measured> {
   const target = await members.reached();
   const before = processorTime(members.pids);
@@ -133,7 +136,7 @@ export function restartRow(builds: readonly Build[]): Row {
   return { name: 'restart', title, ...restartOf(builds, 1_000_000) };
 }
 
-/** Without etcd: three of its members would need more than 20 GiB. */
+/** This row omits etcd, because three of its members would need more than 20 GiB. */
 export function restartManyRow(builds: readonly Build[]): Row {
   const title = 'A killed node with ten million keys is ready again';
   const row = restartOf(builds, 10_000_000);

@@ -4,7 +4,7 @@ import { ROOT } from '../systems/smalti.ts';
 import type { Contender, Row } from './row.ts';
 import { rateOf } from './throughput.ts';
 
-/** What is called, and what must be known of it. The first is a SET: the others are compared with it. */
+/** The measured calls and their descriptions. The first is a SET, with which the others are compared. */
 const CALLS = {
   'cell.set': 'a SET, by the typed door',
   'map.set': '',
@@ -29,7 +29,7 @@ function contender(name: CollectionCall): Contender {
       try {
         const figures = await embedded.load({ inFlight: IN_FLIGHT, bytes: BYTES, warmMs, ms });
         const measured = rateOf(figures, false);
-        // It does not wait for anything: what would be told is how long the others took.
+        // `peek` is synchronous, so its latency would only reflect the other calls.
         return new Map([[LINE, name === 'map.peek' ? { ...measured, latency: null } : measured]]);
       } finally {
         await embedded.close();

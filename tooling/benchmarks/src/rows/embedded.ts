@@ -17,7 +17,7 @@ function nodeProgram(name: string, ...args: readonly string[]): Command {
   return [process.execPath, join(import.meta.dirname, '../systems', name), ...args];
 }
 
-/** Nodes of a build that have so many groups each. */
+/** Returns the command for nodes that each run `groups` groups. */
 function smaltiProgram(groups = 1): Command {
   return nodeProgram('embedded-smalti.ts', String(groups));
 }

@@ -8,7 +8,7 @@ import type { Build, Row } from './row.ts';
 import { steadyRow } from './steady.ts';
 import { getRow, pipelineRow, setRow } from './throughput.ts';
 
-/** Everything that is measured, in this order. The first build is what the others are compared with. */
+/** Returns all rows in order. The first build is the baseline for the others. */
 export function allRows(builds: readonly Build[]): Row[] {
   return [
     setRow,

@@ -10,7 +10,7 @@ import { rateOf } from './throughput.ts';
 
 const BYTES = 48;
 const MIB = 1024 * 1024;
-/** With fewer keys most of the memory is that of the program. */
+/** With fewer keys, the program itself accounts for most of the memory. */
 const MANY = 1_000_000;
 const lineOf = (keys: number): string => `${keys.toLocaleString('en-US')} keys`;
 
@@ -20,7 +20,7 @@ async function seconds(what: () => Promise<unknown>): Promise<number> {
   return (performance.now() - began) / 1_000;
 }
 
-/** Fills a new group, and looks at all that may grow with its state. */
+/** Fills a new group and measures everything that may grow with its state. */
 async function look(members: Members, named: number, { share, warmMs, ms }: Size): Promise<Measured> {
   const keys = named * share;
   const memory = (): number[] =>
@@ -92,7 +92,7 @@ export function keysRow(builds: readonly Build[]): Row {
   return { name: 'keys', title: `SET with more keys of ${BYTES} B`, ...rowOf(builds, sizes, [etcd]) };
 }
 
-/** Without etcd: three of its members would need more than 20 GiB. */
+/** This row omits etcd, because three of its members would need more than 20 GiB. */
 export function manyKeysRow(builds: readonly Build[]): Row {
   const title = `SET with ten million keys of ${BYTES} B`;
   return { name: 'keys-10m', title, apart: true, ...rowOf(builds, [10 * MANY], []) };

@@ -5,7 +5,7 @@ import { REDIS } from './peers.ts';
 import type { Build, Contender, Row } from './row.ts';
 
 const BYTES = 48;
-/** As a program loads that was given a file: few connections, long pipelines. */
+/** Imitates a bulk import: few connections and long pipelines. */
 const SHAPE = { connections: 4, depth: 1_000 };
 const lineOf = (keys: number): string => `${keys.toLocaleString('en-US')} keys of ${BYTES} B`;
 

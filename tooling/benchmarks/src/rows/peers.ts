@@ -3,7 +3,7 @@ import type { Contender } from './row.ts';
 
 type Peer = Pick<Contender, 'name' | 'about' | 'needs'>;
 
-/** Who is measured beside Smalti, and what is said of them beside every ratio. */
+/** The systems compared with Smalti, and the caveat shown beside each ratio. */
 export const ETCD: Peer = {
   name: 'etcd',
   about: 'does more for each key: versions, leases, gRPC',

@@ -1,34 +1,34 @@
-/** How much is measured: everything, or so little that one only sees that it works. */
+/** The scale of a run: full size, or just enough to show that it works. */
 export interface Size {
-  /** What a server does first is slow, and no client of one that has run for a while sees it: V8 compiles what is hot. */
+  /** The warm-up time. A fresh server is slow until V8 has compiled its hot code, which clients of a long-running one never see. */
   readonly warmMs: number;
-  /** Between loads of a system that is warm. */
+  /** The pause between loads on a warm system. */
   readonly settleMs: number;
   readonly ms: number;
-  /** Of the keys and entries that a row names. */
+  /** The fraction of a row's nominal keys and entries to use. */
   readonly share: number;
 }
 
 export const FULL: Size = { warmMs: 8_000, settleMs: 500, ms: 3_000, share: 1 };
 export const TINY: Size = { warmMs: 100, settleMs: 50, ms: 200, share: 0.01 };
 
-/** What a turn of one system gave. */
+/** The result of one system in one round. */
 export interface Measured {
-  /** Operations a second, or milliseconds: as the row says. */
+  /** Operations per second or milliseconds, depending on the row's unit. */
   readonly value: number;
-  /** Milliseconds until an answer came; null where there are none to wait for. */
+  /** Response latency in milliseconds; null if there are no responses to wait for. */
   readonly latency: { readonly p50: number; readonly p99: number } | null;
-  /** What all processes of the system computed for an operation, in microseconds of a core. */
+  /** The CPU time of all the system's processes per operation, in core-microseconds. */
   readonly cpuUs: number;
-  /** What the load computed besides; null if there was none, or if it is in a process of the system. */
+  /** The load generator's CPU time; null if there is none or it runs inside one of the system's processes. */
   readonly loadUs: number | null;
-  /** What this row alone tells, by the heads of its columns. */
+  /** Row-specific figures, by column heading. */
   readonly more?: Readonly<Record<string, number>>;
 }
 
-/** What must be installed for a system. */
+/** A prerequisite of a system. */
 export interface Needed {
-  /** A program on the path, or a file. */
+  /** A program on the PATH, or a file. */
   readonly what: string;
   readonly install: string;
 }
@@ -36,28 +36,28 @@ export interface Needed {
 /** A system that a row measures. */
 export interface Contender {
   readonly name: string;
-  /** What must be known beside a ratio: what else it does for its time, or does not. */
+  /** The caveat shown beside a ratio: what this system does or omits compared with the others. */
   readonly about: string;
   readonly needs: readonly Needed[];
-  /** Starts it, measures all lines of the row, and ends it. */
+  /** Starts the system, measures all lines of the row, and stops it. */
   measure(size: Size): Promise<ReadonlyMap<string, Measured>>;
 }
 
-/** Something that is measured of several systems, in turns. */
+/** A benchmark that measures several systems in turn. */
 export interface Row {
-  /** For `--only`. */
+  /** The name used with `--only`. */
   readonly name: string;
   readonly title: string;
   readonly unit: 'a second' | 'ms';
-  /** What processor time is told for. */
+  /** The unit of work for which CPU time is reported. */
   readonly each: string;
   readonly lines: readonly string[];
   readonly contenders: readonly Contender[];
-  /** It takes so long that it is measured only when it is named. */
+  /** If true, the row is slow and runs only when named. */
   readonly apart?: boolean;
 }
 
-/** A checkout whose Smalti is measured. */
+/** A checkout of Smalti to measure. */
 export interface Build {
   readonly name: string;
   readonly about: string;

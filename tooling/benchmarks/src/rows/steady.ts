@@ -12,11 +12,11 @@ import type { Build, Contender, Measured, Row, Size } from './row.ts';
 const BYTES = 128;
 const KEYS = 300_000;
 const CONNECTIONS = 256;
-/** Of the top rate. */
+/** The load as a fraction of peak throughput. */
 const SHARE = 0.5;
-/** Pauses, and looks at latencies, are so many times as long as in other rows: the slowest of a hundred writes are few. */
+/** Pauses and latency windows are this many times longer than in other rows, because p99 needs more samples. */
 const PATIENCE = 6;
-/** So seldom that it takes little of what is measured. */
+/** The polling interval, long enough to barely affect the measurement. */
 const LOOK_MS = 250;
 
 const QUIET = 'quiet';
@@ -58,7 +58,7 @@ async function measure(
   };
   try {
     await load.take();
-    // Code that has run is compiled, here as in other rows: also that of checkpoints.
+    // Warm up the checkpoint code too, as other rows do for the code they measure.
     await members.checkpoint?.();
     await members.rest();
     await sleep(PATIENCE * settleMs);

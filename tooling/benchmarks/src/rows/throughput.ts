@@ -14,7 +14,7 @@ const KEYS = 10_000;
 
 export type Shape = Pick<LoadTask, 'connections' | 'depth'>;
 
-/** What a load gave, in a row that counts operations a second. */
+/** Converts a load's figures into a result in operations per second. */
 export function rateOf(figures: LoadFigures, loadIsApart: boolean): Measured {
   const { operations, ms, cpuMs, ownCpuMs } = figures;
   const steps = stepsOf(figures.steps);
@@ -33,7 +33,7 @@ export interface Loads {
 
 const WARM_UP: Shape = { connections: 64, depth: 1 };
 
-/** Warms the server up, and then loads it line by line. */
+/** Warms the server up, then runs the load of each line. */
 export async function measureLoads(
   server: Server,
   { operation, lines }: Loads,
@@ -58,7 +58,7 @@ export async function measureLoads(
   return measured;
 }
 
-/** @param start gives a server without any keys. */
+/** @param start starts an empty server. */
 function under(loads: Loads, start: () => Promise<Server>): Contender['measure'] {
   return async (size) => {
     const server = await start();

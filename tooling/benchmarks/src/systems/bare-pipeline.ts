@@ -1,7 +1,7 @@
 /**
- * `node bare-pipeline.ts PLACE`: one of three processes that replicate without any rules. The first one always leads:
- * it writes what has come to its disk, sends it to the others, counts two disks, and answers. Nobody notices a failure.
- * No replicated log in processes of Node.js can be much faster.
+ * `node bare-pipeline.ts PLACE` runs one of three processes that replicate without a consensus protocol. The first
+ * always leads: it writes requests to its disk, sends them to the others, and responds once two disks have them.
+ * Failures are not detected. This is an upper bound for a replicated log in Node.js.
  */
 import { closeSync, constants, mkdirSync, openSync, write, writeSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
@@ -10,22 +10,22 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { EmbeddedPlace } from './embedded.ts';
 import { serveLoads } from './embedded-load.ts';
 
-/** Written over again and again: nothing of it is ever read. */
+/** The file is overwritten cyclically and never read. */
 const FILE_BYTES = 64 * 1024 * 1024;
 const HEAD_BYTES = 4;
-/** Of what a follower says. */
+/** The size of a follower's acknowledgement. */
 const WORD_BYTES = 8;
 
 const { index, ports, directory } = JSON.parse(process.argv[2] ?? '{}') as EmbeddedPlace;
 mkdirSync(directory, { recursive: true });
 const file = join(directory, 'log');
-// All of it is there before it is used, so that a write changes no metadata.
+// Preallocate the file, so that writes change no metadata.
 const made = openSync(file, 'w');
 writeSync(made, Buffer.alloc(FILE_BYTES));
 closeSync(made);
 const log = openSync(file, constants.O_RDWR | constants.O_DSYNC);
 
-/** Has bytes on the disk, one write at a time: what comes meanwhile is the next one. */
+/** Persists bytes one write at a time. Data that arrives during a write is batched into the next. */
 class Disk {
   readonly #done: (bytes: number) => void;
   #waiting: Buffer[] = [];
@@ -33,7 +33,7 @@ class Disk {
   #at = 0;
   #written = 0;
 
-  /** @param done is told how many bytes are on the disk, of all that there ever were. */
+  /** @param done receives the total number of bytes persisted so far. */
   constructor(done: (bytes: number) => void) {
     this.#done = done;
   }
@@ -59,7 +59,7 @@ class Disk {
   }
 }
 
-/** Takes what the leader sends, and says how much of it is on the disk. */
+/** Persists what the leader sends, and acknowledges the number of durable bytes. */
 function follow(): void {
   createServer((socket) => {
     socket.setNoDelay(true);
@@ -92,7 +92,7 @@ interface Batch {
 }
 
 async function lead(): Promise<void> {
-  /** Bytes on each of the three disks. */
+  /** The durable bytes on each of the three disks. */
   const held = [0, 0, 0];
   const batches: Batch[] = [];
   const count = (disk: number, bytes: number): void => {
@@ -109,7 +109,7 @@ async function lead(): Promise<void> {
     socket.on('data', (chunk) => {
       const words = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
       const whole = words.length - (words.length % WORD_BYTES);
-      // The newest word holds what those before it said.
+      // Acknowledgements are cumulative, so only the newest matters.
       if (whole > 0) count(i + 1, words.readDoubleLE(whole - WORD_BYTES));
       rest = words.subarray(whole);
     });
@@ -117,7 +117,7 @@ async function lead(): Promise<void> {
   let commands: Uint8Array[] = [];
   let answers: (() => void)[] = [];
   let end = 0;
-  /** At the end of a turn: all that came in it is one batch. */
+  /** Runs at the end of an event loop turn, and batches everything that arrived in it. */
   const flush = (): void => {
     const parts = commands.flatMap((command) => {
       const head = Buffer.allocUnsafe(HEAD_BYTES);

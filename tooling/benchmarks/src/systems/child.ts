@@ -2,25 +2,25 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import { createInterface } from 'node:readline';
 
-/** Characters that are kept of what a process says. */
+/** The number of characters kept from the end of a process's output. */
 const LAST_WORDS = 2_000;
 
 const living = new Set<Child>();
-// Before anybody removes what they write to.
+// Kill the children before their directories are removed.
 process.prependOnceListener('exit', () => {
   for (const child of living) child.signal('SIGKILL');
 });
 
-/** How often everything was given up. */
+/** The number of `giveUp` calls. */
 let givenUp = 0;
 
-/** Ends all processes, and so whatever waits for one of them: it fails. */
+/** Kills all child processes, which fails everything that waits for one. */
 export function giveUp(): void {
   givenUp += 1;
   for (const child of living) child.signal('SIGKILL');
 }
 
-/** A process of a benchmark: ended by its id, and never left behind. */
+/** A benchmark's child process. It is killed by its pid and never left running. */
 export class Child {
   readonly #process: ChildProcess;
   readonly #ended: Promise<void>;
@@ -34,7 +34,7 @@ export class Child {
     };
     this.#process.stdout?.on('data', hear);
     this.#process.stderr?.on('data', hear);
-    // Whoever is told something may be gone.
+    // The child may have exited before a write to its stdin.
     this.#process.stdin?.on('error', () => {});
     this.#ended = new Promise((resolve) => {
       this.#process.once('error', (error) => {
@@ -50,7 +50,7 @@ export class Child {
     return this.#process.pid ?? 0;
   }
 
-  /** For when something goes wrong. */
+  /** The end of the process's output, for error messages. */
   get lastWords(): string {
     return this.#said.trim();
   }
@@ -77,7 +77,7 @@ export class Child {
   }
 }
 
-/** A process that is told and tells lines of JSON. */
+/** A child process that receives and sends JSON lines. */
 export class Worker extends Child {
   readonly #lines: AsyncIterator<string>;
 
@@ -92,7 +92,7 @@ export class Worker extends Child {
     this.streams.stdin?.write(`${JSON.stringify(what)}\n`);
   }
 
-  /** What it says next. @throws Error with its last words, if it ends instead. */
+  /** Returns the next message. @throws Error with the end of its output if the process exits instead. */
   async next<T>(): Promise<T> {
     const { value, done } = await this.#lines.next();
     if (done !== true) return JSON.parse(value) as T;
@@ -101,7 +101,7 @@ export class Worker extends Child {
   }
 }
 
-/** Ports of 127.0.0.1 that nobody listens at. */
+/** Finds free ports on 127.0.0.1. */
 export async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer());
   const ports: number[] = [];
@@ -113,7 +113,7 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** Asks every few milliseconds until the answer is true. What the question throws counts as "not yet". */
+/** Polls every few milliseconds until the condition is true. An exception counts as false. */
 export async function until(
   what: string,
   holds: () => Promise<boolean>,
@@ -129,7 +129,7 @@ export async function until(
   }
 }
 
-/** Waits until something serves. @throws Error with the last words of its processes, if one of them has ended, or none can be reached. */
+/** Waits until a server responds. @throws Error with the output of its processes if one has exited or none is reachable. */
 export async function untilServed(
   what: string,
   children: readonly Child[],

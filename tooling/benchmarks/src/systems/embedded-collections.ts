@@ -1,4 +1,4 @@
-/** `node embedded-collections.ts WHAT PLACE`: one of three processes that have collections in common. */
+/** `node embedded-collections.ts WHAT PLACE` runs one of three processes that share collections. */
 import { openSmalti } from 'smalti';
 import type { CollectionCall } from '../rows/collections.ts';
 import type { EmbeddedPlace } from './embedded.ts';
@@ -7,7 +7,7 @@ import { serveLoads } from './embedded-load.ts';
 const KEYS = 10_000;
 const WATCHERS = 1_000;
 const STEPS = 10;
-/** So many are one operation of the load: a single one is shorter than what measures it. */
+/** The peeks per load operation. A single peek is shorter than the overhead of measuring it. */
 const PEEKS = 100;
 
 const what = process.argv[2] as CollectionCall;

@@ -7,10 +7,10 @@ function say(what: object): void {
   process.stdout.write(`${JSON.stringify(what)}\n`);
 }
 
-/** @param lane which of those that are under way it is, from 0: one after the other has the same. */
+/** @param lane the concurrency slot, from 0. Commands in one slot run sequentially. */
 type Execute = (command: Uint8Array, lane: number) => Promise<unknown>;
 
-/** Keeps as many commands under way as it is told, line by line. Each counts as so many operations. */
+/** Runs one load per input line, with the requested number of commands in flight. Each command counts as `operations`. */
 export function serveLoads(leads: boolean, execute: Execute, operations = 1): void {
   createInterface({ input: process.stdin }).on('line', (line) => {
     void load(JSON.parse(line) as EmbeddedTask, execute, operations);
@@ -42,6 +42,6 @@ async function load(
     }
   };
   await Promise.all(Array.from({ length: inFlight }, (_, lane) => keepOn(lane)));
-  // Only now is nothing under way any more, and the next load can begin.
+  // Report only now that nothing is in flight, so that the next load can start.
   say(figures ?? {});
 }

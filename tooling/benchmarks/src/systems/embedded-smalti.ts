@@ -1,4 +1,4 @@
-/** `node embedded-smalti.ts GROUPS PLACE`: one of three nodes in programs of their own, of the checkout that is named. */
+/** `node embedded-smalti.ts GROUPS PLACE` runs one of three embedded nodes, from the given checkout. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { registerMachine } from '../register.ts';
@@ -28,7 +28,7 @@ const node = createNode({ network: toNetworkId('bench'), platform, store, transp
 const groups = await Promise.all(
   Array.from({ length: count }, (_, number) =>
     node.join({
-      // A key for each makes groups of them.
+      // Each group is identified by its own key.
       keys: [new Uint8Array(32).fill(number + 1)],
       machine: registerMachine(),
       sync: [logReplay()],

@@ -5,7 +5,7 @@ import { processorTime } from '../processor-time.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
 import { freePorts, Worker } from './child.ts';
 
-/** How a process of three is started that have no clients: what executes commands is in one of them. */
+/** The startup options of one of three embedded processes. They have no clients: one of them generates the commands. */
 export interface EmbeddedPlace {
   readonly index: number;
   readonly ports: readonly number[];
@@ -14,7 +14,7 @@ export interface EmbeddedPlace {
   readonly root: string;
 }
 
-/** What the leader is told: to keep so many commands under way. */
+/** The leader's task: the number of commands to keep in flight. */
 export interface EmbeddedTask {
   readonly inFlight: number;
   readonly bytes: number;
@@ -22,12 +22,12 @@ export interface EmbeddedTask {
   readonly ms: number;
 }
 
-/** What each process says when it can begin. */
+/** The message that each process sends when it is ready. */
 export interface Ready {
   readonly leads: boolean;
 }
 
-/** Three processes that replicate commands of their own. */
+/** Three processes that generate and replicate their own commands. */
 export class Embedded {
   readonly #directory: string;
   readonly #workers: readonly Worker[];
@@ -38,7 +38,7 @@ export class Embedded {
     this.#workers = workers;
   }
 
-  /** @param command a program and its arguments, to which a place is added as JSON. */
+  /** @param command a program and its arguments. An `EmbeddedPlace` is appended as JSON. */
   static async start([program, ...args]: readonly [string, ...string[]], root: string): Promise<Embedded> {
     const directory = makeScratch();
     const ports = await freePorts(3);
@@ -62,7 +62,7 @@ export class Embedded {
     const leader = this.#leader as Worker;
     const pids = this.#workers.map(({ pid }) => pid);
     leader.tell(task);
-    // It says a word when it begins to count and when it ends, and then what it has counted.
+    // The leader sends a message when it starts measuring, one when it stops, and then its figures.
     await leader.next();
     const before = processorTime(pids);
     await leader.next();

@@ -4,7 +4,7 @@ import { makeScratch, removeScratch } from '../scratch.ts';
 import { Child, freePorts, until, untilServed } from './child.ts';
 import type { Members } from './members.ts';
 
-/** What is looked at of etcd's answers. */
+/** The fields used from etcd's responses. */
 interface Status {
   readonly raftAppliedIndex?: string;
   readonly leader?: string;
@@ -22,14 +22,14 @@ interface Member extends Place {
   child: Child;
 }
 
-/** Entries that etcd keeps in its log after a snapshot: fewer than these, and a newcomer gets the log. */
+/** The entries that etcd retains after a snapshot. With fewer than this, a new member gets the log instead. */
 const KEPT_ENTRIES = 5_000;
 const DEFAULT_SNAPSHOT_EVERY = 100_000;
 
-/** Members of the `etcd` on the path, each a process, on loopback and the disk. */
+/** A cluster of the `etcd` on the PATH, with one process per member, on loopback and disk. */
 export class EtcdMembers implements Members {
   readonly #directory = makeScratch();
-  /** After how many entries it takes a snapshot and cuts its log; null for its own default. */
+  /** The entries between snapshots and log compactions; null for etcd's default. */
   readonly #snapshotEvery: number | null;
   readonly #members: Member[] = [];
   #leader = 0;
@@ -95,7 +95,7 @@ export class EtcdMembers implements Members {
   }
 
   async forgetLogs(): Promise<void> {
-    // The first ones are gone when there are so many, whatever the size of the state. One key is written for that.
+    // Write one key until there are enough entries for the first ones to be compacted, whatever the size of the state.
     while ((await this.reached()) < KEPT_ENTRIES + 3 * (this.#snapshotEvery ?? DEFAULT_SNAPSHOT_EVERY)) {
       await runLoad({
         ...{ endpoint: this.endpoint, operation: 'set', connections: 64, depth: 1, together: false },
@@ -104,17 +104,17 @@ export class EtcdMembers implements Members {
     }
   }
 
-  /** It does nothing of the kind. */
+  /** etcd has no such background work to wait for. */
   async rest(): Promise<void> {}
 
   async expect(): Promise<void> {
     const [client = 0, peer = 0] = await freePorts(2);
-    // It takes no member until all have been connected for some seconds.
+    // etcd accepts no new member until all have been connected for a few seconds.
     await until('etcd takes a member', async () => {
       await this.#call(this.#leader, '/v3/cluster/member/add', { peerURLs: [`http://127.0.0.1:${peer}`] });
       return true;
     });
-    // A newcomer asks any of them who the members are, and ends if it is not among these.
+    // A new member asks any existing one for the member list, and exits if it is not listed.
     const added = await this.reached();
     await until('all members of etcd know the new one', async () => {
       const applied = await Promise.all(this.#members.map((_, i) => this.#appliedBy(i)));
@@ -174,7 +174,7 @@ export class EtcdMembers implements Members {
     return this.#call(i, '/v3/maintenance/status', {});
   }
 
-  /** By etcd's gateway, as nothing of this is measured. */
+  /** Uses etcd's HTTP gateway, since these calls are not measured. */
   async #call(i: number, path: string, body: object): Promise<Status> {
     const url = `http://127.0.0.1:${this.#members[i]?.client}${path}`;
     const answer = await fetch(url, { method: 'POST', body: JSON.stringify(body) });

@@ -2,13 +2,13 @@ import { join } from 'node:path';
 import { makeScratch } from '../scratch.ts';
 import { Child } from './child.ts';
 
-/** Where Debian's packages have the sources of libraries for Go. */
+/** Where Debian installs the sources of Go libraries. */
 const GO_PATH = '/usr/share/gocode';
 export const RAFT_SOURCES = join(GO_PATH, 'src/github.com/hashicorp/raft-boltdb');
 
 let built: Promise<string> | null = null;
 
-/** Builds the program once, of what is installed: nothing is downloaded. Gives its path. */
+/** Builds the program once from installed sources, without downloading anything. Returns its path. */
 export function hashicorpRaft(): Promise<string> {
   built ??= build();
   return built;

@@ -1,43 +1,43 @@
 import type { Endpoint } from '../load/load-task.ts';
 import { type Child, until } from './child.ts';
 
-/** A group of processes that is compared. One of its followers, or a newcomer, is watched. */
+/** A cluster under comparison. One follower or new member is watched. */
 export interface Members {
-  /** Where the leader takes commands. */
+  /** The endpoint at which the leader accepts commands. */
   readonly endpoint: Endpoint;
   readonly pids: readonly number[];
   /** The last entry that the leader has applied. */
   reached(): Promise<number>;
-  /** The last entry that the member that is watched has applied. @throws Error while that one serves nobody. */
+  /** The last entry that the watched member has applied. @throws Error while that member is not serving. */
   applied(): Promise<number>;
   readonly leading: Child;
-  /** The member that is watched. */
+  /** The watched member. */
   readonly watched: Child;
-  /** Stops the member that is watched in its tracks. */
+  /** Suspends the watched member's process. */
   pause(): void;
   resume(): void;
-  /** Ends that member's process as a crash does. */
+  /** Kills the watched member's process, as in a crash. */
   crash(): Promise<void>;
-  /** Starts it again, with what it has on its disk. */
+  /** Restarts the watched member with its existing data. */
   restart(): void;
-  /** Has the group take a checkpoint of its state now. It is not there if a group takes them when it likes. */
+  /** Takes a checkpoint now. Absent if the system takes checkpoints only on its own schedule. */
   checkpoint?(): Promise<void>;
-  /** Has all members cut their logs: whoever comes then needs the state. */
+  /** Makes all members compact their logs, so that a new member needs a snapshot. */
   forgetLogs(): Promise<void>;
-  /** Waits until nothing goes on that nobody asked for. All members are asked every `lookMs`. */
+  /** Waits until no background work is running, polling all members every `lookMs`. */
   rest(lookMs?: number): Promise<void>;
-  /** Has the group expect a new member, if it wants to be told. */
+  /** Announces a new member to the group, if the system requires that. */
   expect(): Promise<void>;
-  /** Starts a member that has nothing. It is watched from now on. */
+  /** Starts an empty member, which becomes the watched one. */
   join(): void;
   close(): Promise<void>;
 }
 
 const PATIENCE_MS = 600_000;
-/** Seldom enough to be nothing beside what is measured. */
+/** The polling interval, long enough not to affect the measurement. */
 const LOOK_MS = 10;
 
-/** Resolves when the member that is watched has applied that entry. It is asked every `lookMs`. */
+/** Resolves when the watched member has applied `target`, polling every `lookMs`. */
 export async function caughtUp(members: Members, target: number, lookMs = LOOK_MS): Promise<void> {
   const { watched } = members;
   const there = async (): Promise<boolean> => watched.hasEnded || (await members.applied()) >= target;

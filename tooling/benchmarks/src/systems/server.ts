@@ -4,7 +4,7 @@ import type { Endpoint } from '../load/load-task.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
 import { Child, freePorts, untilServed } from './child.ts';
 
-/** What takes commands, however many processes it is. */
+/** A system that accepts commands, with any number of processes. */
 export interface Server {
   readonly endpoint: Endpoint;
   readonly pids: readonly number[];
@@ -38,7 +38,7 @@ async function serve(port: number, child: Child, directory: string | null): Prom
   return { endpoint: { protocol: 'resp', port }, pids: [child.pid], close };
 }
 
-/** One process that has each write on its disk before it answers, and no other that has it too. */
+/** Starts a single, unreplicated Redis that fsyncs each write before it replies. */
 export async function startRedis(): Promise<Server> {
   const [port = 0] = await freePorts(1);
   const directory = makeScratch();
@@ -47,7 +47,7 @@ export async function startRedis(): Promise<Server> {
   return serve(port, new Child('redis-server', [...place, ...durable]), directory);
 }
 
-/** One process that gives the same answer to each request of that many bytes. */
+/** Starts a process that sends a fixed reply to each request of `requestBytes`. */
 export async function startBareServer(requestBytes: number, reply: Buffer): Promise<Server> {
   const [port = 0] = await freePorts(1);
   const program = join(import.meta.dirname, 'bare-server.ts');

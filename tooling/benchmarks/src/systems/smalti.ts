@@ -8,21 +8,21 @@ import type { Members } from './members.ts';
 /** This checkout. */
 export const ROOT = join(import.meta.dirname, '../../../..');
 
-/** The program of a checkout that is built. */
+/** Returns the path of the server program in a built checkout. */
 export function programOf(root: string): string {
   return join(root, 'apps/node-cluster/dist/main.js');
 }
 
 export interface SmaltiSettings {
-  /** A checkout that is built. */
+  /** The root of a built checkout. */
   readonly root?: string;
-  /** Of the configuration file. */
+  /** The contents of the configuration file. */
   readonly config?: object;
-  /** How many nodes there are at first. Default 3. */
+  /** The initial number of nodes. Default 3. */
   readonly nodes?: number;
 }
 
-/** What is looked at of `/status`. */
+/** The fields used from `/status`. */
 interface Status {
   readonly online: boolean;
   readonly leader: string | null;
@@ -47,7 +47,7 @@ interface Node extends Ports {
 const TOKEN = 'the-token-of-the-benchmark';
 const PATIENCE_MS = 600_000;
 
-/** Nodes of the reference cluster, each a process, on loopback and the disk. */
+/** A reference cluster with one process per node, on loopback and disk. */
 export class SmaltiMembers implements Members {
   readonly #directory = makeScratch();
   readonly #program: string;
@@ -137,7 +137,7 @@ export class SmaltiMembers implements Members {
     const { http } = this.#nodes[this.#leader] as Node;
     const touched = await fetch(`http://127.0.0.1:${http}/kv/zz`, { method: 'PUT', body: 'z' });
     if (!touched.ok) throw new Error(`a write is refused: ${await touched.text()}`);
-    // Release 0.1.0 takes one for a backup alone. The answer begins when it is taken.
+    // Release 0.1.0 takes a checkpoint on request only for a backup. The response starts once it is taken.
     const taken = await fetch(`http://127.0.0.1:${http}/admin/backup?fresh=true&timeout=600000`, {
       headers: { authorization: `Bearer ${TOKEN}` },
     });
@@ -145,7 +145,7 @@ export class SmaltiMembers implements Members {
     await taken.body?.cancel();
   }
 
-  /** Logs go back to the checkpoint before the newest. */
+  /** Logs are kept back to the second-newest checkpoint. */
   async forgetLogs(): Promise<void> {
     const before = await this.reached();
     for (let i = 0; i < 2; i++) await this.checkpoint();
@@ -155,7 +155,7 @@ export class SmaltiMembers implements Members {
     }
   }
 
-  /** Whether checkpoints are cut. */
+  /** Waits until no checkpoint is being created. */
   async rest(lookMs = 50): Promise<void> {
     await until(
       'checkpoints are cut',
@@ -179,7 +179,7 @@ export class SmaltiMembers implements Members {
     this.#add(`n${this.#watched + 1}`, this.#newcomer, ['--join', others]);
   }
 
-  /** How the member that is watched catches up, in words. */
+  /** Describes how the watched member catches up. */
   async how(): Promise<string> {
     return JSON.stringify((await this.#status(this.#watched)).sync);
   }
@@ -226,7 +226,7 @@ export class SmaltiMembers implements Members {
   async #status(i: number): Promise<Status> {
     const ask = (query: string): Promise<Response> =>
       fetch(`http://127.0.0.1:${this.#nodes[i]?.http}/status${query}`);
-    // Or it would be measured how long the whole state takes to be hashed. Older builds know no such word.
+    // Skip the digest, or hashing the whole state would be measured. Older builds reject this parameter.
     let answer = await ask('?digest=none');
     if (answer.status === 400) answer = await ask('');
     if (!answer.ok) throw new Error(await answer.text());

@@ -1,6 +1,6 @@
 /**
- * `node src/under-load/main.ts [entries] [bytes] [rounds]`: what 1,000 writes a second at the leader feel of a
- * member that fetches what it lacks, beside what they feel when nobody does.
+ * `node src/under-load/main.ts [entries] [bytes] [rounds]` compares the latency of 1,000 writes per second at the
+ * leader with and without a member catching up.
  */
 import { quantile } from '../distribution.ts';
 import { PacedLoad, Seen } from '../load/paced-load.ts';
@@ -11,9 +11,9 @@ import { SmaltiMembers } from '../systems/smalti.ts';
 const [count = 100_000, bytes = 128, rounds = 5] = process.argv.slice(2).map(Number);
 const PACE = { perSecond: 1_000, bytes, keys: 10_000 };
 const CONNECTIONS = 32;
-/** About as long as the fetching takes, so that either is as likely to meet a stall of the machine. */
+/** About as long as the catch-up takes, so that both periods are equally likely to include a stall of the machine. */
 const QUIET_MS = 20_000;
-/** So little in memory that what is missing is fetched from peers, and not pushed by the leader. */
+/** A small in-memory window, so that missing entries are fetched from peers instead of pushed by the leader. */
 const LIMITS = { windowBytes: 4 * 1024 * 1024, maxInflightBytes: 1024 * 1024 };
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

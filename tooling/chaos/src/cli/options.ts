@@ -1,17 +1,17 @@
 import { Command, CommanderError, InvalidArgumentError } from 'commander';
 import { isNemesisName, NEMESES, type NemesisName } from '../plan/nemesis-name.ts';
 
-/** What a run was asked for. */
+/** The parsed options of a run. */
 export interface ChaosOptions {
   readonly minutes: number;
   readonly seed: string;
   readonly nodes: number;
   readonly nemeses: readonly NemesisName[];
-  /** Where the history goes, as a JSON file; null for a file in the directory for temporary files. */
+  /** The path of the history's JSON file; null for a file in the temporary directory. */
   readonly history: string | null;
 }
 
-/** The arguments ask for nothing that can be run: `code` is what the process ends with, after `text` was shown. */
+/** Thrown when the arguments request no run. The process prints `text` and exits with `code`. */
 export class NoRun extends Error {
   override readonly name = 'NoRun';
   readonly code: number;
@@ -25,8 +25,8 @@ export class NoRun extends Error {
 const MAX_MINUTES = 24 * 60;
 
 /**
- * @param fresh gives the seed if none is named
- * @throws NoRun for `--help`, and for arguments that are wrong: it says which, and what would be right.
+ * @param fresh generates the seed if none is given
+ * @throws NoRun for `--help`, and for invalid arguments, naming the argument and the expected value.
  */
 export function readOptions(args: readonly string[], fresh: () => string): ChaosOptions {
   let said = '';
@@ -68,7 +68,7 @@ interface Parsed {
   readonly history?: string;
 }
 
-/** Three, four or five: a seed keeps its size. */
+/** Derives the cluster size from the seed: three, four or five nodes. */
 function nodesOf(seed: string): number {
   const sum = [...seed].reduce((all, letter) => (all * 31 + letter.charCodeAt(0)) >>> 0, 7);
   return 3 + (sum % 3);

@@ -1,14 +1,14 @@
 import type { Exit } from '@smalti/integration-tests/processes';
 
-/** What a node says on standard error before it ends by itself. */
+/** Matches the line that a node writes to stderr before it exits by itself. */
 const REASON = /^smalti: ([A-Z_]+) .+$/m;
 
-/** The line in which a process said why it ended, or null if it did not. `said`: all that this process said. */
+/** Returns the line that gives a process's exit reason, or null. `said` is its whole output. */
 export function reasonOf(said: string): string | null {
   return REASON.exec(said)?.[0] ?? null;
 }
 
-/** What is wrong with an end that nobody brought about. */
+/** Describes an exit that no nemesis caused. */
 export function unexpectedEnd(id: string, { code, signal }: Exit, said: string): string {
   const how = signal === null ? `with ${code}` : `by ${signal}`;
   const reason = reasonOf(said);

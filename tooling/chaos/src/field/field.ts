@@ -9,35 +9,35 @@ import { Subject } from './subject.ts';
 export interface FieldOptions {
   readonly nodes: number;
   readonly nemeses: readonly NemesisName[];
-  /** Of the configuration of the nodes. */
+  /** The `timing` section of the nodes' configuration. */
   readonly timing: Readonly<Record<string, number>>;
-  /** Room for the log of a node whose disk can be full. It is memory only when it is used. */
+  /** The size of the tmpfs for a node whose disk can be filled. It uses memory only for data written. */
   readonly diskBytes: number;
-  /** Of the configuration of the nodes. */
+  /** The `checkpoints` section of the nodes' configuration. */
   readonly checkpoints?: Readonly<Record<string, number>>;
-  /** Flags that a node is started with the first time, given its number. */
+  /** Returns the flags for a node's first start, given its number. */
   readonly flags?: (number: number) => readonly string[];
-  /** Variables that a node is started with besides, given its name and the directory of the cluster. */
+  /** Returns a node's extra environment variables, given its id and the cluster's directory. */
   readonly env?: (id: string, directory: string) => Readonly<Record<string, string>>;
 }
 
-/** So little is kept in memory for a follower that lags that most have to open a session. */
+/** A small in-memory window, so that most lagging followers need a sync session. */
 const LIMITS = Object.freeze({ windowBytes: 128 * 1024 });
 
-/** As operators are told to do it. Without that heaps go on growing for half an hour, and it looks as if something leaked. */
+/** The setting recommended to operators. Without it, heaps keep growing for half an hour, which looks like a leak. */
 const NODE_OPTIONS = '--max-semi-space-size=16';
 
-/** How long a new cluster may take to begin where others need the machine, in milliseconds. */
+/** How long a new cluster may take to start on a busy machine, in milliseconds. */
 const READY_MS = 60_000;
-/** How long a leader is waited for, in milliseconds: while lines are cut there may be none. */
+/** How long to wait for a leader, in milliseconds. There may be none during a partition. */
 const LEADER_MS = 3_000;
 
-/** A cluster of real processes, with everything that can be done to them. */
+/** A cluster of real processes, with the means to inject faults into it. */
 export class Field implements AsyncDisposable {
   readonly cluster: Cluster;
   readonly namespaces: Namespaces;
   readonly subjects: readonly Subject[];
-  /** What was wrong, in the order in which it was seen. */
+  /** The problems found, in order. */
   readonly faults: string[] = [];
 
   private constructor(
@@ -53,7 +53,7 @@ export class Field implements AsyncDisposable {
     });
   }
 
-  /** A cluster that is born, and whose nodes are all ready. */
+  /** Bootstraps a cluster and waits until all nodes are ready. */
   static async start(options: FieldOptions): Promise<Field> {
     const { nodes, nemeses, timing, diskBytes, checkpoints = {}, flags = () => [] } = options;
     const { env: more = (): Readonly<Record<string, string>> => ({}) } = options;
@@ -69,7 +69,7 @@ export class Field implements AsyncDisposable {
       return { ...variables, ...clock.env };
     };
     const cluster = await Cluster.plan({ nodes, timing, limits: LIMITS, checkpoints, namespaces, env });
-    // The first keeps its log on the disk of the machine: a fast one and a slow one are to get on with each other.
+    // The first node keeps its log on the real disk, so that fast and slow disks are tested together.
     const parts = cluster.nodes.map(({ id, place }, i) => ({
       tmpfs: nemeses.includes('disk-full') && i > 0 ? new Tmpfs(place.data, diskBytes) : null,
       clock: clocks.get(id) ?? null,
@@ -92,7 +92,7 @@ export class Field implements AsyncDisposable {
     return Math.floor(this.subjects.length / 2) + 1;
   }
 
-  /** Who leads; some node, if nobody does for a while. */
+  /** Returns the leader, or any node if there is no leader for a while. */
   async leader(): Promise<Subject> {
     try {
       const found = await until(
@@ -115,19 +115,19 @@ export class Field implements AsyncDisposable {
     return found;
   }
 
-  /** Those who are not the leader now. */
+  /** Returns all nodes except the current leader. */
   async followers(): Promise<Subject[]> {
     const leader = await this.leader();
     return this.subjects.filter((subject) => subject !== leader);
   }
 
-  /** What the nodes say that answer. */
+  /** Returns the statuses of the nodes that respond. */
   async statuses(timeoutMs = 2_000): Promise<NodeStatus[]> {
     const said = await Promise.allSettled(this.cluster.nodes.map((node) => node.status('', timeoutMs)));
     return said.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
   }
 
-  /** Ends all processes. What is kept afterwards is on the disk of the machine. */
+  /** Stops all processes. Any data that is kept ends up on the real disk. */
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.subjects.map((subject) => subject.kill()));
     for (const { tmpfs } of this.subjects) {

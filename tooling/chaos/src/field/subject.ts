@@ -4,21 +4,21 @@ import { type FakeClock, removeFakeTimeTraces } from '../machine/fake-clock.ts';
 import type { Tmpfs } from '../machine/tmpfs.ts';
 import { unexpectedEnd } from './exits.ts';
 
-/** What a node says when it has read its log. */
+/** The log message of a node that has read its log. */
 const STARTED = '"msg":"started"';
 const STARTED_WITHIN_MS = 60_000;
 
-/** One node, what belongs to it, and the knowledge of whether it may be down. */
+/** One node and its resources. It tracks whether the node is allowed to be down. */
 export class Subject {
   readonly node: ClusterNode;
   readonly number: number;
   readonly tmpfs: Tmpfs | null;
   readonly clock: FakeClock | null;
   readonly #fault: (what: string) => void;
-  /** Of all its restarts, in milliseconds. */
+  /** The duration of the slowest restart, in milliseconds. */
   slowestStartMs = 0;
   #logFrom = 0;
-  /** Ends of its process that were brought about. */
+  /** True while an exit of the process is expected. */
   #mayEnd = false;
 
   constructor(
@@ -38,12 +38,12 @@ export class Subject {
     return this.node.id;
   }
 
-  /** What the process that was launched last said. */
+  /** The output of the most recently launched process. */
   get said(): string {
     return Buffer.from(this.node.said).subarray(this.#logFrom).toString();
   }
 
-  /** @param mayEnd true if this process is meant to end by itself. */
+  /** @param mayEnd true if this process is expected to exit by itself. */
   launch(mayEnd = false, more: readonly string[] = []): void {
     this.#logFrom = statSync(this.node.place.log, { throwIfNoEntry: false })?.size ?? 0;
     this.#mayEnd = mayEnd;
@@ -52,13 +52,13 @@ export class Subject {
     void this.node.ended.then((exit) => this.#ended(exit, pid));
   }
 
-  /** SIGKILL, and gone. */
+  /** Sends SIGKILL and waits for the exit. */
   async kill(): Promise<void> {
     this.#mayEnd = true;
     if (this.node.alive) await this.node.kill();
   }
 
-  /** SIGTERM, and gone: that it does not end well is a fault. */
+  /** Sends SIGTERM and waits for the exit. An unclean exit is recorded as a problem. */
   async stop(): Promise<void> {
     this.#mayEnd = true;
     const { code, signal } = await this.node.stop();
@@ -74,8 +74,8 @@ export class Subject {
   }
 
   /**
-   * A new process, which has read its log: until then nothing can be asked of it. That it never gets so far, or takes
-   * too long, is a fault.
+   * Starts a new process and waits until it has read its log and can serve requests. A failed or slow start is recorded
+   * as a problem.
    */
   async restart(): Promise<void> {
     this.launch();

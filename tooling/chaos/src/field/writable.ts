@@ -5,7 +5,7 @@ import type { Subject } from './subject.ts';
 const ATTEMPT_MS = 1_000;
 const PAUSE_MS = 50;
 
-/** How long it took until one of the nodes acknowledged a write, in milliseconds; null if none did in time. */
+/** Returns the milliseconds until any node acknowledged a write, or null on timeout. */
 export async function writable(subjects: readonly Subject[], patienceMs: number): Promise<number | null> {
   const began = performance.now();
   const late = new AbortController();
@@ -38,7 +38,7 @@ async function untilWritten({ node }: Subject, late: AbortSignal): Promise<void>
         client.close();
       }
     } catch {
-      // It is down, or has just gone.
+      // The node is down, or has just gone down.
     }
     await pause(PAUSE_MS);
   }

@@ -3,27 +3,27 @@ import type { Outcome } from './outcome.ts';
 
 export type KvOperation = Operation<KvInput, KvOutput>;
 
-/** How many operations ended how. */
+/** The number of operations with each outcome. */
 export interface OutcomeCounts {
   readonly ok: number;
   readonly refused: number;
   readonly open: number;
-  /** Reads without an answer: they tell nothing, and no history has them. */
+  /** Unanswered reads. They carry no information and are omitted from the history. */
   readonly dropped: number;
 }
 
-/** All that the clients did. */
+/** Records all client operations. */
 export class ClientRecord {
   readonly #recorder = new HistoryRecorder<KvInput, KvOutput>({ now: () => performance.now() });
   readonly #counts = { ok: 0, refused: 0, open: 0, dropped: 0 };
-  /** Answers that no server should give. */
+  /** Responses that no server should give. */
   readonly wrong: string[] = [];
 
   get counts(): OutcomeCounts {
     return { ...this.#counts };
   }
 
-  /** Call it just before the request is sent; tell what it gives what became of it, once. */
+  /** Call this just before sending a request, then call the returned function once with the outcome. */
   begin(client: string, input: KvInput): (outcome: Outcome) => void {
     const handle = this.#recorder.begin(client, input);
     const isRead = input.op === 'get' || input.op === 'mget';

@@ -7,13 +7,13 @@ const KEYS = 8;
 const AT_ONCE = 4;
 const BACK_OFF_MS = 20;
 const DEADLINE_MS = 3_000;
-/** So much later the next ones: what a follower cannot take while the group writes makes only the other logs longer. */
+/** The pause between batches. Writing faster than a follower can keep up only lengthens the other logs. */
 const PAUSE_MS = 10;
 
 /**
- * Makes logs long: large values at few keys, to whoever takes them, until the condition holds.
+ * Grows the logs by writing large values to a few keys, through any node that accepts them, until the condition holds.
  *
- * @throws Error if it does not within this time, in milliseconds.
+ * @throws Error if it does not hold within the given milliseconds.
  */
 export async function flood(
   what: string,
@@ -34,7 +34,7 @@ export async function flood(
   if (!condition()) throw new Error(`not within ${patienceMs} ms of large writes: ${what}`);
 }
 
-/** False if the node does not take them now. */
+/** Returns false if the node does not accept the writes now. */
 async function some({ node }: Subject): Promise<boolean> {
   const client = await RespClient.connect(node.resp);
   const timer = setTimeout(() => client.close(), DEADLINE_MS);

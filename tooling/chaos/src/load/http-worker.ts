@@ -7,12 +7,12 @@ import { DEADLINE_MS, type WorkerOptions } from './resp-worker.ts';
 
 const BACK_OFF_MS = 60;
 
-/** A client of one node over HTTP, until the signal. */
+/** Runs an HTTP client against one node until the signal aborts. */
 export async function httpWorker(options: WorkerOptions, stop: AbortSignal): Promise<void> {
   const { name, address, keys, record, random, pauseMs } = options;
   for (let turn = 0; !stop.aborted; turn++) {
     const key = keys.next();
-    // Of the others, HTTP can do only this.
+    // The HTTP API supports only this kind of key.
     if (key.kind !== 'register') {
       await pause(0);
       continue;

@@ -1,14 +1,14 @@
 import type { SimRandom } from '@smalti/simulator';
 
-/** What is done with a key; never two kinds on one, so that every reply is one of the kind. */
+/** How a key is used. Each key has one kind, so that all replies for it have that kind's type. */
 export type KeyKind = 'register' | 'list' | 'counter' | 'pair';
 
 export interface Key {
   readonly name: string;
   readonly kind: KeyKind;
-  /** Writes so far. No two values that are ever set or appended are equal. */
+  /** The number of writes so far. All values ever set or appended are unique. */
   uses: number;
-  /** Operations whose outcome is not known: each makes the history harder to check. */
+  /** The number of operations with an unknown outcome. Each makes the history more expensive to check. */
   open: number;
   readonly bornAt: number;
 }
@@ -17,7 +17,7 @@ const KINDS: readonly KeyKind[] = ['register', 'register', 'list', 'counter', 'p
 const MAX_IN_FLIGHT = 4;
 const MAX_USES = 300;
 
-/** The keys in use. Each is replaced after a while, so that the history of none becomes long. */
+/** The keys in use. Each is replaced after a while, to keep its history short. */
 export class KeyRing {
   readonly #random: SimRandom;
   readonly #now: () => number;
@@ -25,21 +25,21 @@ export class KeyRing {
   readonly #slots: Key[];
   #made = 0;
 
-  /** @param lifeMs about how long a key is used. */
+  /** @param lifeMs the approximate lifetime of a key. */
   constructor(random: SimRandom, now: () => number, width: number, lifeMs: number) {
     this.#random = random;
     this.#now = now;
     this.#lifeMs = lifeMs;
-    // They begin at different ages, so that they are not replaced all at once.
+    // Keys start at different ages, so that they are not all replaced at once.
     this.#slots = Array.from({ length: width }, (_, i) => this.#make(-(i / width) * lifeMs));
   }
 
-  /** How many there were. */
+  /** The number of keys created so far. */
   get made(): number {
     return this.#made;
   }
 
-  /** A key to use now. */
+  /** Picks a key for the next operation. */
   next(): Key {
     const slot = this.#random.below(this.#slots.length);
     const key = this.#slots[slot] ?? this.#make(0);

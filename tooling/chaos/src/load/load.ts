@@ -6,14 +6,14 @@ import { KeyRing } from './key-ring.ts';
 import { respWorker } from './resp-worker.ts';
 
 export interface LoadOptions {
-  /** How many keys are in use at a time, and for about how long each, in milliseconds. */
+  /** The number of keys in use at a time, and the approximate lifetime of each in milliseconds. */
   readonly keys: number;
   readonly keyLifeMs: number;
-  /** From and to, between two requests of one client, in milliseconds. */
+  /** The range of pauses between a client's requests, in milliseconds. */
   readonly pauseMs: readonly [number, number];
 }
 
-/** Four clients at each node, one of them with a pipeline and one over HTTP. */
+/** Runs four clients per node, including one that pipelines and one that uses HTTP. */
 export class Load {
   readonly record = new ClientRecord();
   readonly keys: KeyRing;
@@ -42,7 +42,7 @@ export class Load {
     );
   }
 
-  /** Resolves when no client has anything under way any more. */
+  /** Stops the clients and resolves when no request is in flight. */
   async stop(): Promise<void> {
     this.#stop.abort();
     await Promise.all(this.#workers);

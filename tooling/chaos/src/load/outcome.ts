@@ -1,17 +1,17 @@
 import type { HttpAnswer, Reply } from '@smalti/integration-tests/processes';
 import type { KvOutput } from '@smalti/simulator';
 
-/** What a client knows of an operation afterwards. */
+/** What a client knows about an operation's outcome. */
 export type Outcome =
   | { readonly kind: 'ok'; readonly output: KvOutput }
-  /** It has not happened, and will not. */
+  /** The operation did not take effect and never will. */
   | { readonly kind: 'refused'; readonly why: string }
-  /** It may have happened, or may still do so. */
+  /** The operation may have taken effect, or may do so later. */
   | { readonly kind: 'open'; readonly why: string }
-  /** An answer that no server should give. */
+  /** A response that no server should give. */
   | { readonly kind: 'wrong'; readonly why: string };
 
-/** What an answer over HTTP says about a request. */
+/** Classifies an HTTP response. */
 export function httpOutcome(method: 'GET' | 'PUT' | 'DELETE', { status, body }: HttpAnswer): Outcome {
   if (method === 'GET' && status === 200) return { kind: 'ok', output: body };
   if (method === 'PUT' && status === 204) return { kind: 'ok', output: null };
@@ -34,14 +34,14 @@ function errorOf(body: string): { readonly code?: string; readonly outcome?: str
   }
 }
 
-/** What an error means that ended a request before its answer: only a connection that never was proves anything. */
+/** Classifies an error that ended a request before its response. Only a failure to connect proves that it had no effect. */
 export function lostOutcome(error: unknown): Outcome {
   const { code } = error as NodeJS.ErrnoException;
   const why = code ?? String(error);
   return code === 'ECONNREFUSED' ? { kind: 'refused', why } : { kind: 'open', why };
 }
 
-/** The words of an error reply, as `answerTo` of the other clients tells them apart. */
+/** Classifies a Redis reply. Error codes are distinguished as in the other clients' `answerTo`. */
 export function replyOutcome(
   reply: Reply,
   toOutput: (reply: Reply) => KvOutput,

@@ -2,14 +2,14 @@ import type { Reply } from '@smalti/integration-tests/processes';
 import type { KvInput, KvOutput, SimRandom } from '@smalti/simulator';
 import type { Key } from './key-ring.ts';
 
-/** An operation, and how a Redis client asks for it. */
+/** An operation and its Redis request. */
 export interface Request {
   readonly input: KvInput;
   readonly words: readonly string[];
   readonly toOutput: (reply: Reply) => KvOutput;
 }
 
-/** Something to ask of this key. `tag` is a text that no other request has. */
+/** Generates a request for this key. `tag` must be unique among all requests. */
 export function request(key: Key, random: SimRandom, tag: string): Request {
   const { name } = key;
   if (random.chance(0.35)) return key.kind === 'pair' ? getBoth(name) : get(name);
@@ -55,7 +55,7 @@ function increment(key: string, by: number): Request {
   return { input: { op: 'incr', key, by }, words: ['INCRBY', key, String(by)], toOutput: Number };
 }
 
-/** Of a pair. */
+/** Returns the two keys of a pair. */
 export function halves(key: string): [string, string] {
   return [`${key}:a`, `${key}:b`];
 }
@@ -79,7 +79,7 @@ function text(reply: Reply): string | null {
   return reply === null ? null : String(reply);
 }
 
-/** What is answered to a write that cannot be answered in two ways. */
+/** The output of a write that has only one possible reply. */
 function nothing(): null {
   return null;
 }

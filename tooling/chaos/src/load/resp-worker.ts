@@ -6,23 +6,23 @@ import type { KeyRing } from './key-ring.ts';
 import { lostOutcome, replyOutcome } from './outcome.ts';
 import { request } from './request.ts';
 
-/** A client gives a connection up after so long without an answer, in milliseconds. */
+/** A client drops its connection after this long without a reply, in milliseconds. */
 export const DEADLINE_MS = 2_000;
 const BACK_OFF_MS = 60;
 
 export interface WorkerOptions {
   readonly name: string;
   readonly address: string;
-  /** How many requests it sends at once. */
+  /** The pipeline depth. */
   readonly depth: number;
-  /** From and to, between two rounds of requests, in milliseconds. */
+  /** The range of pauses between two pipelines, in milliseconds. */
   readonly pauseMs: readonly [number, number];
   readonly keys: KeyRing;
   readonly record: ClientRecord;
   readonly random: SimRandom;
 }
 
-/** A Redis client of one node, until the signal. */
+/** Runs a Redis client against one node until the signal aborts. */
 export async function respWorker(options: WorkerOptions, stop: AbortSignal): Promise<void> {
   const { address, depth, pauseMs, random } = options;
   let client: RespClient | null = null;
@@ -44,7 +44,7 @@ export async function respWorker(options: WorkerOptions, stop: AbortSignal): Pro
   client?.close();
 }
 
-/** True if it was carried out. */
+/** Returns true if the request was executed. */
 async function send(options: WorkerOptions, client: RespClient, turn: string): Promise<boolean> {
   const { name, keys, record, random } = options;
   const key = keys.next();

@@ -9,10 +9,10 @@ import { Tmpfs } from './tmpfs.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** What the machine lacks for these nemeses, a line each, with what to do about it. Empty if nothing. */
+/** Lists what this machine lacks for these nemeses, one line each with a remedy. */
 export function missingAbilities(nemeses: readonly NemesisName[]): string[] {
   const missing: string[] = [];
-  // Every node lives in a namespace, whatever is done to it.
+  // Every node runs in a namespace, regardless of the nemeses.
   if (!canMakeNamespaces()) {
     missing.push(
       'network namespaces cannot be made: that takes Linux, root, and iproute2 (apt-get install iproute2)',
@@ -46,7 +46,7 @@ function tryTmpfs(): void {
   }
 }
 
-/** A process of this very Node.js must see the wall clock an hour ahead, and the other clock as it is. */
+/** Checks that this Node.js binary sees the wall clock an hour ahead and the monotonic clock unchanged. */
 function tryFakeClock(): void {
   const library = fakeTimeLibrary();
   if (library === null) throw new Error('libfaketime is not installed (apt-get install libfaketime)');

@@ -1,15 +1,15 @@
 import { globSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Where the distributions put it. */
+/** Where Linux distributions install libfaketime. */
 const PLACES = ['/usr/lib/*/faketime/libfaketimeMT.so.1', '/usr/lib{,64}/faketime/libfaketimeMT.so.1'];
 
-/** The library that comes between a process and the wall clock, or null if it is not installed. */
+/** Returns the path of libfaketime, or null if it is not installed. */
 export function fakeTimeLibrary(): string | null {
   return PLACES.flatMap((place) => globSync(place))[0] ?? null;
 }
 
-/** The wall clock of one node, which can be set while it runs. Its monotonic clock stays as it is. */
+/** A node's wall clock, which can be set while the node runs. Its monotonic clock is unaffected. */
 export class FakeClock {
   readonly env: Readonly<Record<string, string>>;
   readonly #file: string;
@@ -20,7 +20,7 @@ export class FakeClock {
     this.env = {
       LD_PRELOAD: library,
       FAKETIME_TIMESTAMP_FILE: file,
-      // It is looked at once a second: else every look at the time would be a look at a file.
+      // Reread the offset once per second. Otherwise every clock read would read a file.
       FAKETIME_CACHE_DURATION: '1',
       DONT_FAKE_MONOTONIC: '1',
       NO_FAKE_STAT: '1',
@@ -32,7 +32,7 @@ export class FakeClock {
     return this.#offsetMs;
   }
 
-  /** How far the clock is ahead of that of the machine. It takes a second until a process sees it. */
+  /** Sets the clock's offset from the machine's. A process takes up to a second to see it. */
   set(offsetMs: number): void {
     this.#offsetMs = offsetMs;
     const seconds = (offsetMs / 1_000).toFixed(3);
@@ -40,7 +40,7 @@ export class FakeClock {
   }
 }
 
-/** What the library leaves behind of a process that was killed. */
+/** Removes the shared memory that libfaketime leaves behind after a kill. */
 export function removeFakeTimeTraces(pid: number): void {
   const shared = '/dev/shm';
   for (const name of readdirSync(shared)) {

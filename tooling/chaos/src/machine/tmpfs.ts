@@ -7,12 +7,12 @@ process.once('exit', () => {
   for (const each of living) each[Symbol.dispose]();
 });
 
-/** What the mounts are called, before the number of the process. */
+/** The prefix of a mount's source name, which is followed by the pid. */
 const SOURCE = 'smalti-chaos-';
 const BALLAST = 'ballast';
 const CHUNK = Buffer.alloc(1024 * 1024, 0x62);
 
-/** A file system of its own for one directory, in memory, that can be filled. */
+/** Mounts a tmpfs on one directory, so that it can be filled. */
 export class Tmpfs implements Disposable {
   readonly path: string;
   readonly #bytes: number;
@@ -27,10 +27,10 @@ export class Tmpfs implements Disposable {
     living.add(this);
   }
 
-  /** Takes every byte that is left. What was allocated already can still be written. */
+  /** Uses up all free space. Already allocated space remains writable. */
   fill(): void {
     const { blocks, bfree, bsize } = statfsSync(this.path);
-    // The limit comes down to what is used, so that the ballast costs no memory to speak of.
+    // Shrink the file system to its used size, so that the filler file needs almost no memory.
     this.#resize((blocks - bfree) * bsize + CHUNK.length);
     for (const piece of [CHUNK, CHUNK.subarray(0, bsize)]) {
       for (;;) {
@@ -44,7 +44,7 @@ export class Tmpfs implements Disposable {
     }
   }
 
-  /** Gives the room back. */
+  /** Frees the space again. */
   free(): void {
     rmSync(join(this.path, BALLAST), { force: true });
     this.#resize(this.#bytes);
@@ -60,7 +60,7 @@ export class Tmpfs implements Disposable {
   }
 }
 
-/** What a process left mounted that could not clean up any more. */
+/** Unmounts file systems left behind by processes that could not clean up. */
 function removeOrphans(): void {
   for (const line of readFileSync('/proc/mounts', 'utf8').split('\n')) {
     const [source = '', path = ''] = line.split(' ');

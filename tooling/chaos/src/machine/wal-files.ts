@@ -1,21 +1,21 @@
 import { closeSync, openSync, readdirSync, readSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The unit of a segment: a sector that was never written is all zeros. */
+/** Segments consist of sectors. An unwritten sector is all zeros. */
 export const SECTOR_BYTES = 512;
-/** Of a sector: the number of the sector in its batch, with the highest bit set. */
+/** The offset of a sector's stamp: its number within its batch, with the highest bit set. */
 const STAMP_AT = 4;
 const WRITTEN = 0x8000_0000;
-/** Of the first sector of a batch: how many sectors it has. */
+/** The offset of the sector count in a batch's first sector. */
 const COUNT_AT = 12;
 
-/** A segment of a log on disk, looked at while its node is down. */
+/** A log segment on disk, inspected while its node is down. */
 export interface WalFile {
   readonly name: string;
   readonly path: string;
-  /** The sector after the last one in which there is anything; 0 if there is nothing. */
+  /** The sector after the last written one; 0 if the segment is empty. */
   readonly end: number;
-  /** Of the whole file. */
+  /** The size of the whole file in sectors. */
   readonly sectors: number;
 }
 
@@ -34,7 +34,7 @@ export function walFiles(directory: string): WalFile[] {
 const PIECE_BYTES = 64 * 1024;
 const BLANK = Buffer.alloc(PIECE_BYTES);
 
-/** Looked for from the end on: most segments are full, or nearly. */
+/** Searches backwards, because most segments are full or nearly full. */
 function endOf(path: string, size: number): number {
   for (let to = size; to > 0; ) {
     const from = Math.max(0, to - PIECE_BYTES);
@@ -49,7 +49,7 @@ function endOf(path: string, size: number): number {
   return 0;
 }
 
-/** True if something was written to a segment after the first: that one is closed, then. */
+/** Returns true if a later segment has been written, which means that the first is closed. */
 export function hasClosedSegment(directory: string): boolean {
   const [, ...later] = readdirSync(directory)
     .filter((name) => /^wal-\d{10}\.log$/.test(name))
@@ -62,7 +62,7 @@ export function hasClosedSegment(directory: string): boolean {
   });
 }
 
-/** The segment that was written last, and the one after it, if that is there already. */
+/** Returns the last written segment, and the next one if it already exists. */
 export function newest(files: readonly WalFile[]): { readonly last: WalFile; readonly next: WalFile | null } {
   const at = files.findLastIndex(({ end }) => end > 0);
   const last = files[at];
@@ -70,7 +70,7 @@ export function newest(files: readonly WalFile[]): { readonly last: WalFile; rea
   return { last, next: files[at + 1] ?? null };
 }
 
-/** The first sector of the batch that ends the segment, or null if that batch is torn already. */
+/** Returns the first sector of the segment's last batch, or null if that batch is already torn. */
 export function lastBatch(file: WalFile): number | null {
   const word = (sector: number, at: number): number =>
     readBytes(file, sector * SECTOR_BYTES + at, 4).readUInt32LE();
@@ -90,7 +90,7 @@ export function writeBytes(file: WalFile, at: number, bytes: Uint8Array): void {
   withFile(file, 'r+', (handle) => writeSync(handle, bytes, 0, bytes.length, at));
 }
 
-/** Turns one bit of a byte over. Doing it again undoes it. */
+/** Flips one bit. A second call restores it. */
 export function flipBit(file: WalFile, at: number, bit: number): void {
   const [byte = 0] = readBytes(file, at, 1);
   writeBytes(file, at, Uint8Array.of(byte ^ (1 << bit)));

@@ -8,12 +8,12 @@ import { type Nemesis, pick, victims } from './nemesis.ts';
 
 const REFUSES_WITHIN_MS = 20_000;
 const GOES_ON_WITHIN_MS = 10_000;
-/** The place that is named is the beginning of what the bit belongs to: a batch has no more bytes. */
+/** The maximum size of a batch. The error reports the start of the batch that contains the bit. */
 const BATCH_BYTES = 9 * 1024 * 1024;
 
 /**
- * A bit turns over in a segment that is closed, while the node is down. The node has to refuse to start, and say in
- * which file and where; the others have to go on. Then the bit is turned back.
+ * Flips a bit in a closed segment of a stopped node. The node must refuse to start and name the file and offset, while
+ * the others continue. The bit is then restored.
  */
 export const bitflip: Nemesis = {
   async inject(field, { variant, picks }) {
@@ -25,7 +25,7 @@ export const bitflip: Nemesis = {
     const closed = files.filter(({ name, end }) => name < last.name && end > 0);
     if (closed.length === 0) throw new Error(`the log of ${victim.id} has no closed segment yet`);
     const file = pick(closed, picks[1]);
-    // What is behind a tail that was cut belongs to nothing: the first half is never that.
+    // Data after a truncated tail is unused, so pick from the first half, which is always live.
     const at = Math.floor((picks[2] ?? 0) * (file.end / 2) * SECTOR_BYTES);
     const bit = Math.floor((picks[3] ?? 0) * 8);
     flipBit(file, at, bit);
@@ -56,7 +56,7 @@ async function refuses(field: Field, victim: Subject, file: WalFile, at: number)
   if (fault !== null) field.faults.push(`${where}: ${fault}`);
 }
 
-/** What is wrong with how a node refused to start, or null. */
+/** Describes what is wrong with a node's refusal to start, or returns null. */
 export function refusalFault(
   reason: string | null,
   code: number | null,

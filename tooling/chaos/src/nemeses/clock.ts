@@ -5,12 +5,12 @@ import type { Subject } from '../field/subject.ts';
 import { type Nemesis, named, pick } from './nemesis.ts';
 
 const MINUTE_MS = 60_000;
-/** How often a clock that drifts is moved, and how far: a tenth too fast. */
+/** The interval and step of a drifting clock, which runs 10% fast. */
 const DRIFT = Object.freeze({ everyMs: 500, byMs: 50 });
-/** The header that tells the time is in whole seconds, and the library looks once a second. */
+/** The Date header has whole seconds, and libfaketime rereads the offset once per second. */
 const SEEN_WITHIN_MS = 10_000;
 
-/** The wall clock of one node, or of each, goes wrong. Clocks that only measure stay right. */
+/** Skews the wall clock of one node or of all. Monotonic clocks are unaffected. */
 export const clock: Nemesis = {
   async inject(field, { variant, picks }) {
     const leader = await field.leader();
@@ -52,7 +52,7 @@ export const clock: Nemesis = {
   },
 };
 
-/** Only clocks that the process sees count: what a node answers names its time. */
+/** Checks that the process really sees the changed clock, using the time in its responses. */
 async function seen(field: Field, { node, clock: moved, id }: Subject): Promise<void> {
   const wanted = moved?.offsetMs ?? 0;
   await until(

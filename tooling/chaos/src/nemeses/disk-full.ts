@@ -1,12 +1,12 @@
 import { flood } from '../load/flood.ts';
 import { type Nemesis, victims } from './nemesis.ts';
 
-/** What a node says of it in its log. */
+/** The log message of a node that has noticed the full disk. */
 const NOTICED = 'the disk is full';
-/** What was allocated before can still be written: two segments of 16 MiB at most. */
+/** Preallocated space can still be written: at most two segments of 16 MiB. */
 const FLOOD_MS = 30_000;
 
-/** The file system of a node is full. It has to refuse what it cannot write, lead no more, and go on later. */
+/** Fills a node's file system. The node must reject what it cannot write, stop leading, and recover later. */
 export const diskFull: Nemesis = {
   async inject(field, { variant, picks }) {
     const [wanted] = await victims(field, variant, picks);

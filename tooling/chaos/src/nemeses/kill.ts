@@ -4,7 +4,7 @@ import { type Nemesis, named, pick, victims } from './nemesis.ts';
 
 const TIMES = 3;
 
-/** kill -9, or SIGTERM once in a while, and later a new process on the same directory. */
+/** Sends SIGKILL, or occasionally SIGTERM, and later restarts the node on the same directory. */
 export const kill: Nemesis = {
   async inject(field, { variant, picks }) {
     if (variant === 'told to stop') return stopped(pick(field.subjects, picks[0]));
@@ -20,7 +20,7 @@ export const kill: Nemesis = {
   },
 };
 
-/** Again while it reads its log or meets the others. */
+/** Kills the node again while it reads its log or connects to its peers. */
 async function again(victim: Subject, picks: readonly number[]) {
   for (let i = 0; i < TIMES; i++) {
     await victim.kill();

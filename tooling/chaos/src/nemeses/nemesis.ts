@@ -2,31 +2,28 @@ import type { Field } from '../field/field.ts';
 import type { Subject } from '../field/subject.ts';
 import type { Strike } from '../plan/schedule.ts';
 
-/** Something bad that can be done to a cluster. */
+/** A fault that can be injected into a cluster. */
 export interface Nemesis {
-  /**
-   * Does it. What is wrong with how the cluster takes it goes to the field's faults; an error means that it could not
-   * be done.
-   */
+  /** Injects the fault. Wrong cluster behaviour is added to `field.faults`; an error means that the injection failed. */
   inject(field: Field, strike: Strike): Promise<Wound>;
 }
 
-/** What was done, and how it ends. */
+/** An injected fault and the way to undo it. */
 export interface Wound {
-  /** What was done to whom. */
+  /** Describes the fault and its targets. */
   readonly what: string;
-  /** Undoes it: after that, nothing stands in the way of the cluster any more. */
+  /** Undoes the fault completely. */
   heal(): Promise<void> | void;
 }
 
-/** One of them, by a number in [0, 1). */
+/** Picks one element by a number in [0, 1). */
 export function pick<T>(all: readonly T[], at: number | undefined): T {
   const found = all[Math.floor((at ?? 0) * all.length)];
   if (found === undefined) throw new Error('a choice among nothing');
   return found;
 }
 
-/** So many of them, by a number each. */
+/** Picks `count` elements, using one number for each. */
 export function pickSome<T>(all: readonly T[], count: number, picks: readonly number[]): T[] {
   const left = [...all];
   return Array.from({ length: Math.min(count, all.length) }, (_, i) => {
@@ -36,7 +33,7 @@ export function pickSome<T>(all: readonly T[], count: number, picks: readonly nu
   });
 }
 
-/** The leader, a follower, more than half, or all, as the name says. */
+/** Selects the leader, a follower, a majority or all nodes, according to `who`. */
 export async function victims(field: Field, who: string, picks: readonly number[]): Promise<Subject[]> {
   switch (who) {
     case 'leader':

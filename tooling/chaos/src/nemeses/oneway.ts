@@ -1,7 +1,7 @@
 import { cutWays, type Way } from './cuts.ts';
 import { type Nemesis, pickSome } from './nemesis.ts';
 
-/** What one sends is lost, and what it is sent arrives. */
+/** Cuts links in one direction only. */
 export const oneway: Nemesis = {
   async inject(field, { variant, picks }) {
     if (variant === 'some links') {

@@ -1,7 +1,7 @@
 import { between, cutWays } from './cuts.ts';
 import { type Nemesis, named, pickSome, victims } from './nemesis.ts';
 
-/** Two sides that do not reach each other. */
+/** Splits the cluster into two partitions. */
 export const partition: Nemesis = {
   async inject(field, { variant, picks }) {
     const { subjects, majority } = field;

@@ -1,6 +1,6 @@
 import { type Nemesis, named, victims } from './nemesis.ts';
 
-/** SIGSTOP for longer than an election takes, then SIGCONT: it does not know that time has passed. */
+/** Sends SIGSTOP, and SIGCONT after longer than an election takes. The node is unaware that time has passed. */
 export const pause: Nemesis = {
   async inject(field, { variant, picks }) {
     const paused = await victims(field, variant, picks);

@@ -2,8 +2,8 @@ import { cutWays, type Way } from './cuts.ts';
 import { type Nemesis, named, pickSome } from './nemesis.ts';
 
 /**
- * Everybody reaches a majority, and no two reach the same one: the nodes stand in a ring, and each sees the nearest
- * ones. Three of them stand in a row, since in a ring of three all see each other.
+ * Arranges the nodes in a ring in which each reaches only its nearest neighbours, so every node sees a different
+ * majority. Three nodes form a line instead, because a ring of three is fully connected.
  */
 export const ring: Nemesis = {
   async inject(field, { picks }) {
@@ -15,11 +15,11 @@ export const ring: Nemesis = {
   },
 };
 
-/** Whether those at these places of a ring of so many, from 0 on, see each other. */
+/** Returns whether the nodes at positions `a` and `b`, from 0, of a ring of `count` nodes reach each other. */
 export function seeEachOther(count: number, a: number, b: number): boolean {
   const distance = Math.abs(a - b);
   if (count === 3) return distance <= 1;
-  // Half of the others that a majority has, on each side.
+  // On each side, a node reaches half of the peers that it needs for a majority.
   const reach = Math.ceil(Math.floor(count / 2) / 2);
   return Math.min(distance, count - distance) <= reach;
 }

@@ -4,13 +4,13 @@ import { lastBatch, newest, readBytes, SECTOR_BYTES, walFiles, writeBytes } from
 import { type Nemesis, victims } from './nemesis.ts';
 
 /**
- * kill -9 in the middle of a write that reached the disk in part, or as something else. Only what follows the last
- * batch is touched, since that batch may have been acknowledged; but for one variant, in which that batch itself is
- * rotten: then the node must not forget that it may have promised something. In each case it has to start again.
+ * Simulates kill -9 during a write that reached the disk partly or garbled. Only the space after the last batch is
+ * changed, because that batch may have been acknowledged. One variant corrupts the last batch itself, and the node must
+ * then remember that it may have acknowledged lost entries. The node must restart in every case.
  */
 export const tornTail: Nemesis = {
   async inject(field, { variant, picks }) {
-    // Whoever leads writes most; and one whose vote was in doubt must not lose another batch before that is over.
+    // The leader writes the most. A node whose vote is in doubt must not lose another batch before it has recovered.
     const [victim] = await victims(field, (picks[0] ?? 0) < 0.5 ? 'leader' : 'follower', picks.slice(1));
     if (victim === undefined) throw new Error('there is a node');
     await victim.kill();
@@ -20,7 +20,7 @@ export const tornTail: Nemesis = {
   },
 };
 
-/** Says what was done. */
+/** Damages the log's tail and returns a description. */
 function tear(victim: Subject, variant: string, random: SimRandom): string {
   const { last, next } = newest(walFiles(victim.node.place.data));
   const first = lastBatch(last);
@@ -44,7 +44,7 @@ function tear(victim: Subject, variant: string, random: SimRandom): string {
     return `repeated earlier sectors behind the end of ${last.name}`;
   }
   writeBytes(last, end, random.bytes(SECTOR_BYTES));
-  // One sector between was never written.
+  // The `hole` variant leaves one sector unwritten in between.
   const gap = variant === 'hole' ? 1 : 0;
   writeBytes(last, end + (1 + gap) * SECTOR_BYTES, random.bytes((count - 1 - gap) * SECTOR_BYTES));
   return `left ${gap === 0 ? '' : 'half-written '}garbage behind the end of ${last.name}`;

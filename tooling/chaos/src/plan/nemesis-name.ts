@@ -1,4 +1,4 @@
-/** What can be done to a cluster. */
+/** The names of all nemeses. */
 export const NEMESES = [
   'kill',
   'pause',

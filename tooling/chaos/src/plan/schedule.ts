@@ -1,15 +1,15 @@
 import { SimRandom } from '@smalti/simulator';
 import type { NemesisName } from './nemesis-name.ts';
 
-/** One thing that is done to the cluster. What it hits depends on who leads then, and on `picks` alone besides. */
+/** One fault injection. Its targets depend only on the current leader and on `picks`. */
 export interface Strike {
   readonly nemesis: NemesisName;
   readonly variant: string;
-  /** Choices that are made on the spot, each a number in [0, 1). */
+  /** Pre-sampled numbers in [0, 1) for the choices made at injection time. */
   readonly picks: readonly number[];
 }
 
-/** Strikes that are in force together, after some quiet; then all is healed and the cluster is checked. */
+/** A calm period, then a set of simultaneous faults. Afterwards all are healed and the cluster is checked. */
 export interface Round {
   readonly number: number;
   readonly calmMs: number;
@@ -18,20 +18,20 @@ export interface Round {
 }
 
 export interface Pace {
-  /** From and to, in milliseconds. */
+  /** The range of the calm period, in milliseconds. */
   readonly calmMs: readonly [number, number];
-  /** From and to, in milliseconds: longer than an election. */
+  /** The range of the faults' duration, in milliseconds. It is longer than an election. */
   readonly holdMs: readonly [number, number];
-  /** The chance that a round strikes a second and a third time. */
+  /** The probability of a second, and then of a third, fault in a round. */
   readonly together: number;
 }
 
-/** A minute of this is about ten rounds. */
+/** About ten rounds per minute. */
 export const STEADY: Pace = { calmMs: [300, 1_500], holdMs: [2_000, 5_000], together: 0.35 };
-/** For a test that has half a minute for everything. */
+/** The pace for a test that must finish in half a minute. */
 export const BRIEF: Pace = { calmMs: [100, 200], holdMs: [800, 1_000], together: 0 };
 
-/** How each can be done, the more often named the more often. */
+/** The variants of each nemesis, repeated according to their weights. */
 export const VARIANTS: Readonly<Record<NemesisName, readonly string[]>> = Object.freeze({
   kill: ['leader', 'leader', 'follower', 'majority', 'all', 'again and again', 'told to stop'],
   pause: ['leader', 'leader', 'follower', 'majority'],
@@ -45,8 +45,8 @@ export const VARIANTS: Readonly<Record<NemesisName, readonly string[]>> = Object
 });
 
 /**
- * What may be in force at the same time: one of each kind. Troubles of a disk allow no other node to be missing, since
- * the cluster has to go on.
+ * A round has at most one fault of each kind. A disk fault allows no other node to be down, because the cluster must
+ * stay available.
  */
 const KINDS: Readonly<Record<NemesisName, 'process' | 'network' | 'disk' | 'clock'>> = Object.freeze({
   kill: 'process',
@@ -63,15 +63,12 @@ const KINDS: Readonly<Record<NemesisName, 'process' | 'network' | 'disk' | 'cloc
 const ORDER = ['clock', 'network', 'disk', 'process'];
 
 /**
- * A full disk takes tens of MiB of log to be noticed, and no log is shortened, so that every restart reads them again:
- * the second comes so many milliseconds after the first at the earliest, and each further one after twice the time.
+ * A full disk is noticed only after tens of MiB of log, and every restart rereads them because logs are not compacted.
+ * So the second one comes at least this many milliseconds after the first, and the interval doubles each time.
  */
 const DISK_FULL_AFTER_MS = 60_000;
 
-/**
- * The endless schedule of a seed. Every nemesis has its turn before one has its second, so that a run of one deck has
- * shown them all.
- */
+/** Yields a seed's endless schedule. Every nemesis runs once before any runs twice, so one pass covers them all. */
 export function* schedule(seed: string, enabled: readonly NemesisName[], pace: Pace): Generator<Round> {
   const random = new SimRandom(`schedule ${seed}`);
   let deck: NemesisName[] = [];
@@ -82,7 +79,7 @@ export function* schedule(seed: string, enabled: readonly NemesisName[], pace: P
     if (deck.length === 0) deck = random.shuffle(enabled);
     let [first = 'kill'] = deck;
     if (first === 'disk-full' && elapsed < fullFrom && enabled.length > 1) {
-      // Its turn comes later; something else meanwhile.
+      // The full disk is not due yet, so pick another nemesis.
       first = random.pick(enabled.filter((name) => name !== 'disk-full'));
     }
     deck.shift();
@@ -98,7 +95,7 @@ export function* schedule(seed: string, enabled: readonly NemesisName[], pace: P
     const holdMs = Math.round(random.between(...pace.holdMs));
     const calmMs = Math.round(random.between(...pace.calmMs));
     elapsed += holdMs + calmMs;
-    // Clocks first and processes last: what is still to be found out about the victims can be asked then.
+    // Clock faults come first and process faults last, so that victims can still be queried when needed.
     names.sort((a, b) => ORDER.indexOf(KINDS[a]) - ORDER.indexOf(KINDS[b]));
     const strikes = names.map((nemesis) => ({
       nemesis,
@@ -116,7 +113,7 @@ export function goTogether(a: NemesisName, b: NemesisName): boolean {
   return !isDisk || kindA === 'clock' || kindB === 'clock';
 }
 
-/** One line for people. */
+/** Formats a round as one line. */
 export function describeRound({ number, calmMs, strikes, holdMs }: Round): string {
   const what = strikes.map(({ nemesis, variant }) => `${nemesis} (${variant})`).join(' + ');
   return `round ${number}: ${what} for ${seconds(holdMs)}, after ${seconds(calmMs)} of calm`;

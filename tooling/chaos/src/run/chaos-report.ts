@@ -6,18 +6,18 @@ export interface ChaosReport extends RoundsReport {
   readonly seed: string;
   readonly nodes: number;
   readonly outcomes: OutcomeCounts;
-  /** The slowest of all restarts, until the log was read, in milliseconds. */
+  /** The longest time that a restart took to read the log, in milliseconds. */
   readonly slowestStartMs: number;
   readonly judgement: Judgement;
-  /** All that was wrong. Empty if nothing was. */
+  /** All problems found. Empty if the run passed. */
   readonly faults: readonly string[];
-  /** Where the history is. */
+  /** The path of the history file. */
   readonly history: string;
-  /** Where data and logs are, if they were kept. */
+  /** The path of the data and logs, if they were kept. */
   readonly kept: string | null;
 }
 
-/** The end of what a run prints. */
+/** Formats the summary that ends a run's output. */
 export function summary(report: ChaosReport): string {
   const { outcomes, nemeses, judgement, faults } = report;
   const counts = Object.entries(nemeses).map(([name, count]) => `${name} ${count}`);
@@ -36,7 +36,7 @@ export function summary(report: ChaosReport): string {
   ].join('\n');
 }
 
-/** What a run that is long enough for everything has to have seen, and has not. */
+/** Lists the events that a full-length run must have seen but did not. */
 export function neverSeen(nemeses: ChaosReport['nemeses'], outcomes: OutcomeCounts): string[] {
   const counts = { ...nemeses, ...outcomes };
   return Object.entries(counts)

@@ -2,20 +2,20 @@ import { until } from '@smalti/integration-tests/processes';
 import type { Field } from '../field/field.ts';
 import { writable } from '../field/writable.ts';
 
-/** What is asked of a cluster that nothing stands in the way of, in milliseconds. */
+/** The deadlines for a fully healed cluster, in milliseconds. */
 export const WRITABLE_WITHIN_MS = 10_000;
 const BACK_WITHIN_MS = 60_000;
 const ATTEMPTS = 6;
 
-/** What a heal took. */
+/** The recovery times after healing. */
 export interface Healed {
-  /** Until a write was acknowledged; null if none was in time. */
+  /** The time until a write was acknowledged; null on timeout. */
   readonly writableMs: number | null;
-  /** Until every node was ready, and sure of its own disk; null if one was not in time. */
+  /** The time until every node was ready and no longer in doubt about its log; null on timeout. */
   readonly backMs: number | null;
 }
 
-/** Called when all is healed: what does not hold then goes to the field's faults. */
+/** Checks the cluster once all faults are healed, and adds any problems to `field.faults`. */
 export async function checkHealed(field: Field): Promise<Healed> {
   const began = performance.now();
   const writableMs = await writable(field.subjects, WRITABLE_WITHIN_MS);
@@ -45,7 +45,7 @@ async function back(field: Field, began: number): Promise<number | null> {
   }
 }
 
-/** The same digest everywhere at one index that is still to come: writes go on meanwhile. */
+/** Checks that all nodes have the same digest at a future index, while writes continue. */
 async function compareDigests(field: Field): Promise<void> {
   let ahead = 100;
   let seen = '';
@@ -56,7 +56,7 @@ async function compareDigests(field: Field): Promise<void> {
     const said = await Promise.allSettled(field.cluster.nodes.map((node) => node.status(query, 21_000)));
     const digests = said.flatMap((each) => (each.status === 'fulfilled' ? [each.value.digest] : []));
     if (digests.length < said.length) {
-      // One had passed it before it was asked: farther ahead, then.
+      // A node had already passed that index, so retry further ahead.
       seen = said.flatMap((each) => (each.status === 'rejected' ? [String(each.reason)] : [])).join('; ');
       ahead *= 2;
       continue;
@@ -69,7 +69,7 @@ async function compareDigests(field: Field): Promise<void> {
   field.faults.push(`the digests of the replicas could not be compared: ${seen}`);
 }
 
-/** What each node says of itself. */
+/** Formats the status of each node. */
 export async function describe(field: Field): Promise<string> {
   const said = (await field.statuses(500)).map(
     ({ id, role, term, leader, committed, applied, online, trouble, doubt }) =>

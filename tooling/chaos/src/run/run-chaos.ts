@@ -12,19 +12,19 @@ export interface RunOptions extends RoundsOptions {
   readonly nodes: number;
   readonly timing: Readonly<Record<string, number>>;
   readonly load: LoadOptions;
-  /** How long it will be about, in milliseconds: room for logs is made for it. */
+  /** The expected duration in milliseconds, used to size the disks. */
   readonly expectedMs: number;
-  /** Where the history goes; null for the directory for temporary files. */
+  /** The path of the history file; null for the temporary directory. */
   readonly history: string | null;
-  /** Whether a run in which something was never done, or was never answered, has proved too little. */
+  /** If true, the run fails when some nemesis or outcome never occurred. */
   readonly whole: boolean;
 }
 
 const MIB = 1024 * 1024;
-/** What a minute adds to a log, at most, with a full disk in it. */
+/** The maximum growth of a log per minute, including a full-disk fault. */
 const LOG_BYTES_A_MINUTE = 64 * MIB;
 
-/** One run, from a cluster that is born to the verdict. */
+/** Performs one run, from bootstrap to verdict. */
 export async function runChaos(options: RunOptions): Promise<ChaosReport> {
   const { seed, nodes, nemeses, timing, expectedMs, say } = options;
   const diskBytes = 512 * MIB + Math.ceil(expectedMs / 60_000) * LOG_BYTES_A_MINUTE;

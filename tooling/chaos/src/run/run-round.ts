@@ -6,12 +6,12 @@ import type { NemesisName } from '../plan/nemesis-name.ts';
 import type { Round } from '../plan/schedule.ts';
 import { checkHealed, type Healed } from './check-healed.ts';
 
-/** What a round did, and how the cluster came out of it. */
+/** The faults of a round, and how the cluster recovered. */
 export interface RoundReport extends Healed {
   readonly done: readonly { readonly nemesis: NemesisName; readonly what: string }[];
 }
 
-/** Strikes, holds, heals everything and checks. What is wrong goes to the field's faults. */
+/** Injects the faults, waits, heals them and checks the cluster. Problems are added to `field.faults`. */
 export async function runRound(field: Field, round: Round): Promise<RoundReport> {
   await pause(round.calmMs);
   const done: { nemesis: NemesisName; what: string }[] = [];

@@ -10,23 +10,23 @@ export interface RoundsOptions {
   readonly seed: string;
   readonly nemeses: readonly NemesisName[];
   readonly pace: Pace;
-  /** Whether another round begins, given how many were and how long it took, in milliseconds. */
+  /** Decides whether to start another round, given the rounds and milliseconds so far. */
   readonly goesOn: (rounds: number, elapsedMs: number) => boolean;
   readonly say: (line: string) => void;
 }
 
 export interface RoundsReport {
   readonly rounds: number;
-  /** How often each was done. */
+  /** How often each nemesis ran. */
   readonly nemeses: Readonly<Partial<Record<NemesisName, number>>>;
-  /** The slowest of all heals, in milliseconds. */
+  /** The slowest recovery, in milliseconds. */
   readonly slowestWritableMs: number;
   readonly slowestBackMs: number;
 }
 
 const CLOSED_WITHIN_MS = 60_000;
 
-/** Round after round. There is none after one in which something was wrong, so that its traces are fresh. */
+/** Runs rounds until done, or until one finds a problem, so that the evidence stays fresh. */
 export async function runRounds(
   field: Field,
   options: RoundsOptions,
@@ -60,13 +60,13 @@ export async function runRounds(
   return { rounds, nemeses: counts, slowestWritableMs, slowestBackMs };
 }
 
-/** A bit can only turn over in a segment that is closed, so there is to be one in every log. */
+/** Ensures that every log has a closed segment, which the bit flip nemesis needs. */
 async function closeASegment(field: Field): Promise<void> {
   const closed = (): boolean => field.subjects.every(({ node }) => hasClosedSegment(node.place.data));
   await flood('every node closes a segment', field.subjects, closed, CLOSED_WITHIN_MS);
 }
 
-/** The rounds that are to be expected of a schedule within that time. */
+/** Returns the rounds of a schedule that are expected to fit in the given time. */
 export function plannedRounds(
   seed: string,
   nemeses: readonly NemesisName[],

@@ -7,17 +7,17 @@ const VALUE_BYTES = 200;
 const BACK_OFF_MS = 100;
 const DEADLINE_MS = 5_000;
 
-/** What the clients at a node do: three of four commands write. */
+/** The load at one node. Three of four commands are writes. */
 export interface Pace {
   readonly clients: number;
-  /** Commands that a client sends at once. */
+  /** The pipeline depth. */
   readonly depth: number;
   readonly pauseMs: number;
 }
 
 const BUSY: Pace = { clients: 2, depth: 8, pauseMs: 20 };
 
-/** Clients at each node that write and read the same keys for ever, so that the state does not grow. */
+/** Clients at each node that endlessly write and read the same keys, so that the state does not grow. */
 export class BoundedLoad {
   readonly counts = { done: 0, refused: 0, lost: 0 };
   readonly #pace: Pace;

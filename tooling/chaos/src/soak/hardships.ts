@@ -4,7 +4,7 @@ import { clock } from '../nemeses/clock.ts';
 import { diskFull } from '../nemeses/disk-full.ts';
 import type { Wound } from '../nemeses/nemesis.ts';
 
-/** Something that a cluster has to bear for long. */
+/** A long-lasting fault. */
 export interface Hardship {
   readonly name: string;
   begin(field: Field): Promise<Wound>;
@@ -13,7 +13,7 @@ export interface Hardship {
 const SLOW_BYTES_PER_SECOND = 8 * 1024;
 const IDLE_CLIENTS = 1_000;
 
-/** They come in this order. */
+/** The hardships, in the order in which they run. */
 export const HARDSHIPS: readonly Hardship[] = [
   {
     name: 'a follower behind a slow line',

@@ -3,22 +3,22 @@ import { until } from '@smalti/integration-tests/processes';
 import type { Subject } from '../field/subject.ts';
 import { growth, mebibytes } from './usage.ts';
 
-/** What a node needs, when all has been collected that it does not: what it has of the machine is more. */
+/** A node's live memory after a full garbage collection. Its resident memory is larger. */
 export interface Live {
-  /** Of the heap of V8. */
+  /** The live bytes in V8's heap. */
   readonly heapBytes: number;
-  /** Outside of it, in buffers above all. */
+  /** The live bytes outside the heap, mostly buffers. */
   readonly bufferBytes: number;
-  /** What it had of both besides, and nobody had collected yet. */
+  /** The garbage of both kinds that the collection freed. */
   readonly unneededBytes: number;
-  /** Sockets, timers and the like, by their kind. */
+  /** The number of sockets, timers and other handles, by kind. */
   readonly handles: Readonly<Record<string, number>>;
 }
 
-/** A snapshot of a large heap takes that long, where others need the machine. */
+/** A snapshot of a large heap can take this long on a busy machine. */
 const PATIENCE_MS = 60_000;
 
-/** What a node is started with, to tell what it needs. @param snapshots where it puts one of its heap each time; null for none. */
+/** Returns the environment that makes a node report its live memory. @param snapshots the folder for heap snapshots, or null. */
 export function tellingLive(id: string, directory: string, snapshots: string | null): Record<string, string> {
   return {
     NODE_OPTIONS: `--import=${new URL('tell-live.ts', import.meta.url)}`,
@@ -27,7 +27,7 @@ export function tellingLive(id: string, directory: string, snapshots: string | n
   };
 }
 
-/** Says what each living node needs, and gives it. They must have been started with {@link tellingLive}. */
+/** Prints and returns the live memory of each running node. They must have been started with {@link tellingLive}. */
 export async function lookAtLive(
   subjects: readonly Subject[],
   say: (line: string) => void,
@@ -41,7 +41,7 @@ export async function lookAtLive(
   return found;
 }
 
-/** What nodes need more of than before, and should not; a line each. Nothing that was not collected counts: minutes are enough. */
+/** Lists unexpected growth in live memory, one line each. Garbage does not count, so a run of minutes is enough. */
 export function grownLive(
   before: ReadonlyMap<string, Live>,
   after: ReadonlyMap<string, Live>,

@@ -1,10 +1,10 @@
 /**
- * Bears hardships for long, one after the other, under load, and has as much of the machine in the end as before:
+ * Applies long-lasting faults one after another under load, and checks that resource use has not grown by the end:
  *
  *     pnpm soak [--minutes 60] [--kills] [--snapshots DIR]
  *
- * With `--kills` a node is killed each minute instead, while the page of another is open in Chromium. What the nodes need is told at the
- * beginning, in the middle and at the end, beside what they have; with `--snapshots` their heaps are then put there.
+ * With `--kills`, a node is killed every minute instead, while another node's dashboard is open in Chromium. Live and resident memory
+ * are printed at the start, middle and end. With `--snapshots`, heap snapshots are written at those points too.
  */
 import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -22,7 +22,7 @@ interface Wanted {
   readonly snapshots: string | null;
 }
 
-/** A text says what is wrong with the arguments. */
+/** Parses the arguments. A string result is an error message. */
 function wantedBy(args: readonly string[]): Wanted | string {
   try {
     const { values } = parseArgs({
@@ -64,7 +64,7 @@ async function main(): Promise<number> {
   return faults.length === 0 ? 0 : 1;
 }
 
-// What was made is removed when this process ends, and a signal alone does not end it that way.
+// Cleanup runs in exit handlers, which a signal alone would bypass.
 for (const [signal, code] of [
   ['SIGINT', 130],
   ['SIGTERM', 143],

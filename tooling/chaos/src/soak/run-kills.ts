@@ -14,29 +14,33 @@ import { growth, leastOf, mebibytes, shown, shownMs, type Usage, usagesOf } from
 const EVERY_MS = 60_000;
 const DOWN_MS = 10_000;
 const NODES = 3;
-/** It serves the page and is never killed, so that it lives long enough to show what grows. It leads only if nobody else can. */
+/**
+ * This node serves the dashboard and is never killed, so that it lives long enough to reveal leaks. It leads only as a last
+ * resort.
+ */
 const SPARED = NODES - 1;
 /** About a hundred writes a second. */
 const LIGHT = Object.freeze({ clients: 1, depth: 4, pauseMs: 60 });
-/** So that there are many of them, and logs are cut, also under a light load. */
+/** Frequent checkpoints, so that logs are compacted even under a light load. */
 const CHECKPOINTS = Object.freeze({ everyBytes: 4 * 1024 * 1024, keepBytes: 1024 * 1024 });
 const IS_WELL = `All ${NODES} nodes are healthy`;
-/** In the middle of so many all keys are written, and what runs often is compiled. */
+/** Halfway through this many rounds, all keys are written and the hot code is compiled. */
 const SETTLED_ROUNDS = 10;
-/** After fewer heaps still grow by what nobody needs. */
+/** With fewer rounds, heaps are still growing from garbage. */
 const ENOUGH_ROUNDS = 30;
 const TOLD_EVERY = 5;
 
-/** What all have at the end of a round. */
+/** The resource use at the end of a round. */
 interface Look {
   readonly nodes: ReadonlyMap<string, Usage>;
   readonly page: PageUsage;
 }
 
 /**
- * Kills a node each minute, in turns the leader and a follower, while the page of another is open in a browser.
+ * Kills a node every minute, alternating between the leader and a follower, while another node's dashboard is open in a
+ * browser.
  *
- * @returns what was wrong, a line each.
+ * @returns the problems found, one line each.
  */
 export async function runKills({ lengthMs, snapshots, say }: SoakOptions): Promise<readonly string[]> {
   await using browser = await TestBrowser.open();
@@ -52,7 +56,7 @@ export async function runKills({ lengthMs, snapshots, say }: SoakOptions): Promi
   const { cluster, faults, subjects } = field;
   const load = new BoundedLoad(subjects, LIGHT);
   const looks: Look[] = [];
-  /** At the beginning, in the middle and at the end. */
+  /** The live memory at the start, middle and end. */
   const needed: ReadonlyMap<string, Live>[] = [];
   try {
     const page = await browser.page(`http://${subjects[SPARED]?.node.http}/`);
@@ -87,7 +91,7 @@ export async function runKills({ lengthMs, snapshots, say }: SoakOptions): Promi
   return faults;
 }
 
-/** Gives the term in which nobody has a reason for an election any more. */
+/** Returns the term after which no further election is expected. */
 async function killOne(
   field: Field,
   round: number,
@@ -110,7 +114,7 @@ async function killOne(
   const what = `killed ${killed.id}, ${killed === leader ? 'which led' : 'which followed'}`;
   const terms = term === before ? 'no election' : `term ${term} after ${before}`;
   const times = `writable after ${shownMs(gapMs)}, all back ${shownMs(backMs)} after its start`;
-  // Where others need the machine, a node may be held up for longer than the patience of its followers.
+  // On a busy machine, a leader may stall for longer than its followers' election timeout.
   say(
     `${round}: ${what}: ${terms}, ${times}; this process was held up for ${shownMs(stalls.max / 1e6)} at most`,
   );
@@ -123,7 +127,7 @@ function followerOf({ subjects }: Field, leader: Subject): Subject {
   return found;
 }
 
-/** The newest that a node knows: each election begins one. */
+/** Returns the highest term that any node knows. Each election starts a new one. */
 async function termOf(field: Field): Promise<number> {
   return Math.max(0, ...(await field.statuses()).map(({ term }) => term));
 }
@@ -133,7 +137,7 @@ function needless(round: number, settled: number, now: number): string[] {
   return [`${round}: term ${now} after ${settled}, and no kill explains that`];
 }
 
-/** What they have more of in the last rounds than after a third of all: until then heaps grow to their size. */
+/** Lists the growth between the first third of the run and the last rounds. Before that, heaps are still reaching their size. */
 function grown(looks: readonly Look[]): string[] {
   const some = Math.floor(looks.length / 10);
   const third = Math.floor(looks.length / 3);

@@ -7,26 +7,26 @@ import { grownLive, type Live, lookAtLive, tellingLive } from './live.ts';
 import { growth, leastOf, shown, shownMs, type Usage, usagesOf } from './usage.ts';
 
 export interface SoakOptions {
-  /** How long it takes altogether, in milliseconds. */
+  /** The total duration in milliseconds. */
   readonly lengthMs: number;
-  /** Where nodes put snapshots of their heaps; null for none. */
+  /** The folder for heap snapshots, or null for none. */
   readonly snapshots: string | null;
   readonly say: (line: string) => void;
 }
 
-/** Of the whole time: until logs, checkpoints and heaps have their size, and as long again at the end. */
+/** The fraction of the run that is calm at the start, while logs, checkpoints and heaps reach their size, and again at the end. */
 const CALM = 0.15;
-/** Of a calm time the last part, in which it is looked at what the nodes have. */
+/** The final fraction of a calm period, during which resource use is sampled. */
 const LOOKED_AT = 1 / 3;
 const LOOK_MS = 1_000;
-/** In a shorter run logs and heaps do not have their size yet when it is looked at them first. */
+/** In a shorter run, logs and heaps have not reached their size at the first sample. */
 const GROWN_MS = 30 * 60_000;
-/** In the middle of that all keys are written, and what runs often is compiled. */
+/** Halfway through a run of this length, all keys are written and the hot code is compiled. */
 const SETTLED_MS = 10 * 60_000;
 const NODES = 3;
 const DISK_BYTES = 4 * 1024 ** 3;
 
-/** @returns what was wrong, a line each. */
+/** @returns the problems found, one line each. */
 export async function runSoak({ lengthMs, snapshots, say }: SoakOptions): Promise<readonly string[]> {
   await using field = await Field.start({
     nodes: NODES,
@@ -72,7 +72,7 @@ export async function runSoak({ lengthMs, snapshots, say }: SoakOptions): Promis
   return faults;
 }
 
-/** Waits, and tells what each node has in the end. */
+/** Waits, and returns each node's resource use at the end. */
 async function calm({ subjects }: Field, ms: number): Promise<ReadonlyMap<string, Usage>> {
   await pause(ms * (1 - LOOKED_AT));
   const looks: ReadonlyMap<string, Usage>[] = [];

@@ -1,6 +1,6 @@
 /**
- * Is loaded into the nodes of a soak before their program: at SIGUSR2 everything is collected that nobody needs, and what is
- * left is written into the file that they were given. No other node knows of it.
+ * Preloaded into the nodes of a soak test only. On SIGUSR2 it runs a full garbage collection and writes the live memory to
+ * the configured file.
  */
 import { renameSync, writeFileSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -10,7 +10,7 @@ import { isMainThread } from 'node:worker_threads';
 import type { Live } from './live.ts';
 
 const { SMALTI_SOAK_LIVE: file = '', SMALTI_SOAK_SNAPSHOTS: snapshots = '' } = process.env;
-/** What is let go of by a collection may let go of more. */
+/** One collection can release objects that retain others, so collect several times. */
 const TIMES = 3;
 
 setFlagsFromString('--expose-gc');

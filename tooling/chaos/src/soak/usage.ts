@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { residentBytes } from '@smalti/integration-tests/processes';
 import type { Subject } from '../field/subject.ts';
 
-/** What a node has of the machine. */
+/** A node's resource use. */
 export interface Usage {
   readonly memoryBytes: number;
   readonly descriptors: number;
@@ -13,10 +13,7 @@ export interface Usage {
 
 const MIB = 1024 * 1024;
 
-/**
- * More than that is not what comes and goes by itself: heaps that were not collected lately, a segment that was begun, a
- * line of the page that is there only at times.
- */
+/** Growth beyond this exceeds normal fluctuation, such as uncollected garbage, a new segment, or a temporary dashboard row. */
 const MORE = Object.freeze({
   memoryBytes: { factor: 1.25, and: 32 * MIB },
   descriptors: { factor: 1, and: 8 },
@@ -28,13 +25,13 @@ const MORE = Object.freeze({
   listeners: { factor: 1.25, and: 20 },
 });
 
-/** Of somebody whose growth is looked at. */
+/** The figures of a process that is checked for growth. */
 type Figures = Readonly<Partial<Record<keyof typeof MORE, number>>>;
 
 export function usageOf({ node }: Subject): Usage {
   const sizes = readdirSync(node.place.data, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
-    // One that is removed meanwhile has no size.
+    // A file that is removed meanwhile counts as empty.
     .map(({ parentPath, name }) => statSync(join(parentPath, name), { throwIfNoEntry: false })?.size ?? 0);
   return {
     memoryBytes: residentBytes(node.pid),
@@ -44,19 +41,19 @@ export function usageOf({ node }: Subject): Usage {
   };
 }
 
-/** What each living node has. */
+/** Returns the resource use of each running node. */
 export function usagesOf(subjects: readonly Subject[]): ReadonlyMap<string, Usage> {
   return new Map(subjects.filter(({ node }) => node.alive).map((subject) => [subject.id, usageOf(subject)]));
 }
 
-/** Of each the least: what a process has only for a moment does not count. There must be one at least. */
+/** Returns the minimum of each figure, to ignore short spikes. Requires at least one sample. */
 export function leastOf<Of extends Figures>(all: readonly Of[]): Of {
   const names = Object.keys(all[0] ?? {}) as (keyof Of & keyof Figures)[];
   const least = names.map((name) => [name, Math.min(...all.map((each) => each[name] ?? 0))]);
   return Object.fromEntries(least) as Of;
 }
 
-/** What somebody has more of than before, and should not; a line each. */
+/** Lists unexpected growth between two samples, one line each. */
 export function growth<Of extends Figures>(id: string, before: Of, after: Of): string[] {
   return (Object.keys(before) as (keyof Of & keyof Figures)[])
     .filter((of) => (after[of] ?? 0) > (before[of] ?? 0) * MORE[of].factor + MORE[of].and)
@@ -71,7 +68,7 @@ export function mebibytes(bytes: number): string {
   return `${Math.round((10 * bytes) / MIB) / 10} MiB`;
 }
 
-/** Null is what did not come in time. */
+/** Formats a duration. Null means that it timed out. */
 export function shownMs(ms: number | null): string {
   return ms === null ? 'too long' : `${Math.round(ms)} ms`;
 }

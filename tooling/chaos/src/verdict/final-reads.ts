@@ -7,7 +7,7 @@ import { get } from '../load/request.ts';
 
 const AT_ONCE = 100;
 
-/** A strong read of every key that was ever used, at every node, as a part of the history. Gives what is wrong. */
+/** Adds to the history a linearizable read of every used key at every node. Returns the problems found. */
 export async function readEverything(subjects: readonly Subject[], record: ClientRecord): Promise<string[]> {
   const keys = [...new Set(record.history().flatMap(({ input }) => kvModel.keysOf?.(input) ?? []))];
   const faults: string[] = [];

@@ -1,17 +1,17 @@
 import { checkLinearizability, kvModel } from '@smalti/simulator';
 import type { KvOperation } from '../load/client-record.ts';
 
-/** What the history of all operations, final reads at every node included, says. */
+/** The verdict on the history of all operations, including the final reads at every node. */
 export interface Judgement {
-  /** What is wrong, in words. Empty if every answer was right, and that is certain. */
+  /** The problems found. Empty only if every response was proven correct. */
   readonly faults: readonly string[];
   readonly operations: number;
   readonly keys: number;
-  /** What it took to be sure. */
+  /** The number of search steps that the check took. */
   readonly steps: number;
 }
 
-/** Linearizability by key. A history that cannot be decided within the budget is a fault: it proves nothing. */
+/** Checks linearizability per key. A history that cannot be decided within the budget fails, because it proves nothing. */
 export function judge(history: readonly KvOperation[], budget = 5_000_000): Judgement {
   const keys = new Set(history.flatMap(({ input }) => kvModel.keysOf?.(input) ?? []));
   const verdict = checkLinearizability(kvModel, history, { budget });
@@ -25,8 +25,8 @@ export function judge(history: readonly KvOperation[], budget = 5_000_000): Judg
 }
 
 /**
- * Of a list that was never removed, everything that was acknowledged is in whatever is read later. The check above
- * finds that too; this one is so simple that it cannot be wrong in the same way, and it says what was lost.
+ * Checks that later reads of a list that was never deleted contain every acknowledged append. The linearizability check
+ * covers this too, but this one is too simple to share its bugs, and it names the lost values.
  */
 export function lostAppends(history: readonly KvOperation[]): string[] {
   const removed = new Set(history.flatMap(({ input }) => (input.op === 'delete' ? [input.key] : [])));

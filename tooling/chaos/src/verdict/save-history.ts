@@ -3,7 +3,7 @@ import type { KvOperation } from '../load/client-record.ts';
 
 const PART = 10_000;
 
-/** Writes a history as one JSON array, an operation a line: no text of it all is ever in memory. */
+/** Streams a history to a file as a JSON array with one operation per line, without building the whole text in memory. */
 export function saveHistory(file: string, history: readonly KvOperation[]): void {
   const handle = openSync(file, 'w', 0o600);
   try {

@@ -1,12 +1,12 @@
 /**
- * Finds what keeps a program that was written against an older surface from working with a newer one. What is new is
- * fine, unless programs would have to make it.
+ * Finds API changes that break a program written against an older surface. Additions are fine unless programs would
+ * have to supply them.
  */
 import { type ObjectShape, type Reference, type Shape, type Signature, withArgs } from './shape.ts';
 import { isDerived, isLiteral, membersOf, objectOf, optionsOf, tellingOf, textOf } from './structure.ts';
 import { type Declaration, nameOf, type Surface } from './surface.ts';
 
-/** What programs do with values of a type: make them, as options and plugins, or take them, as results and events. */
+/** How programs use a type: they make its values (options, plugins) or take them (results, events). */
 interface Role {
   readonly made: boolean;
   readonly taken: boolean;
@@ -15,10 +15,10 @@ interface Role {
 const TAKEN: Role = { made: false, taken: true };
 const MADE: Role = { made: true, taken: false };
 
-/** Each as `where: what is wrong`. */
+/** Returns the breaking changes, each as `where: what is wrong`. */
 export function breaksBetween(then: Surface, now: Surface): string[] {
   const comparison = new Comparison(then, now);
-  // What programs do with types shows where functions take and give them. What no function knows they can only take.
+  // A type's role follows from the functions that accept or return it. Types that no function mentions count as taken.
   for (const module of then.modules) comparison.values(module);
   for (const module of then.modules) comparison.types(module);
   return [...comparison.breaks].sort();
@@ -28,7 +28,7 @@ class Comparison {
   readonly breaks = new Set<string>();
   readonly #then: Surface;
   readonly #now: Surface;
-  /** Pairs of declarations that were compared, by what programs do with them. */
+  /** The pairs of declarations already compared, by role. */
   readonly #seen = new Set<string>();
   /** The pairs of differently named types whose comparison is in progress. */
   readonly #comparing = new Set<string>();
@@ -38,7 +38,7 @@ class Comparison {
     this.#now = now;
   }
 
-  /** Compares what there is when programs run. */
+  /** Compares a module's run-time exports. */
   values(module: string): void {
     if (!this.#now.modules.includes(module)) this.breaks.add(`${module}: is gone`);
     for (const [then, now] of this.#exported(module)) {
@@ -51,7 +51,7 @@ class Comparison {
   types(module: string): void {
     for (const [then, now] of this.#exported(module)) {
       const isMade = ({ id }: Declaration): boolean => this.#seen.has(keyOf(id, MADE));
-      // Who may make a thing may make a special one of it, too.
+      // A program that can make a base type can also make its subtypes.
       const bases = then.shape.kind === 'object' ? then.shape.bases : [];
       const made = bases.some((base) => {
         const found = this.#then.refersTo(base);
@@ -84,7 +84,7 @@ class Comparison {
     if (now.needed > then.needed || now.parameters < then.parameters) {
       this.breaks.add(`${then.id}: has other type parameters`);
     }
-    // Programs do not make classes of ours, nor what plugins are given to work with: nothing new in it is theirs to add.
+    // Programs do not construct our classes or plugin contexts, so new members of those break nothing.
     const inner = now.isClass || CONTEXT.test(now.id) ? { ...role, made: false } : role;
     const [old = [], fresh = []] = args;
     this.#shapes(withArgs(this.#usableShape(then), old), withArgs(now.shape, fresh), inner, then.id);
@@ -147,7 +147,7 @@ class Comparison {
     }
   }
 
-  /** True if both mean the same declaration, or the same of a library. */
+  /** Returns true if both refer to the same declaration, or to the same type of a library. */
   #references(then: Reference, now: Reference, role: Role, where: string): boolean {
     const [old, fresh] = [this.#then.refersTo(then), this.#now.refersTo(now)];
     if (old !== null && fresh !== null) {
@@ -168,11 +168,11 @@ class Comparison {
     for (const [key, shape] of old) {
       const other = fresh.get(key);
       if (other !== undefined) this.#shapes(shape, other, role, `${where} ${key}`);
-      // Who is never given null any more asks in vain, and that is all.
+      // A result that is no longer null only makes a program's null check redundant.
       else if (role.made || !isNothing(key)) this.breaks.add(`${where}: is ${key} no more`);
     }
     for (const [key, shape] of fresh) {
-      // Programs that ask which of several it is go on when there is another one.
+      // A program that discriminates between the members of a union keeps working when one is added.
       if (old.has(key) || !role.taken || (old.size > 1 && isTold(shape, key))) continue;
       this.breaks.add(`${where}: can be ${key} now`);
     }
@@ -194,7 +194,7 @@ class Comparison {
         this.breaks.add(`${at}: can be missing now`);
       }
       if (role.taken && !member.readonly && other.readonly) this.breaks.add(`${at}: is readonly now`);
-      // A constructor is called by whoever uses the class.
+      // A constructor is called by the user of the class.
       this.#shapes(member.shape, other.shape, name === 'new' ? TAKEN : role, at);
     }
     if (!role.made) return;
@@ -204,7 +204,7 @@ class Comparison {
   }
 
   #signatures(then: Signature, now: Signature, role: Role, where: string): void {
-    // Whoever calls a function makes what it is given, and takes what it gives.
+    // The roles of parameters are reversed: a caller makes the arguments and takes the result.
     const given: Role = { made: role.taken, taken: role.made };
     for (const [i, param] of then.params.entries()) {
       const other = now.params[i];
@@ -227,10 +227,10 @@ class Comparison {
 /** The compiler derives these types from the table of operations, so the compiler compares them: see `operations.ts`. */
 const OPERATIONS = new Set(['KvCommand', 'KvPlainCommand', 'KvQuery', 'KvStep']);
 
-/** What the runtime hands to plugins, and nobody else makes. */
+/** Matches the contexts that the runtime passes to plugins. Nothing else constructs them. */
 const CONTEXT = /Context$/;
 
-/** An interface or a class is the same in another package, too. */
+/** An interface or class keeps its identity when it moves to another package. */
 function isSame(then: Declaration, now: Declaration): boolean {
   const isNominal = then.shape.kind === 'object' || OPERATIONS.has(nameOf(then));
   return then.id === now.id || (isNominal && nameOf(then) === nameOf(now));
@@ -240,7 +240,7 @@ function keyOf(id: string, { made, taken }: Role): string {
   return `${id} ${made} ${taken}`;
 }
 
-/** The members of a union by what tells them apart. */
+/** Indexes the members of a union by their discriminants. */
 function byKey(surface: Surface, shapes: readonly Shape[]): ReadonlyMap<string, Shape> {
   return new Map(shapes.map((shape) => [tellingOf(surface, shape), shape]));
 }
@@ -249,7 +249,7 @@ function isNothing(text: string): boolean {
   return text === 'null' || text === 'undefined';
 }
 
-/** True if a program can see which member of a union it is. */
+/** Returns true if a program can discriminate this member of a union. */
 function isTold(shape: Shape, key: string): boolean {
   return isLiteral(key) || (shape.kind !== 'text' && key.startsWith('{ '));
 }

@@ -8,7 +8,7 @@ interface Manifest {
   readonly exports?: Readonly<Record<string, string | { readonly types: string }>>;
 }
 
-/** What the published packages of a built checkout export, by the names under which programs import it. */
+/** Returns the declarations of a built checkout's published packages, by import specifier. */
 export function exportedBy(root: string): Map<string, string> {
   const texts = new Map<string, string>();
   for (const path of globSync('{packages,apps}/*/package.json', { cwd: root }).sort()) {
@@ -31,7 +31,7 @@ export function fileOf(module: string): string {
   return module.replace(SCOPE, '').replaceAll('/', '.') + SUFFIX;
 }
 
-/** What is kept in a folder, by the same names. */
+/** Reads the declarations recorded in a folder, by import specifier. */
 export function readKept(folder: string): Map<string, string> {
   return new Map(
     globSync(`*${SUFFIX}`, { cwd: folder })

@@ -1,6 +1,6 @@
 /**
- * Makes one text of what a module exports: its declarations, those that they mention, and no comments. Nothing in it
- * depends on how a package is cut into files.
+ * Rolls up a module's exports into one text: its declarations and those they refer to, without comments. The result
+ * does not depend on how the package is divided into files.
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -8,11 +8,11 @@ import { type ImportDeclaration, parseSync, type Statement, Visitor } from 'oxc-
 
 interface Declared {
   readonly text: string;
-  /** Every name in it. */
+  /** Every identifier in the declaration. */
   readonly mentions: ReadonlySet<string>;
 }
 
-/** Where a name comes from: a module, by its path or by the name of its package, and what it is called there. */
+/** The origin of a name: a module, by path or package name, and the name that it has there. */
 interface Source {
   readonly module: string;
   readonly name: string;
@@ -23,11 +23,11 @@ interface Source {
 interface Module {
   readonly declared: ReadonlyMap<string, Declared>;
   readonly imported: ReadonlyMap<string, Source>;
-  /** By the names that others see. */
+  /** Keyed by exported name. */
   readonly exported: ReadonlyMap<string, Source>;
 }
 
-/** @param entry the path of the declarations of an entry point, `index.d.ts`. */
+/** @param entry the path of an entry point's declaration file, `index.d.ts`. */
 export function rollUp(entry: string): string {
   const modules = new Map<string, Module>();
   const open = (path: string): Module => {
@@ -39,7 +39,7 @@ export function rollUp(entry: string): string {
   const places = new Map<string, string>();
   const imports = new Map<string, Set<string>>();
 
-  /** @param local how the text says it. */
+  /** @param local the name used in the output. */
   const take = ({ module, name }: Source, local = name): void => {
     if (!isPath(module)) {
       const said = local === name ? name : `${name} as ${local}`;
@@ -150,13 +150,13 @@ function readModule(path: string): Module {
   return { declared, imported, exported };
 }
 
-/** What the module calls it that it comes from. */
+/** Returns the name that an import has in its source module. */
 export function importedName(each: ImportDeclaration['specifiers'][number]): string {
   if (each.type === 'ImportSpecifier' && 'name' in each.imported) return each.imported.name;
   return each.type === 'ImportDefaultSpecifier' ? 'default' : '*';
 }
 
-/** What a statement declares, or null if it declares nothing. */
+/** Returns the name that a statement declares, or null. */
 function nameOf(statement: Statement): string | null {
   if (statement.type === 'VariableDeclaration') {
     const [first] = statement.declarations;

@@ -1,4 +1,4 @@
-/** What a type is, as far as it matters to programs that use it. */
+/** Describes the structure of a type, as far as it affects the programs that use it. */
 import type {
   Class,
   ClassElement,
@@ -15,7 +15,7 @@ export type Shape =
   | { readonly kind: 'function'; readonly signatures: readonly Signature[] }
   | { readonly kind: 'union' | 'intersection'; readonly of: readonly Shape[] }
   | { readonly kind: 'list'; readonly of: Shape; readonly readonly: boolean }
-  /** Whatever else there is, by its text. */
+  /** Any other type, compared by its text. */
   | { readonly kind: 'text'; readonly text: string };
 
 export interface ObjectShape {
@@ -51,7 +51,7 @@ export interface Parameter {
   readonly shape: Shape;
 }
 
-/** What stands for each type parameter: how they are called does not matter. */
+/** The placeholder for each type parameter, so that their names do not matter. */
 export type Scope = ReadonlyMap<string, string>;
 
 interface Callable {
@@ -219,7 +219,7 @@ export class ShapeReader {
   ): void {
     const earlier = members.get(name);
     if (kind === 'get' || kind === 'set') {
-      // What can be set can be read, and is told by its getter.
+      // An accessor's type is taken from its getter.
       const shape = kind === 'get' ? this.annotated(declared.returnType, scope) : earlier?.shape;
       if (shape !== undefined)
         members.set(name, { optional, readonly: kind === 'get' && earlier === undefined, shape });
@@ -238,7 +238,7 @@ export class ShapeReader {
     const named = rest ? pattern.argument : pattern;
     return {
       name: named.type === 'Identifier' ? named.name : '{}',
-      // Its type says that a name is never optional; that of a parameter can be.
+      // The AST's types say that an identifier is never optional, but a parameter's can be.
       optional: rest || ('optional' in pattern && Boolean(pattern.optional)),
       rest,
       shape: this.annotated(pattern.typeAnnotation, scope),

@@ -1,8 +1,8 @@
-/** What a shape consists of, wherever that is declared. */
+/** Resolves the structure of a shape across declarations. */
 import { type Member, type ObjectShape, type Reference, type Shape, withArgs } from './shape.ts';
 import type { Surface } from './surface.ts';
 
-/** What the language makes of the members of another type: those that are named, or all, and how they are then. */
+/** TypeScript's utility types, each as a function of another type's members and the selected names. */
 const DERIVED: Readonly<Record<string, (members: Members, names: ReadonlySet<string>) => Members>> = {
   Partial: (members) => members.map(([name, member]) => [name, { ...member, optional: true }]),
   Required: (members) => members.map(([name, member]) => [name, { ...member, optional: false }]),
@@ -12,16 +12,16 @@ const DERIVED: Readonly<Record<string, (members: Members, names: ReadonlySet<str
 };
 type Members = readonly (readonly [string, Member])[];
 
-/** True for what the language derives from another type. */
+/** Returns true for a reference to one of the utility types. */
 export function isDerived({ name }: Reference): boolean {
   return name in DERIVED;
 }
 
-/** What it can be: the members of a union, and of those that are a part of it. */
+/** Returns the members of a union, flattening nested unions. */
 export function optionsOf(surface: Surface, shape: Shape): readonly Shape[] {
   if (shape.kind === 'union') return shape.of.flatMap((each) => optionsOf(surface, each));
   if (shape.kind === 'intersection') {
-    // What is A or B, and C, is A and C, or B and C.
+    // Distribute the intersection: (A | B) & C is (A & C) | (B & C).
     const each = shape.of.map((part) => optionsOf(surface, part));
     const all = each.reduce<readonly (readonly Shape[])[]>(
       (some, options) => some.flatMap((parts) => options.map((option) => [...parts, option])),
@@ -36,7 +36,7 @@ export function optionsOf(surface: Surface, shape: Shape): readonly Shape[] {
   return options.length > 1 ? options : [shape];
 }
 
-/** The object that it is, wherever that is declared; null if it is none. */
+/** Resolves a shape to an object type, or returns null if it is not one. */
 export function objectOf(surface: Surface, shape: Shape): ObjectShape | null {
   if (shape.kind === 'object') return shape;
   if (shape.kind === 'reference') {
@@ -50,7 +50,7 @@ export function objectOf(surface: Surface, shape: Shape): ObjectShape | null {
   return { kind: 'object', members: new Map(members), bases: [] };
 }
 
-/** What a type of the language makes of an object; null if it is another type, or not known what it is made of. */
+/** Applies a utility type to an object. Returns null for other types, or if the argument cannot be resolved. */
 function derived(surface: Surface, { name, args: [of, named] }: Reference): ObjectShape | null {
   const make = DERIVED[name];
   const object = of === undefined ? null : objectOf(surface, of);
@@ -60,7 +60,7 @@ function derived(surface: Surface, { name, args: [of, named] }: Reference): Obje
   return { kind: 'object', members: new Map(members), bases: [] };
 }
 
-/** Those of its bases too. A base that is no package's here is a member by itself. */
+/** Returns an object's members, including inherited ones. A base from outside these packages counts as one member. */
 export function membersOf(surface: Surface, { members, bases }: ObjectShape): ReadonlyMap<string, Member> {
   const inherited = bases.flatMap((base): (readonly [string, Member])[] => {
     const found = objectOf(surface, base);
@@ -72,7 +72,7 @@ export function membersOf(surface: Surface, { members, bases }: ObjectShape): Re
   return new Map([...inherited, ...members]);
 }
 
-/** What tells a member of a union from the others: of objects, what is always the same in them, as in `{ type: 'added' }`. */
+/** Returns the discriminant of a union member. For an object, that is its literal fields, as in `{ type: 'added' }`. */
 export function tellingOf(surface: Surface, shape: Shape): string {
   const object = objectOf(surface, shape);
   if (object === null) return textOf(shape);
@@ -89,7 +89,7 @@ export function tellingOf(surface: Surface, shape: Shape): string {
   return `{ ${required.map(([name]) => name).join(', ')} }`;
 }
 
-/** True for one literal, and for several to choose from. */
+/** Returns true for a literal or a union of literals. */
 export function isLiteral(text: string): boolean {
   return LITERAL.test(text);
 }

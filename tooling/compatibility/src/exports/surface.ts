@@ -1,17 +1,17 @@
-/** What packages export, with everything that can be asked of it. */
+/** A queryable model of what packages export. */
 import { parseSync, type Statement } from 'oxc-parser';
 import { importedName, withNamedImports } from './roll-up.ts';
 import { type Reference, type Shape, ShapeReader } from './shape.ts';
 
 export interface Declaration {
-  /** The module that it is in, and its name there. */
+  /** The module and the name of the declaration. */
   readonly id: string;
   readonly shape: Shape;
-  /** True for what only its own package makes: a class. */
+  /** True for a class, which only its own package implements. */
   readonly isClass: boolean;
-  /** True for what exists when a program runs: a function, a class or a constant. */
+  /** True if it exists at run time: a function, a class or a constant. */
   readonly isValue: boolean;
-  /** Its type parameters, and how many of them have no default. */
+  /** The number of type parameters, and how many of them have no default. */
   readonly parameters: number;
   readonly needed: number;
 }
@@ -28,7 +28,7 @@ interface Module {
   readonly declared: ReadonlyMap<string, Declaration>;
 }
 
-/** Modules by the names under which programs import them, each as `rollUp` makes it. */
+/** A set of modules by import specifier, each in the form that `rollUp` produces. */
 export class Surface {
   readonly #modules: ReadonlyMap<string, Module>;
 
@@ -40,7 +40,7 @@ export class Surface {
     return new Surface(new Map([...texts].map(([name, text]) => [name, readModule(name, text)])));
   }
 
-  /** The same with another module in the place of one. */
+  /** Returns a copy with one module replaced. */
   with(module: string, text: string): Surface {
     return new Surface(new Map(this.#modules).set(module, readModule(module, text)));
   }
@@ -58,7 +58,7 @@ export class Surface {
     return local === undefined ? null : this.find(module, local);
   }
 
-  /** What a name means in a module; null for what is no package's here. */
+  /** Resolves a name in a module. Returns null if it comes from outside these packages. */
   find(module: string, name: string): Declaration | null {
     const { declared, imported } = this.#modules.get(module) ?? {};
     const own = declared?.get(name);
@@ -153,7 +153,7 @@ function declarationOf(
     case 'VariableDeclaration': {
       const [first] = statement.declarations;
       if (first?.id.type !== 'Identifier') return null;
-      // What a constant is may change; what it can be used for may not.
+      // A constant's value may change, but its type may not.
       const shape: Shape =
         first.init?.type === 'Literal'
           ? { kind: 'text', text: typeof first.init.value }
@@ -165,7 +165,7 @@ function declarationOf(
   }
 }
 
-/** Overloads of a function; and a constant with a type of the same name, of which the constant is looked at. */
+/** Merges function overloads. If a constant and a type share a name, the constant is compared. */
 function together(earlier: Declaration | undefined, next: Declaration): Declaration {
   if (earlier === undefined) return next;
   if (earlier.shape.kind === 'function' && next.shape.kind === 'function') {

@@ -2,7 +2,7 @@ import { linesUpTo, type Release } from '../released.ts';
 import { documentOf, type Seen } from './form.ts';
 import { run } from './run.ts';
 
-/** Commands with what programs see of them: how they end, the word for what failed, and the fields of JSON. */
+/** The commands whose machine-readable results are compared: exit code, error code and JSON fields. */
 const COMMANDS = {
   '0.1.0': `
 status --json --http NODE,127.0.0.1:1

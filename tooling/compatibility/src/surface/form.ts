@@ -1,10 +1,10 @@
-/** What was seen of a program: words, and what is below each of them. Null for what can be anything. */
+/** An observed interface as a tree of names. Null matches anything. */
 export type Seen = string | number | null | { readonly [name: string]: Seen };
 
-/** What is a name in one answer and another one in the next. */
+/** Matches node ids, which vary between responses. */
 const NODE = /^n\d+$/;
 
-/** A JSON document by the names of its fields and the types of their values. What failed is told by its `code`, which stays. */
+/** Reduces a JSON document to its field names and value types. An error's `code` is kept as a value. */
 export function documentOf(value: unknown): Seen {
   const form = formOf(value);
   const isFailure = typeof form === 'object' && form !== null && 'code' in form;
@@ -25,7 +25,7 @@ function formOf(value: unknown): Seen {
   return Object.fromEntries(fields);
 }
 
-/** Elements of a list can have null where others have something. */
+/** Merges two observations, because one element of a list may have null where another has a value. */
 function together(a: Seen, b: Seen): Seen {
   if (a === null || typeof a !== 'object') return a ?? b;
   if (b === null || typeof b !== 'object') return a;
@@ -33,7 +33,7 @@ function together(a: Seen, b: Seen): Seen {
   return Object.fromEntries([...names].map((name) => [name, together(a[name] ?? null, b[name] ?? null)]));
 }
 
-/** What was there once, and is no more, or is something else. What is new is fine. */
+/** Lists what was removed or changed. Additions are allowed. */
 export function goneFrom(then: Seen, now: Seen | undefined, where = ''): string[] {
   if (now === undefined) return [`${where}: is gone`];
   if (then === null || now === null) return [];

@@ -4,8 +4,8 @@ import { promisify } from 'node:util';
 import type { Seen } from './form.ts';
 
 /**
- * Asks one process for the help of all commands: each would take far longer to start than to answer. What is imported under
- * another name runs again.
+ * A script that prints the help of all commands in one process, because startup takes far longer than printing. A module
+ * runs again when it is imported under a different URL.
  */
 const ASK = `
 const [program, url, ...commands] = process.argv.slice(1);
@@ -20,7 +20,7 @@ const USAGE = 'Usage: smalti ';
 const DEFAULT = /\(default: (\S*)\)/;
 const FLAG = /^ {2}(?:-\w, )?(--.*?) {2,}(.*)$/;
 
-/** Commands with what each is given, and its flags with their defaults, as `--help` tells them. */
+/** Collects the commands, their arguments, and their flags with defaults from `--help`. */
 export async function seeFlags(program: string): Promise<Seen> {
   const [, all = ''] = await help(program, []);
   const names = [...all.slice(all.indexOf('Commands:')).matchAll(/^ {2}([a-z]+) /gm)].map(
@@ -31,7 +31,7 @@ export async function seeFlags(program: string): Promise<Seen> {
   return Object.fromEntries(texts.map((text, i) => [commands[i], flagsIn(text)]));
 }
 
-/** What is before the first usage, the help of the program, and that of each command. */
+/** Returns the text before the first usage line, the program's help, and each command's help. */
 async function help(program: string, commands: readonly string[]): Promise<string[]> {
   const args = ['--input-type=module', '-e', ASK, program, pathToFileURL(program).href, ...commands];
   const { stdout } = await promisify(execFile)(process.execPath, args);
@@ -40,7 +40,7 @@ async function help(program: string, commands: readonly string[]): Promise<strin
 
 function flagsIn(text: string): Seen {
   const usage = text.slice(0, text.indexOf('\n'));
-  // Long lines are broken, and go on far to the right.
+  // Rejoin wrapped lines, whose continuations are deeply indented.
   const lines = text.replace(/\n {10,}/g, ' ').split('\n');
   const flags = lines.flatMap((line): [string, Seen][] => {
     const [, flag, about = ''] = FLAG.exec(line) ?? [];

@@ -1,7 +1,7 @@
 import { linesUpTo, type Release } from '../released.ts';
 import { documentOf, type Seen } from './form.ts';
 
-/** Requests in an order in which each has something to say: method, path, and a body for some. */
+/** The requests, ordered so that each gets a meaningful response: method, path and an optional body. */
 const REQUESTS = {
   '0.1.0': `
 POST /admin/transfer?to=n1
@@ -44,10 +44,10 @@ GET /kv/log:map
 `,
 };
 
-/** Those headers that programs look at. */
+/** The headers that programs rely on. */
 const HEADERS = /^(smalti-.*|content-type|allow|www-authenticate|retry-after)$/;
 
-/** What a node answers to requests, with the token of the operator. It is n1, and leads then. */
+/** Collects a node's HTTP responses, using the admin token. The node must be n1 and the leader. */
 export async function seeAnswers(release: Release, address: string, token: string): Promise<Seen> {
   const seen: [string, Seen][] = [
     ['POST /admin/transfer without a token', await ask(address, 'POST', '/admin/transfer', '')],
@@ -82,7 +82,7 @@ async function ask(address: string, method: string, path: string, token: string,
   };
   if (type.includes('application/json')) return { ...seen, body: documentOf(await response.json()) };
   if (path === '/metrics') return { ...seen, body: metricsIn(await response.text()) };
-  // Events have no end.
+  // An event stream never ends.
   if (type.includes('ndjson')) ended.abort();
   else await response.arrayBuffer();
   return seen;

@@ -3,8 +3,8 @@ import { linesUpTo, type Release } from '../released.ts';
 import type { Seen } from './form.ts';
 
 /**
- * Every command, in an order in which each has something to say. Of a command with a `?` only the kind of reply is compared.
- * Commands that are joined by `|` share a connection.
+ * Every command, ordered so that each gets a meaningful reply. For a command with `?`, only the reply type is compared.
+ * Commands joined by `|` share a connection.
  */
 const COMMANDS = {
   '0.1.0': `
@@ -208,7 +208,7 @@ RESET
 `,
 };
 
-/** What a node answers to Redis clients. */
+/** Collects a node's replies to Redis commands. */
 export async function seeReplies(release: Release, address: string): Promise<Seen> {
   const seen: [string, Seen][] = [
     ['INFO', namesIn(String(await call(address, 'INFO')))],
@@ -222,7 +222,7 @@ export async function seeReplies(release: Release, address: string): Promise<See
   return Object.fromEntries(seen);
 }
 
-/** On a connection of its own: what a refusal means for later commands is told by tests of the server. */
+/** Uses a new connection. The server's own tests cover how an error affects later commands. */
 async function call(address: string, commands: string): Promise<Reply> {
   const client = await RespClient.connect(address);
   try {
@@ -234,7 +234,7 @@ async function call(address: string, commands: string): Promise<Reply> {
   }
 }
 
-/** Of errors the word before the text: programs tell them apart by it. */
+/** Formats a reply. For an error it keeps only the code, which is what programs match on. */
 function textOf(reply: Reply): string {
   if (reply instanceof ErrorReply) return `-${reply.code}`;
   return JSON.stringify(reply, (_, each) => (each instanceof ErrorReply ? textOf(each) : each));

@@ -6,10 +6,10 @@ export interface Said {
   readonly error: string;
 }
 
-/** No command takes longer, in milliseconds. */
+/** The timeout of a command, in milliseconds. */
 const LIMIT_MS = 60_000;
 
-/** Runs a command of `smalti` to its end. Never rejects. */
+/** Runs a `smalti` command to completion. Never rejects. */
 export function run(
   program: string,
   words: readonly string[],

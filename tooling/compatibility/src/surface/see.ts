@@ -7,7 +7,7 @@ import { seeFlags } from './help.ts';
 import { seeAnswers } from './http.ts';
 import { seeReplies } from './redis.ts';
 
-/** What programs and operators see of `smalti`, on a group that runs in the directories that are kept. Empties it. */
+/** Collects the external interface of `smalti` from a group on the kept directories. This empties the group. */
 export async function seeSurface(release: Release, cluster: Cluster): Promise<Seen> {
   const [first] = cluster.nodes as [ClusterNode];
   const { program, http, resp } = first;

@@ -3,10 +3,10 @@ import { code, table, withoutTags } from '../markdown.ts';
 
 type Flag = CommandWords['flags'][number];
 
-/** Its flags are those that all commands have in common that ask nodes. */
+/** This command has exactly the flags shared by all commands that query nodes. */
 const ASKING = 'status';
 
-/** Each command of `smalti`, with its flags. Those of {@link ASKING} stand there alone. */
+/** Lists each `smalti` command with its flags. The flags of {@link ASKING} are listed only there. */
 export function commandLine(): string {
   const commands = commandWords();
   const common = commands.find(({ name }) => name === ASKING)?.flags ?? [];
@@ -41,7 +41,7 @@ const GROUPS: Readonly<Record<string, string>> = {
   server: 'The server',
 };
 
-/** The commands of the Redis protocol, by what they are about. */
+/** Lists the Redis commands by category. */
 export function redisCommands(): string {
   const commands = redisCommandWords();
   const unknown = commands.find(({ group }) => GROUPS[group] === undefined);

@@ -15,7 +15,7 @@ const TITLES: Readonly<Record<ErrorWords['about'], string>> = {
   'catching up': 'Catching up',
 };
 
-/** The codes of `SmaltiError`, by what they are about. */
+/** Lists the codes of `SmaltiError` by category. */
 export function errorCodes(): string {
   return Object.entries(TITLES)
     .map(([about, title]) => {
@@ -27,7 +27,7 @@ export function errorCodes(): string {
     .join('\n\n');
 }
 
-/** The codes that only HTTP has. */
+/** Lists the error codes specific to HTTP. */
 export function httpErrorCodes(): string {
   const rows = Object.entries(HTTP_ERROR_CATALOGUE).map(([name, { meaning, advice }]) => [
     code(name),

@@ -4,7 +4,7 @@ import { readSource } from '../read-source.ts';
 
 const FIELD = /readonly ([a-zA-Z]+)\??:/g;
 
-/** The variants of a union that are told apart by one field, with the others that each has. */
+/** Lists the variants of a discriminated union, each with its other fields. */
 export function eventsOf(path: string, name: string, key: string): string {
   const variants = new Declarations(path, readSource(path)).variants(name);
   return table(

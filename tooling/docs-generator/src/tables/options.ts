@@ -3,7 +3,7 @@ import { Declarations } from '../declarations.ts';
 import { code, table } from '../markdown.ts';
 import { readSource } from '../read-source.ts';
 
-/** An interface of options as a table, in the order in which the source has them. */
+/** Formats an options interface as a table, in source order. */
 export function optionsOf(path: string, name: string, without: readonly string[] = []): string {
   const properties = new Declarations(path, readSource(path)).properties(name);
   return table(
@@ -31,7 +31,7 @@ export function fieldsOf(path: string, name: string, head: readonly [string, str
   );
 }
 
-/** The literals of a union, with what each means. */
+/** Lists the literals of a union with their meanings. */
 export function wordsOf(path: string, name: string, head: readonly [string, string]): string {
   const variants = new Declarations(path, readSource(path)).variants(name);
   return table(
@@ -40,7 +40,7 @@ export function wordsOf(path: string, name: string, head: readonly [string, stri
   );
 }
 
-/** What matters to who writes an option: that it is never changed, or may be left out, is said elsewhere. */
+/** Simplifies an option's type by removing `readonly` and `undefined`, which the table does not need. */
 function plain(type: string): string {
   return type.replaceAll('readonly ', '').replace(/ \| undefined$/, '');
 }

@@ -154,9 +154,9 @@ export interface Workload {
   readonly target?: App | undefined;
   /** Troubles that only this workload has. Each returns what it did. */
   readonly troubles?: readonly (() => Promise<string>)[];
-  /** Is called before each trouble. */
+  /** Called before each trouble. */
   prepare?(): Promise<void>;
-  /** Is called right after `close()` was called, and again when it has resolved. */
+  /** Called right after `close()` is called, and again when it has resolved. */
   checkClose?(app: App, hasResolved: boolean): void;
   /** Runs the final checks in a healthy cluster. */
   finish(): Promise<void>;

@@ -36,7 +36,7 @@ export class JobWorkload implements Workload {
   target: App | undefined;
   readonly #cluster: AppCluster;
   readonly #jobs: Tracked[] = [];
-  /** By the id that the log has. */
+  /** Keyed by the job's id in the log. */
   readonly #taken = new Map<string, Tracked>();
   #isQuiet = false;
 

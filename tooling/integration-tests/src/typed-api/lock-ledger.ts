@@ -1,7 +1,7 @@
 import type { KvCommand, KvResult } from '@smalti/collections';
 import type { Entry } from './app-cluster.ts';
 
-/** A permit, as the log has it. */
+/** A permit as recorded in the log. */
 export interface Grant {
   readonly lock: string;
   readonly token: number;

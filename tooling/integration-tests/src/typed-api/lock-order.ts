@@ -56,7 +56,7 @@ export class LockOrder {
       this.#cluster.count('grants with a line');
   }
 
-  /** Is called while a permit has been free since that time. */
+  /** Called while a permit has been free since `freeSince`. */
   checkIdle(freeSince: number): void {
     const { apps, sim } = this.#cluster;
     const waits = [...this.#waits];

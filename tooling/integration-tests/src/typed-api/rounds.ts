@@ -22,7 +22,7 @@ export interface Report {
   readonly story: string;
 }
 
-/** Does something to a process, and returns what it did. */
+/** Injects a fault into a process, and returns a description of it. */
 type Trouble = (cluster: AppCluster, app: App) => Promise<string>;
 
 /** Waits for a time that may be shorter or longer than a lease. */

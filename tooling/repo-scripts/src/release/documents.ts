@@ -1,21 +1,21 @@
 import { posix } from 'node:path';
 
-/** Where links of packed documents can lead. */
+/** The possible link targets of packed documents. */
 export interface Links {
-  /** The text of a file of this repository, by its path from the root; null if there is none. */
+  /** Reads a file by its path from the repository root. Returns null if it does not exist. */
   read(path: string): string | null;
   /** The name of the published package in that folder, or null. */
   packageIn(folder: string): string | null;
-  /** Where people read files of this repository, with a slash at the end; null if it has no address. */
+  /** The base URL of the repository's files, with a trailing slash; null if it has no URL. */
   readonly web: string | null;
 }
 
 /**
- * The documents that a package brings along, by their paths in it: its README, and the guides that this mentions. Their links
- * lead to what is in the package, to the pages of other packages, and to the repository. What can be reached by none of these
- * stays as text.
+ * Returns the documents that ship with a package, by their paths in it: its README and the guides that the README links to.
+ * Links are rewritten to point into the package, to other packages' pages, or to the repository. Any other link becomes plain
+ * text.
  *
- * @param shipped whether a file is a part of the package, by its path in it.
+ * @param shipped returns whether a path in the package is published.
  */
 export function documentsOf(
   folder: string,
@@ -43,7 +43,7 @@ export function documentsOf(
       if (other !== null) return `[${label}](https://www.npmjs.com/package/${other})`;
       return links.web === null ? label : `[${label}](${links.web}${path}${anchor})`;
     };
-    // How an example is tested is nothing to those who read it there.
+    // Remove the markers that say how an example is tested.
     const shown = text.replace(/^```ts (run|of \S+)$/gm, '```ts');
     return [[place, outsideOfCode(shown, (prose) => prose.replace(LINK, relink))]];
   });
@@ -52,7 +52,7 @@ export function documentsOf(
 
 const LINK = /\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^()\s]+)\)/g;
 
-/** What a document links to, in this repository. */
+/** Returns the repository paths that a document links to. */
 function targetsOf(text: string, folder: string): string[] {
   const targets: string[] = [];
   outsideOfCode(text, (prose) => {
@@ -64,7 +64,7 @@ function targetsOf(text: string, folder: string): string[] {
   return [...new Set(targets)];
 }
 
-/** The path in a package of a file that is a part of it. */
+/** Returns a file's path within a package, or null if it is not published with it. */
 function insideOf(folder: string, path: string, shipped: (path: string) => boolean): string | null {
   const inside = path.startsWith(`${folder}/`) ? path.slice(folder.length + 1) : null;
   return inside !== null && shipped(inside) ? inside : null;
@@ -79,7 +79,7 @@ function split(link: string): readonly string[] {
   return at === -1 ? [link] : [link.slice(0, at), link.slice(at)];
 }
 
-/** Changes what is not within a fence. */
+/** Applies a change to the text outside code fences. */
 function outsideOfCode(text: string, change: (prose: string) => string): string {
   return text
     .split(/^(```[\s\S]*?^```$)/m)

@@ -10,8 +10,8 @@ interface Published {
 }
 
 /**
- * A registry at 127.0.0.1 for packages that are published to it and nowhere else. Whoever asks for any other package is sent
- * to the registry that this machine uses anyway.
+ * An npm registry on 127.0.0.1 for packages that are published only to it. Requests for other packages are redirected to
+ * this machine's configured registry.
  */
 export class LocalRegistry implements AsyncDisposable {
   readonly #server: Server;
@@ -28,7 +28,7 @@ export class LocalRegistry implements AsyncDisposable {
     });
   }
 
-  /** @param isOwn whether a package is looked for here alone. */
+  /** @param isOwn returns whether a package is served only from this registry. */
   static async start(elsewhere: string, isOwn: (name: string) => boolean): Promise<LocalRegistry> {
     const registry = new LocalRegistry(elsewhere, isOwn);
     await new Promise<void>((resolve, reject) => {
@@ -37,7 +37,7 @@ export class LocalRegistry implements AsyncDisposable {
     return registry;
   }
 
-  /** With a slash at the end. */
+  /** The registry's URL, with a trailing slash. */
   get url(): string {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/`;
   }

@@ -1,7 +1,7 @@
 /**
- * Packs all packages as they are published, into `.release`, and tries them: published to a registry on this machine, and
- * installed from there in empty folders, with each package manager. Nothing leaves this machine. The last lines say what to type
- * to publish them.
+ * Packs all packages for publishing into `.release` and tests them: it publishes them to a local registry, and installs them
+ * from there into empty folders with each package manager. Nothing is uploaded. The output ends with the commands that publish
+ * them.
  *
  * Usage: node run.js release/main
  */

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import type { Machine } from '../machine.ts';
 import type { LocalRegistry } from './local-registry.ts';
 
-/** Packs folders as npm publishes them, into a folder that has nothing else then, and gives the tarballs. */
+/** Packs folders as npm publishes them, into an otherwise empty folder, and returns the tarballs. */
 export async function packFolders(
   machine: Machine,
   folders: readonly string[],
@@ -17,8 +17,8 @@ export async function packFolders(
 }
 
 /**
- * Publishes the packages in a folder to a registry on this machine, as they are published to any other one, and gives the
- * environment in which they are installed from there. One npm publishes all: each would take longer to begin than to publish.
+ * Publishes a folder's packages to a local registry in the usual way, and returns the environment for installing from it. A
+ * single npm process publishes them all, because starting npm takes longer than publishing.
  */
 export async function publishTo(
   registry: LocalRegistry,
@@ -27,7 +27,7 @@ export async function publishTo(
   env: NodeJS.ProcessEnv,
 ): Promise<NodeJS.ProcessEnv> {
   const settings = join(machine.place, `npmrc-${new URL(registry.url).port}`);
-  // It takes any token; npm publishes nothing without one.
+  // The registry accepts any token, but npm does not publish without one.
   writeFileSync(
     settings,
     `registry=${registry.url}\n${registry.url.replace('http:', '')}:_authToken=local\n`,

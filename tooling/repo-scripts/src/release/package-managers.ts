@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Machine, withPath } from '../machine.ts';
 
-/** How packages are added to an empty folder. */
+/** The command with which each package manager adds packages to an empty folder. */
 export const ADD = {
   npm: ['npm', 'install'],
   pnpm: ['pnpm', 'add'],
@@ -17,7 +17,7 @@ export function installManagers(machine: Machine, packages: readonly string[]): 
   return withPath(machine.env, join(folder, 'node_modules', '.bin'));
 }
 
-/** Adds packages to a new, empty folder, and gives that. */
+/** Installs packages in a new, empty folder, and returns its path. */
 export async function installIn(
   machine: Machine,
   name: string,

@@ -1,17 +1,14 @@
-/**
- * Lays packages out as they are published: with the versions of what they depend on, the address of the repository, the
- * license, and their documents.
- */
+/** Stages packages for publishing, with resolved dependency versions, the repository URL, the license and their documents. */
 import { cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Manifest, type Package, publishedPackages, type Repository } from '@smalti/repo-checks';
 import { documentsOf, type Links } from './documents.ts';
 
-/** Fields that mean nothing to those who install a package. */
+/** The manifest fields that are irrelevant to users of a package. */
 const OWN = ['scripts', 'devDependencies'];
 const RANGES = ['dependencies', 'peerDependencies', 'optionalDependencies'] as const;
 
-/** Lays all published packages out in folders of a folder, and gives these. */
+/** Stages each published package in a subfolder of `to`, and returns those folders. */
 export function stagePackages(root: string, repository: Repository, to: string): readonly string[] {
   const published = publishedPackages(repository);
   return published.map((each) => {
@@ -35,7 +32,7 @@ export function stagePackages(root: string, repository: Repository, to: string):
   });
 }
 
-/** What is known of a package where it is installed. */
+/** Builds the manifest that is published. */
 export function publicManifest(
   { root, catalogs, packages }: Repository,
   { folder, manifest }: Package,
@@ -54,7 +51,7 @@ export function publicManifest(
   return { ...Object.fromEntries([...own, ...resolved]), ...addressesOf(root, folder) };
 }
 
-/** Where people find the package, if this repository has an address. */
+/** Returns the package's URL fields, if the repository has a URL. */
 function addressesOf(root: Manifest, folder: string): object {
   const { repository, homepage, bugs } = root;
   if (repository === undefined) return {};
@@ -67,7 +64,7 @@ function addressesOf(root: Manifest, folder: string): object {
   };
 }
 
-/** Where files of this repository are read, e.g. `https://example.com/owner/name/blob/HEAD/`. */
+/** Returns the base URL of the repository's files, e.g. `https://example.com/owner/name/blob/HEAD/`. */
 function webOf({ repository }: Manifest): string | null {
   const url = typeof repository === 'string' ? repository : (repository as { url?: string } | undefined)?.url;
   return url === undefined ? null : `${url.replace(/^git\+/, '').replace(/\.git$/, '')}/blob/HEAD/`;

@@ -5,14 +5,15 @@ import type { Machine } from '../machine.ts';
 const KINDS = ['storage', 'transport', 'state-sync', 'state-machine'] as const;
 
 /**
- * Makes a plugin of each kind in an empty folder, as its author would, installs what it needs, and runs its suite and its build.
+ * Creates a plugin of each kind in an empty folder, as its author would, installs its dependencies, and runs its suite and
+ * build.
  *
- * @param version that version of the packages of Smalti, instead of the one that a new plugin asks for.
+ * @param version overrides the version of the Smalti packages that a new plugin depends on.
  */
 export async function tryPlugins(machine: Machine, env: NodeJS.ProcessEnv, version?: string): Promise<void> {
   const withWhat = version === undefined ? '' : ` with Smalti ${version}`;
   const nameOf = (kind: string): string => `my-${kind}${version === undefined ? '' : `-${version}`}`;
-  // npm keeps what it runs in one place, so they are made one after the other.
+  // npm caches the initializer in one place, so create the plugins sequentially.
   for (const kind of KINDS)
     await machine.run('npm', ['create', '--yes', 'smalti-plugin', nameOf(kind), '--', `--${kind}`], env);
   await Promise.all(
@@ -24,7 +25,7 @@ export async function tryPlugins(machine: Machine, env: NodeJS.ProcessEnv, versi
   );
 }
 
-/** Gives how many cases its suite has. */
+/** Returns the number of cases in the plugin's suite. */
 async function tryPlugin(machine: Machine, env: NodeJS.ProcessEnv, folder: string): Promise<string> {
   await machine.run('npm', ['install', '--silent'], env, folder);
   const said = await machine.run('npm', ['test'], env, folder);

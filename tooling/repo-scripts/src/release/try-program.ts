@@ -4,14 +4,14 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 
-/** At the lowest priority on a busy machine three processes take minutes to begin. */
+/** At the lowest priority on a busy machine, three processes take minutes to start. */
 const LIMIT_MS = 900_000;
 const CLOSE = 'await smalti.close();';
 const ADDRESS = /\d+(?:\.\d+){3}:\d+/g;
 
 /**
- * Runs the program that the README of the installed package `smalti` shows, as it is but for its addresses: on as many machines
- * there as it names, and in as many processes here. @throws Error with what they said, if one does not read what it wrote.
+ * Runs the program from the README of the installed `smalti` package, with only its addresses changed and one process for each
+ * machine that it names. @throws Error with their output if a process does not read back what it wrote.
  *
  * @param project the folder in which the package is installed.
  */
@@ -31,14 +31,14 @@ export async function tryProgram(project: string, env: NodeJS.ProcessEnv): Promi
     return start(cwd, { ...env, SMALTI_KEY: 'k'.repeat(32) });
   });
   const said = await Promise.all(processes.map(({ answer }) => answer));
-  // Nobody leaves before all have seen it: two of three are needed for that.
+  // No process exits before all have read the value, because reads need two of the three.
   for (const { child } of processes) child.stdin?.end();
   const codes = await Promise.all(processes.map(({ exited }) => exited));
   if (said.some((each) => each !== '{"name":"Ada"}') || codes.some((code) => code !== 0))
     throw new Error(`the program of the README ended with ${codes.join(', ')}, and said: ${said.join('\n')}`);
 }
 
-/** The program, which says what it sees in the end, and does not leave until it is told to. */
+/** Changes the program to print its final result and wait for a signal before it closes. */
 function thatStays(program: string): string {
   const [work = ''] = program.split(CLOSE);
   const look =
@@ -48,7 +48,7 @@ function thatStays(program: string): string {
 
 interface Started {
   readonly child: ChildProcess;
-  /** What it has seen, or all that it says if it ends before. */
+  /** The result that the process printed, or its whole output if it exits first. */
   readonly answer: Promise<string>;
   readonly exited: Promise<number | null>;
 }

@@ -27,7 +27,7 @@ Exits with 0 if every one was caught or is known to be harmless, with 1 if not, 
 
 type Print = (line: string) => void;
 
-/** The command `sim:drawn`. @returns its exit code. */
+/** Runs the `sim:drawn` command (mutation testing) and returns its exit code. */
 export async function drawn(args: readonly string[], print: Print): Promise<number> {
   const flags = flagsOf(args);
   if (typeof flags === 'string') {
@@ -101,7 +101,7 @@ function choose(
   }
   const folders = all.filter(({ length }) => length > 0);
   if (folders.length === 0) return `--in: nothing is changed in ${within}, only in ${FOLDERS.join(', ')}`;
-  // Package by package: the tests of one are at hand as long as no other's are asked for.
+  // Sorted by package, because a package's test process stays loaded until another package's tests are needed.
   const chosen = shuffled(folders, seed).slice(0, count);
   return chosen.sort((a, b) => packageOf(a.file).localeCompare(packageOf(b.file)));
 }

@@ -1,12 +1,12 @@
 import { parseArgs } from 'node:util';
 
-/** What `sim` is asked for. */
+/** The parsed flags of `sim`. */
 export interface SimFlags {
   readonly help: boolean;
-  /** How many seeds, unless it is for so many hours. */
+  /** The number of seeds to run, unless the run is limited by hours. */
   readonly seeds: number;
   readonly first: number;
-  /** One seed alone. */
+  /** Runs only this seed. */
   readonly seed: string | null;
   readonly trace: boolean;
   readonly hours: number | null;
@@ -15,11 +15,11 @@ export interface SimFlags {
   /** A file with a plan, as a failure prints it. */
   readonly plan: string | null;
   readonly shrink: boolean;
-  /** Branches of the product that no seed has entered are named. */
+  /** Lists the product branches that no seed covered. */
   readonly lists: boolean;
-  /** What seeds enter now is kept, to compare others with. */
+  /** Saves the current coverage as the baseline for later runs. */
   readonly keep: boolean;
-  /** A file for the lines that each seed enters. */
+  /** The output file for the lines that each seed covers. */
   readonly entered: string | null;
 }
 
@@ -40,7 +40,7 @@ export const USAGE = `sim: a cluster of five nodes in one process on virtual tim
 Exits with 0 if nothing was violated, with 1 if something was or seeds reach less than they did, with 2 if the flags are wrong.
 `;
 
-/** @throws RangeError that says which flag is wrong, and how it has to be. */
+/** @throws RangeError that names the invalid flag and the expected value. */
 export function parseFlags(args: readonly string[]): SimFlags {
   const { values } = parse(args);
   const seed = values.seed ?? null;

@@ -1,4 +1,4 @@
-/** What a thread of `sim --jobs` does: runs plans, one after the other, as they are sent. */
+/** The worker thread of `sim --jobs`. It runs the plans it receives, one at a time. */
 import '../limits/load.ts';
 import { parentPort, workerData } from 'node:worker_threads';
 import { takeMarks } from '../reach/marks.ts';

@@ -5,11 +5,11 @@ import { hunt } from '../mutants/hunt.ts';
 import type { Mutant } from '../mutants/mutant.ts';
 
 const MAX_SEEDS = 500;
-/** Most bugs are found by so many seeds; what is left is looked for by tests before it is by more seeds. */
+/** This many seeds find most planted bugs. For the rest, tests run before any further seeds. */
 const FIRST_SEEDS = 8;
-/** Hunts at once. */
+/** The number of concurrent hunts. */
 const AT_ONCE = 2;
-/** Files with tests that take longer are left out. */
+/** Test files that take longer than this are skipped. */
 const TEST_MS = 60_000;
 
 const USAGE = `sim:mutants: plants each known bug in the product's source, one at a time, and lets seeds look for it, and tests for
@@ -25,7 +25,7 @@ Exits with 0 if every one was caught, with 1 if not, with 2 if the flags are wro
 
 type Print = (line: string) => void;
 
-/** The command `sim:mutants`. @returns its exit code. */
+/** Runs the `sim:mutants` command and returns its exit code. */
 export async function mutants(args: readonly string[], print: Print): Promise<number> {
   const flags = flagsOf(args);
   if (typeof flags === 'string') {
@@ -50,7 +50,7 @@ export async function mutants(args: readonly string[], print: Print): Promise<nu
   return left.length === 0 ? 0 : 1;
 }
 
-/** @returns those that no seed has found. */
+/** @returns the mutants that no seed found. */
 async function bySeeds(
   sought: readonly Mutant[],
   { first, last }: { readonly first: number; readonly last: number },
@@ -70,7 +70,7 @@ async function bySeeds(
   return [...left];
 }
 
-/** Package by package, as the tests of one are at hand then. @returns those that no test has found. */
+/** Works package by package, to reuse each test process. @returns the mutants that no test found. */
 async function byTests(sought: readonly Mutant[], print: Print): Promise<readonly Mutant[]> {
   const tests = new AllTests(TEST_MS);
   const left: Mutant[] = [];

@@ -4,19 +4,19 @@ import { type Marks, takeMarks } from '../reach/marks.ts';
 import type { Plan } from '../run/plan.ts';
 import { type Outcome, runPlan } from '../run/run-plan.ts';
 
-/** So many plans for each thread are given out before their turn to be told of: some take ten times as long as others. */
+/** Plans dispatched per thread ahead of the next one to report. Some plans take ten times as long as others. */
 const AHEAD = 8;
 
-/** What became of a plan, and what it has entered. */
+/** The outcome of a plan and the branches it covered. */
 export interface Ran {
   readonly outcome: Outcome;
   readonly marks: Marks;
 }
 
 /**
- * What becomes of plans, in their order, however many run at once.
+ * Yields the outcomes in plan order, however many plans run concurrently.
  *
- * @param isMarked sources mark what they enter. Default false.
+ * @param isMarked whether the sources are instrumented for coverage. Default false.
  */
 export async function* outcomesOf(
   plans: Iterable<Plan>,

@@ -9,16 +9,16 @@ import { Totals } from '../run/totals.ts';
 import { parseFlags, type SimFlags, USAGE } from './flags.ts';
 import { outcomesOf } from './outcomes.ts';
 
-/** Seeds after which everything should have happened at least once. */
+/** After this many seeds, every counted event should have occurred at least once. */
 const ENOUGH_SEEDS = 300;
 
 type Print = (line: string) => void;
 
 /**
- * The command `sim`.
+ * Runs the `sim` command.
  *
- * @param coverage has to have begun before this was loaded; null if what is entered does not matter.
- * @returns its exit code.
+ * @param coverage must have started before this module was loaded; null if coverage is not needed.
+ * @returns the exit code.
  */
 export async function sim(
   args: readonly string[],
@@ -79,7 +79,7 @@ class Command {
     return 0;
   }
 
-  /** Says what was entered. @returns whether it was more before. */
+  /** Prints the coverage. @returns whether it fell below the baseline. */
   #hasLess(coverage: Coverage): boolean {
     const { first, lists, keep, entered } = this.#flags;
     if (entered !== null) coverage.write(entered);

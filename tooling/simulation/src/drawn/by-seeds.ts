@@ -8,31 +8,31 @@ import { runSeeds, type SeedAnswer } from './seed-runner.ts';
 
 const ROOT = join(import.meta.dirname, '../../../..');
 
-/** A seed that takes so long goes in a circle, also on a machine that has other things to do. */
+/** A seed that runs this long is in an endless loop, even on a busy machine. */
 const STUCK_MS = 900_000;
-/** So many runs that are the same to the last event leave little hope that another one differs. */
+/** After this many runs that match the unmutated run event for event, another seed is unlikely to differ. */
 const SAME_ENOUGH = 40;
 
-/** What came of a change in seeds. */
+/** The result of running seeds against a mutation. */
 export interface Searched {
-  /** The invariant that found it, and in which seed. */
+  /** The invariant that caught the mutation, and the seed. */
   readonly caught: { readonly by: string; readonly seed: number } | null;
-  /** Seeds that were run, of those that come by the place. */
+  /** How many of the seeds that cover the mutated code were run. */
   readonly tried: number;
   readonly entering: number;
-  /** Runs that were not the same as without the change. */
+  /** The number of runs that differed from the unmutated run. */
   readonly different: number;
 }
 
-/** Lets seeds look for a change: those that come by its place, those that do so most often first. */
+/** Runs the seeds that cover a mutation, starting with those that execute it most often. */
 export class Seeds {
   readonly #most: number;
-  /** What each seed does without a change: of what is run, not of what looks for changes. */
+  /** The unmutated result of each seed. The key hashes the simulated code, not the mutation tester. */
   readonly #cache = new Cache<SeedAnswer>(
     `seeds-${hashOf('packages/*/src/**/*.ts', 'tooling/simulation/src/{faults,invariants,observe,run,workloads,world}/*.ts')}`,
   );
 
-  /** @param most seeds for a change. */
+  /** @param most the maximum number of seeds per mutation. */
   constructor(most: number) {
     this.#most = most;
   }
@@ -62,7 +62,7 @@ export class Seeds {
     return { caught, tried, entering: seeds.length, different };
   }
 
-  /** The seeds that come by, by how often they do. */
+  /** Returns the seeds that cover the mutation, ordered by hit count. */
   #that(change: DrawnChange): readonly number[] {
     const { places } = counted(change.file, readFileSync(join(ROOT, change.file), 'utf8'));
     const place = placeOf(places, change);
@@ -78,7 +78,7 @@ export class Seeds {
       .map(({ seed }) => seed);
   }
 
-  /** Runs the seeds that were not run yet, with counters in the sources. */
+  /** Runs the seeds that are not cached yet, with instrumented sources. */
   async #record(): Promise<void> {
     const known = new Set(this.#cache.values.map(({ seed }) => seed));
     const seeds = Array.from({ length: this.#most }, (_, i) => i + 1).filter((seed) => !known.has(seed));

@@ -9,19 +9,19 @@ import { type TestFailure, type TestFile, type TestRequest, TestRunner } from '.
 
 const ROOT = join(import.meta.dirname, '../../../..');
 
-/** What is known of a file with tests, from a run without a change. */
+/** The record of an unmutated run of a test file. */
 interface TestRecord {
   readonly test: string;
   readonly hash: string;
-  /** Of the processor. */
+  /** CPU time. */
   readonly ms: number;
   readonly failure: string | null;
   readonly entered: Entered;
-  /** The hashes of what it has entered. */
+  /** The hashes of the sources that the test file covered. */
   readonly sources: Readonly<Record<string, string>>;
 }
 
-/** How much longer tests may take with a change, on a machine that has other things to do. */
+/** The factor by which tests may slow down under a mutation, allowing for a busy machine. */
 const TIMES = 10;
 const MIN_LIMIT_MS = 20_000;
 const LONGEST_MS = 1_200_000;
@@ -35,27 +35,27 @@ export interface CaughtByTest {
   readonly failure: string;
 }
 
-/** Files with tests that take longer are left out. */
+/** Time limits for tests. Test files that take longer are skipped. */
 interface Patience {
   readonly eachMs: number;
-  /** All together: those that come by the place most often are taken first. */
+  /** The total for all files. Files that execute the mutated code most often run first. */
   readonly allMs: number;
 }
 
-/** Tests of several packages at once: they see what was built, and the change in it. */
+/** The cross-package tests. They import built packages, with the mutation applied. */
 const OF_ALL = 'tooling/integration-tests';
-/** What is tested by those who are made of it as well. */
+/** Packages that are also tested through the packages built on them. */
 const USERS: Readonly<Record<string, readonly string[]>> = { 'packages/sync-kit': ['packages/log-replay'] };
-/** Each of them runs whole nodes, and most come by most places. */
+/** Each of these files runs whole nodes, and most of them cover most of the code. */
 const OF_ALL_MS = 60_000;
 
-/** Lets tests look for changes: first those of the package, then those of all packages together. */
+/** Runs tests against mutations: first the package's own, then the integration tests. */
 export class AllTests {
   readonly #eachMs: number;
-  /** Those that looked for the last change: their processes stay. */
+  /** The runners used for the last mutation. Their processes stay alive. */
   readonly #tests = new Map<string, Tests>();
 
-  /** @param eachMs files with tests that take longer are left out; 0 for no tests. */
+  /** @param eachMs test files that take longer are skipped; 0 disables tests. */
   constructor(eachMs: number) {
     this.#eachMs = eachMs;
   }
@@ -89,14 +89,14 @@ export function packageOf(file: string): string {
   return file.split('/').slice(0, 2).join('/');
 }
 
-/** Lets the tests of a package look for a change: those that come by its place, the quick ones first. */
+/** Runs the tests of one package that cover a mutation, fastest first. */
 class Tests {
   readonly #folder: string;
   readonly #runner: TestRunner;
   readonly #cache: Cache<TestRecord>;
   #known: readonly TestRecord[] | null = null;
 
-  /** @param folder of the package. */
+  /** @param folder the package's folder. */
   constructor(folder: string) {
     this.#folder = folder;
     this.#runner = new TestRunner(folder);
@@ -133,7 +133,7 @@ class Tests {
     return null;
   }
 
-  /** A machine that has other things to do may have been too slow, above all for what was loaded for the first time. */
+  /** Retries a test, because a busy machine may have caused the timeout, especially while modules load for the first time. */
   async #again(test: string, sources: TestRequest['sources']): Promise<TestFailure | null> {
     const unchanged = await this.#runner.run({ tests: [{ test, limitMs: LONGEST_MS }], sources: {} });
     if (unchanged.failure !== null) return null;
@@ -165,7 +165,7 @@ class Tests {
       .sort((a, b) => a.ms - b.ms);
   }
 
-  /** Runs what has changed since it was last run, with counters in the sources. */
+  /** Runs the test files whose sources changed since their last run, with instrumented sources. */
   async #record(): Promise<readonly TestRecord[]> {
     const file = scratch(`entered-${process.pid}.json`);
     const runner = new TestRunner(this.#folder, file);
@@ -190,12 +190,12 @@ class Tests {
   }
 }
 
-/** Such tests find nothing replaced that another file has loaded. */
+/** Such tests cannot mock a module that another test file has already loaded. */
 function replacesModules({ test }: TestRecord): boolean {
   return readFileSync(join(ROOT, test), 'utf8').includes('vi.mock(');
 }
 
-/** What differs in a source, without the text around it that is there to find the place. */
+/** Returns the range that a mutation changes, without the context that only serves to locate it. */
 function changedIn(source: string, { find, replace }: Change): Place {
   const at = source.indexOf(find);
   let before = 0;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 const ROOT = join(import.meta.dirname, '../../../..');
 const FOLDER = join(ROOT, 'node_modules/.cache/smalti-drawn');
 
-/** Values that are kept from one run of the command to the next, one a line, and written as they come. */
+/** Persists values between runs of the command, appending one line per value. */
 export class Cache<T> {
   readonly #path: string;
   readonly #values: T[];
@@ -13,7 +13,7 @@ export class Cache<T> {
   constructor(name: string) {
     this.#path = join(FOLDER, `${name}.jsonl`);
     const lines = existsSync(this.#path) ? readFileSync(this.#path, 'utf8').split('\n') : [];
-    // A run that was ended has left half a line.
+    // An interrupted run may have left a partial line.
     this.#values = lines.flatMap((line) => (line.endsWith('}') ? [JSON.parse(line) as T] : []));
   }
 
@@ -28,13 +28,13 @@ export class Cache<T> {
   }
 }
 
-/** A path in the cache for what is not kept. */
+/** Returns a path in the cache folder for a temporary file. */
 export function scratch(name: string): string {
   mkdirSync(FOLDER, { recursive: true });
   return join(FOLDER, name);
 }
 
-/** Of the text of files, by patterns from the root of the repository. */
+/** Hashes the contents of the files that match the patterns, relative to the repository root. */
 export function hashOf(...patterns: readonly string[]): string {
   const hash = createHash('sha256');
   for (const file of globSync(patterns, { cwd: ROOT }).sort())

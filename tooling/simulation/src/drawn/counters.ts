@@ -1,17 +1,17 @@
-/** Where counted sources keep their counters, in any process: by file, and in it by place. */
+/** The global in which instrumented sources keep their counters, by file and then by block. */
 const COUNTERS = '__smaltiEntered';
 
-/** How often a run came by, by file: place, count, place, count; places where it never did are left out. */
+/** Hit counts by file, as a flat list of block, count, block, count. Blocks with no hits are omitted. */
 export type Entered = Readonly<Record<string, readonly number[]>>;
 
 type Counters = Readonly<Record<string, Float64Array>>;
 
-/** What a counted source has before its first line. */
+/** Returns the preamble of an instrumented source. */
 export function counterOf(file: string, places: number): string {
   return `const __n = ((globalThis.${COUNTERS} ??= {})[${JSON.stringify(file)}] ??= new Float64Array(${places}));`;
 }
 
-/** What this process has counted since it was last asked. */
+/** Returns this process's hit counts since the previous call. */
 export function takeEntered(): Entered {
   const counters = (globalThis as { readonly [COUNTERS]?: Counters })[COUNTERS] ?? {};
   const entered: Record<string, readonly number[]> = {};
@@ -23,7 +23,7 @@ export function takeEntered(): Entered {
   return entered;
 }
 
-/** How often a run came by a place of a file. */
+/** Returns how often a run executed a block of a file. */
 export function timesAt(entered: Entered, file: string, place: number): number {
   const counts = entered[file] ?? [];
   const at = counts.findIndex((each, i) => i % 2 === 0 && each === place);

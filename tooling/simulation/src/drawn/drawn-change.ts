@@ -6,7 +6,7 @@ import { type Edit, editsOf, type Kind } from './edits.ts';
 
 const ROOT = join(import.meta.dirname, '../../../..');
 
-/** Where changes are made; drawn evenly. */
+/** The folders to mutate, sampled evenly. */
 export const FOLDERS = [
   'packages/raft/src/engine',
   'packages/raft/src/calls',
@@ -24,29 +24,29 @@ export const FOLDERS = [
   'packages/snapshot-sync/src',
 ] as const;
 
-/** A small change of the product that nobody has chosen. */
+/** A small, automatically generated mutation of the product. */
 export interface DrawnChange extends Change {
-  /** The same as long as the text is, wherever in the file that stands. */
+  /** Depends only on the text, so it is stable when the code moves within its file. */
   readonly id: string;
   readonly kind: Kind;
   readonly line: number;
-  /** What is changed, in the text that is there. */
+  /** The changed range in the original source. */
   readonly start: number;
   readonly end: number;
 }
 
-/** All changes that could be made in a source. */
+/** Returns all possible mutations of a source. */
 export function changesOf(file: string, source: string): readonly DrawnChange[] {
   const found = new Map<string, DrawnChange>();
   for (const edit of editsOf(file, source)) {
     const change = changeOf(file, source, edit);
-    // Two ways to make one mistake.
+    // Two edits can produce the same mutation.
     if (!found.has(change.id)) found.set(change.id, change);
   }
   return [...found.values()];
 }
 
-/** All changes that could be made below a folder of the repository, in the files that are wanted. */
+/** Returns all possible mutations of the wanted files under a repository folder. */
 export function changesIn(folder: string, isWanted: (file: string) => boolean): readonly DrawnChange[] {
   return globSync(`${folder}/**/*.ts`, { cwd: ROOT })
     .filter(isWanted)
@@ -55,8 +55,8 @@ export function changesIn(folder: string, isWanted: (file: string) => boolean): 
 }
 
 /**
- * The changes in the order in which they are tried: the folders in turn, and in each of them every kind of mistake before
- * any comes again. Another seed gives another order. A change keeps its place among those of its kind when others come.
+ * Orders mutations for testing: round-robin over the folders, and within a folder over the kinds of mutation. The order
+ * depends on the seed. Adding mutations does not reorder the existing ones of a kind.
  */
 export function shuffled(folders: readonly (readonly DrawnChange[])[], seed: string): DrawnChange[] {
   const queues = folders.map((changes) => {
@@ -74,7 +74,7 @@ export function shuffled(folders: readonly (readonly DrawnChange[])[], seed: str
   return Array.from({ length: longest }, (_, i) => queues.flatMap((queue) => queue[i] ?? [])).flat();
 }
 
-/** Whole lines, and as many as it takes to find the place by its text. */
+/** Expands the edit to whole lines, as many as are needed to locate it by its text. */
 function changeOf(file: string, source: string, { kind, start, end, text }: Edit): DrawnChange {
   let from = source.lastIndexOf('\n', start - 1) + 1;
   let to = endOfLine(source, end);
@@ -89,7 +89,7 @@ function changeOf(file: string, source: string, { kind, start, end, text }: Edit
   return { id, kind, file, find, replace, start, end, line: source.slice(0, start).split('\n').length };
 }
 
-/** What the ids of its changes begin with. */
+/** Returns the prefix of the ids of a file's mutations. */
 export function nameOf(file: string): string {
   return file.slice(file.lastIndexOf('/') + 1, -'.ts'.length);
 }

@@ -1,10 +1,10 @@
 import { type Expression, type ExpressionStatement, parseSync, type Statement, Visitor } from 'oxc-parser';
 
-/** What is done to a source, as one of a few dozen small mistakes that people make. */
+/** A source edit that imitates one of a few dozen common programming mistakes. */
 export interface Edit {
   /** What kind of mistake it is. */
   readonly kind: Kind;
-  /** Where it stands in the text: what is between them is replaced. */
+  /** The range of text to replace. */
   readonly start: number;
   readonly end: number;
   readonly text: string;
@@ -38,10 +38,10 @@ const OTHERS: Readonly<Record<string, readonly [Kind, string]>> = {
   some: ['some for every', 'every'],
   every: ['some for every', 'some'],
 };
-/** Numbers above are sizes and times, of which one more or less is nothing. */
+/** Larger numbers are sizes and durations, for which an off-by-one makes no difference. */
 const LARGEST_BOUND = 16;
 
-/** Values that nothing is called for. */
+/** Expressions that involve no call. */
 const QUIET_VALUES: ReadonlySet<string> = new Set(['Literal', 'Identifier', 'MemberExpression']);
 
 interface Span {
@@ -53,7 +53,7 @@ function calls({ expression }: ExpressionStatement): boolean {
   return expression.type !== 'AssignmentExpression' || !QUIET_VALUES.has(expression.right.type);
 }
 
-/** What is only said to whoever reads logs. */
+/** Returns true for a call that only writes a log message. */
 function isForPeople(expression: Expression): boolean {
   if (expression.type !== 'CallExpression') return false;
   const { callee } = expression;
@@ -64,13 +64,13 @@ function isForPeople(expression: Expression): boolean {
   return isLogger || ('name' in property && property.name === 'note');
 }
 
-/** All small mistakes that could be made in a source, in no order. What only people read, and types, are left alone. */
+/** Returns all possible edits of a source, in no particular order. Types and human-readable text are not mutated. */
 export function editsOf(path: string, source: string): readonly Edit[] {
   const { program, errors } = parseSync(path, source);
   if (errors[0] !== undefined) throw new Error(`${path}: ${errors[0].message}`);
   const edits: Edit[] = [];
   const quiet: Span[] = [];
-  /** Conditions within conditions, which need their parentheses. */
+  /** Nested conditions, which need their parentheses. */
   const inner = new Set<number>();
   const text = ({ start, end }: Span): string => source.slice(start, end);
   const edit = (kind: Kind, { start, end }: Span, by: string): void => {
@@ -89,7 +89,7 @@ export function editsOf(path: string, source: string): readonly Edit[] {
       const first = list[i - 1];
       if (first?.type !== 'ExpressionStatement' || second.type !== 'ExpressionStatement') continue;
       const between = source.slice(first.end, second.start);
-      // Of two that only set something neither minds the other.
+      // Swapping two plain assignments has no effect.
       if (text(first) === text(second) || !(calls(first) || calls(second))) continue;
       edit(
         'two steps swapped',
@@ -122,7 +122,7 @@ export function editsOf(path: string, source: string): readonly Edit[] {
     SwitchCase: ({ consequent }) => steps(consequent),
     BinaryExpression(node) {
       const { left, right, operator } = node;
-      // Of a product one factor is a size or a time.
+      // In a product, one factor is a size or a duration.
       if (operator === '*') for (const side of [left, right]) if (side.type === 'Literal') beQuiet(side);
       const between = { start: left.end, end: right.start };
       const by = (other: string): string => text(between).replace(operator, other);
@@ -148,7 +148,7 @@ export function editsOf(path: string, source: string): readonly Edit[] {
       edit('a part of a condition left out', node, text(right));
     },
     NewExpression(node) {
-      // Room to begin with: it grows.
+      // The argument is only an initial capacity.
       if (node.callee.type === 'Identifier' && node.callee.name === 'ByteWriter') beQuiet(node);
     },
     UnaryExpression(node) {

@@ -2,13 +2,13 @@ import { type Expression, parseSync, type Statement, Visitor } from 'oxc-parser'
 import { type Insertion, withInsertions } from '../insertions.ts';
 import { counterOf } from './counters.ts';
 
-/** A part of a source that is run as a whole once its beginning is, unless something is thrown. */
+/** A basic block: once it starts, it runs to its end unless something throws. */
 export interface Place {
   readonly start: number;
   readonly end: number;
 }
 
-/** The places of a source in which a run may or may not come by, and the source as it counts how often it did. */
+/** The blocks of a source, and the source instrumented to count their executions. */
 export interface Counted {
   readonly places: readonly Place[];
   readonly source: string;
@@ -17,8 +17,8 @@ export interface Counted {
 type Jump = { readonly start: number };
 
 /**
- * Divides a source into places: bodies of functions, branches, what follows a jump, and what is evaluated only if what
- * stands before it in a condition says so. No line is added.
+ * Splits a source into blocks: function bodies, branches, code after a jump, and short-circuited operands. Line numbers
+ * are preserved.
  */
 export function counted(path: string, source: string): Counted {
   const { program, errors } = parseSync(path, source);
@@ -85,7 +85,7 @@ function jumpsOf(program: Parameters<Visitor['visit']>[0]): readonly Jump[] {
   return jumps;
 }
 
-/** The smallest place that holds all of that; null if it is run as its file is loaded, or may be. */
+/** Returns the smallest block that contains the range, or null if the range may run at module load. */
 export function placeOf(places: readonly Place[], { start, end }: Place): number | null {
   let found: number | null = null;
   let size = Number.POSITIVE_INFINITY;

@@ -5,28 +5,28 @@ import type { Change } from '../mutants/mutant.ts';
 import type { Entered } from './counters.ts';
 
 export interface SeedJob {
-  /** Null to count where each seed comes by. */
+  /** Null to record the coverage of each seed instead. */
   readonly change: Change | null;
   readonly seeds: readonly number[];
 }
 
 export interface SeedAnswer {
-  /** Null for what was done before the first one, while the sources were loaded. */
+  /** Null for the code that ran while the sources were loading, before the first seed. */
   readonly seed: number | null;
-  /** The invariant. */
+  /** The violated invariant. */
   readonly violation: string | null;
   readonly digest: string;
   readonly entered: Entered;
 }
 
-/** What becomes of a run that ends in no other way. */
+/** How the process of a job ended. */
 export type End = 'over' | 'stuck' | { readonly error: string };
 
 /**
- * Runs seeds in a process of their own.
+ * Runs seeds in a child process.
  *
- * @param hear is told of each; `false` ends it.
- * @param limitMs for each seed.
+ * @param hear receives each result; returning `false` stops the job.
+ * @param limitMs the timeout per seed.
  */
 export function runSeeds(job: SeedJob, hear: (answer: SeedAnswer) => boolean, limitMs: number): Promise<End> {
   return new Promise((resolve, reject) => {

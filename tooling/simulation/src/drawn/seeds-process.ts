@@ -1,6 +1,6 @@
 /**
- * Runs the seeds of a job, with a change in the sources or with counters in them, until a seed finds something:
- * `node seeds-process.ts <job as JSON>`. Prints a line of JSON for each seed, and one before the first.
+ * Runs a job's seeds against mutated or instrumented sources until one finds a violation: `node seeds-process.ts <job
+ * as JSON>`. Prints one JSON line before the first seed and one per seed.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Runs tests of a package, one file after the other, with some of its sources replaced as they are loaded. It stays, so
- * that not every run has to begin from nothing: `node test-process.ts <folder> [<where to write what was entered>]`.
+ * Runs a package's test files one at a time, replacing some sources as they load. The process stays alive between runs
+ * to save startup time: `node test-process.ts <folder> [<coverage output file>]`.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
@@ -13,7 +13,7 @@ const ROOT = join(import.meta.dirname, '../../../..');
 
 const [folder = '.', entered] = process.argv.slice(2);
 let replaced: TestRequest['sources'] = {};
-/** Is told of each file before it is loaded. */
+/** Called before each test file is loaded. */
 let onBegin = (_test: string): void => {};
 
 class AsAsked {
@@ -23,7 +23,7 @@ class AsAsked {
 
 process.chdir(join(ROOT, folder));
 if (entered !== undefined) process.env.SMALTI_ENTERED = entered;
-// Real processes would run what was built.
+// Child processes would run the built, unmutated code.
 process.env.SMALTI_TESTS = 'others';
 process.env.SMALTI_REPLACED = '1';
 const vitest = await createVitest(
@@ -36,7 +36,7 @@ const vitest = await createVitest(
     sequence: { sequencer: AsAsked },
     globals: true,
     reporters: [{ onTestModuleQueued: ({ moduleId }) => onBegin(relative(ROOT, moduleId)) }],
-    // It knows files by what is on the disk.
+    // That cache is keyed by the file's contents on disk.
     fsModuleCache: false,
     ...(entered === undefined ? {} : { setupFiles: [join(import.meta.dirname, 'write-entered.ts')] }),
   },
@@ -48,7 +48,7 @@ process.on('message', (request: TestRequest) => void run(request));
 process.on('disconnect', () => process.exit());
 process.send?.(tests.map(({ moduleId }) => relative(ROOT, moduleId)));
 
-/** The tests of a package see its own sources, and what was built of the others: there the source stands in for that. */
+/** A package's tests import its own sources but the built output of other packages. Map built files to their sources. */
 function sourceOf(id: string): string | null {
   const file = relative(ROOT, id).replace(/^(packages\/[^/]+)\/dist\/(.*)\.js$/, '$1/src/$2.ts');
   const source = replaced[file] ?? countedOf(file);
@@ -64,7 +64,7 @@ function countedOf(file: string): string | null {
     : null;
 }
 
-/** The file, and what was built of it. */
+/** Invalidates a source file and its built output. */
 function invalidate(file: string): void {
   vitest.invalidateFile(join(ROOT, file));
   vitest.invalidateFile(join(ROOT, file.replace('/src/', '/dist/').replace(/\.ts$/, '.js')));
@@ -97,7 +97,7 @@ async function run({ tests: files, sources }: TestRequest): Promise<void> {
     tests.filter(({ moduleId }) => relative(ROOT, moduleId) === test),
   );
   const { testModules, unhandledErrors } = await vitest.runTestSpecifications(specifications);
-  // Later ones may still have what came of them before.
+  // Files after a failure may still hold the results of an earlier run.
   for (const { test } of files) {
     const how = failureOf(testModules.find(({ moduleId }) => relative(ROOT, moduleId) === test));
     if (how !== null) return end({ test, how, hangs: how.includes('timed out') });

@@ -1,39 +1,39 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
 
-/** A file with tests, from the root of the repository, as all files here. */
+/** A test file. Like all paths here, its path is relative to the repository root. */
 export interface TestFile {
   readonly test: string;
-  /** After so long it hangs. */
+  /** After this time the file counts as hung. */
   readonly limitMs: number;
 }
 
-/** What a process that runs tests is asked for: files of them, with other sources in place of those that are there. */
+/** A request to the test process: the test files to run, and the sources to replace. */
 export interface TestRequest {
-  /** In this order, until one fails. What they import is loaded once. */
+  /** Run in this order until one fails. Their imports are loaded once. */
   readonly tests: readonly TestFile[];
-  /** By their files. */
+  /** Replacement sources by file path. */
   readonly sources: Readonly<Record<string, string>>;
 }
 
 export interface TestAnswer {
-  /** How long it took here and now. */
+  /** Wall-clock time of this run. */
   readonly ms: number;
-  /** Processor time: the same on a machine that has other things to do. */
+  /** CPU time, which does not depend on the machine's load. */
   readonly workMs: number;
   readonly failure: TestFailure | null;
 }
 
 export interface TestFailure {
-  /** The file. */
+  /** The test file. */
   readonly test: string;
-  /** Which test in it, and why. */
+  /** The failed test and its error. */
   readonly how: string;
-  /** Whether time was up. */
+  /** True if the file timed out. */
   readonly hangs: boolean;
 }
 
-/** Runs the tests of a package in a process of its own, which is ended when one of them hangs. */
+/** Runs a package's tests in a child process, which is killed if a test hangs. */
 export class TestRunner {
   readonly #folder: string;
   readonly #entered: string | null;
@@ -41,15 +41,15 @@ export class TestRunner {
   #tests: readonly string[] = [];
 
   /**
-   * @param folder of the package.
-   * @param entered the file for what each test has entered, if that is to be counted.
+   * @param folder the package's folder.
+   * @param entered the output file for each test file's coverage, or null to record none.
    */
   constructor(folder: string, entered: string | null = null) {
     this.#folder = folder;
     this.#entered = entered;
   }
 
-  /** The files with tests that the package has. */
+  /** Lists the package's test files. */
   async tests(): Promise<readonly string[]> {
     if (this.#child === null) await this.#start();
     return this.#tests;
@@ -66,7 +66,7 @@ export class TestRunner {
   end(): void {
     const pid = this.#child?.pid;
     this.#child = null;
-    // Tests may have processes of their own.
+    // Tests may have started child processes.
     if (pid !== undefined) killGroup(pid);
   }
 
@@ -108,6 +108,6 @@ function killGroup(pid: number): void {
   try {
     process.kill(-pid, 'SIGKILL');
   } catch {
-    // It has ended by itself.
+    // The process has already exited.
   }
 }

@@ -2,26 +2,26 @@ import type { Seeds } from './by-seeds.ts';
 import type { AllTests } from './by-tests.ts';
 import type { DrawnChange } from './drawn-change.ts';
 
-/** What came of a drawn change. */
+/** The result of testing a mutation. */
 export interface Tried {
   readonly id: string;
   readonly file: string;
   readonly kind: string;
   readonly find: string;
   readonly replace: string;
-  /** The test or the invariant that found it; null if nothing did. */
+  /** The test or invariant that caught the mutation; null if it survived. */
   readonly by: string | null;
-  /** How that looked, or what was tried in vain. */
+  /** The failure, or a summary of what was tried without success. */
   readonly how: string;
   readonly seconds: number;
 }
 
-/** Lets everything look for changes: first tests, then seeds. */
+/** Tries to catch mutations, first with tests and then with seeds. */
 export class Trial {
   readonly #seeds: Seeds | null;
   readonly #tests: AllTests;
 
-  /** @param seeds null to leave it at the tests. */
+  /** @param seeds null to run only the tests. */
   constructor(seeds: Seeds | null, tests: AllTests) {
     this.#seeds = seeds;
     this.#tests = tests;

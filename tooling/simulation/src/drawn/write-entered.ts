@@ -1,4 +1,4 @@
-/** A set-up file for the tests that `test-process.ts` counts: when those of a file are over, it writes where they came by. */
+/** A Vitest setup file used by `test-process.ts`. After each test file, it writes that file's coverage. */
 import { writeFileSync } from 'node:fs';
 import { takeEntered } from './counters.ts';
 

@@ -1,16 +1,13 @@
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 import { fileAt, writtenAt } from './written.ts';
 
-/** Of so many bits one is of another file than the log. */
+/** The probability that the flipped bit is in a file other than the log. */
 const OTHERS = 1 / 3;
 
-/** Of so many nodes one runs meanwhile. */
+/** The probability that the node is running when the bit flips. */
 const AWAKE = 1 / 4;
 
-/**
- * A bit of what was synced turns over, as a rule while the node is down: it has to notice, and to stay away if it cannot do
- * without.
- */
+/** Flips a bit of synced data, usually while the node is down. The node must detect it, and stay down if it needs that data. */
 export const bitRot: Fault = {
   name: 'bit rot',
   weight: 0.5,

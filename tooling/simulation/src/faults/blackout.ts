@@ -1,6 +1,6 @@
 import type { Fault } from './fault.ts';
 
-/** Every node loses power at one moment, and they come back one after the other. */
+/** All nodes lose power at once and restart one after another. */
 export const blackout: Fault = {
   name: 'blackout',
   weight: 0.5,

@@ -62,7 +62,7 @@ import { unrulyWay } from './unruly-way.ts';
 import { wipe } from './wipe.ts';
 import { wrongWays } from './wrong-ways.ts';
 
-/** Everything that can go wrong. A new fault is a file and a line here. */
+/** The general faults. To add one, write a file and list it here. */
 export const FAULTS: readonly Fault[] = [
   slowNetwork,
   slowPeer,
@@ -110,10 +110,10 @@ export const FAULTS: readonly Fault[] = [
   moving,
 ];
 
-/** What stays as it is for long, in runs of their own: see `plan.ts`. */
+/** Long-lasting faults, which get their own runs: see `plan.ts`. */
 export const LASTING: readonly Fault[] = [slowMajority, slowLink];
 
-/** What takes several things in a row, which hardly ever come together by themselves: see `plan.ts`. */
+/** Staged faults: sequences of events that rarely occur by chance. See `plan.ts`. */
 export const STAGED: readonly Fault[] = [
   refusedWrite,
   returningLeader,
@@ -130,7 +130,7 @@ export const STAGED: readonly Fault[] = [
   removedFile,
 ];
 
-/** What needs disks that nothing else has spoilt, and so hardly ever happens beside the rest: see `plan.ts`. */
+/** Faults that need otherwise undamaged disks, and so rarely apply alongside the others: see `plan.ts`. */
 export const SOLITARY: readonly Fault[] = [
   bitRot,
   olderDirectory,
@@ -143,13 +143,13 @@ export const SOLITARY: readonly Fault[] = [
   removedFile,
 ];
 
-/** What happens in runs whose nodes are upgraded. */
+/** Faults for runs with a rolling upgrade. */
 export const OF_UPGRADES: readonly Fault[] = [oldProgram];
 
-/** What happens in runs of its own, in which nodes have bugs: see `plan.ts`. */
+/** Faults that simulate buggy nodes, which get their own runs: see `plan.ts`. */
 export const OF_BUGS: readonly Fault[] = [confusedNode];
 
-/** What happens in runs with ways to catch up that others have written. */
+/** Faults for runs with third-party sync strategies. */
 export const OF_PLUGINS: readonly Fault[] = [unrulyWay, wrongWays];
 
 export function faultOf(name: string): Fault {

@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
-/** A wall clock goes too fast or too slow. */
+/** A wall clock runs too fast or too slow. */
 export const clockDrift: Fault = {
   name: 'clock drift',
   lasts: [1_000, 10_000],

@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
-/** A wall clock is set, by up to an hour either way. */
+/** A wall clock jumps by up to an hour in either direction. */
 export const clockJump: Fault = {
   name: 'clock jump',
   draw: (random, nodes) => ({

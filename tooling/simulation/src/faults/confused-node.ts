@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
-/** A node has a bug, and says what cannot be: entries with gaps, terms that contradict each other, acknowledgements of what is not there. */
+/** A buggy node sends impossible messages: entries with gaps, contradictory terms, acknowledgements of nonexistent entries. */
 export const confusedNode: Fault = {
   name: 'confused node',
   lasts: [500, 5_000],

@@ -2,7 +2,7 @@ import type { Fault } from './fault.ts';
 
 const LOOK_MS = 10;
 
-/** Whoever begins to lead is soon cut off, for a while: one leader after the other leaves something half done. */
+/** Each new leader is soon isolated for a while, so successive leaders leave work unfinished. */
 export const coups: Fault = {
   name: 'coups',
   weight: 0.7,

@@ -1,7 +1,7 @@
 import type { Fault } from './fault.ts';
 import { drawTarget, nothing, targetOf } from './fault.ts';
 
-/** A process ends right before, or right after, something it does to its disk. */
+/** A process crashes just before or after a disk operation. */
 export const crashAtDisk: Fault = {
   name: 'crash at a disk operation',
   weight: 2,

@@ -1,7 +1,7 @@
 import { INSTALL_STEPS, type InstallStep } from '../world/traps.ts';
 import { type Fault, nothing } from './fault.ts';
 
-/** Whoever installs a checkpoint next ends right before, or right after, one of its steps. */
+/** The next node to install a checkpoint crashes just before or after one step of the install. */
 export const crashAtInstall: Fault = {
   name: 'crash at an install',
   weight: 1.5,

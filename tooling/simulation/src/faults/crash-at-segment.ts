@@ -2,7 +2,7 @@ import type { DiskStage } from '@smalti/simulator';
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 import { SEGMENT } from './written.ts';
 
-/** The power fails while a log goes on in a new segment. */
+/** The power fails while the log rolls over to a new segment. */
 export const crashAtSegment: Fault = {
   name: 'crash at a new segment',
   lasts: [2_000, 8_000],

@@ -1,7 +1,7 @@
 import type { Fault } from './fault.ts';
 import { drawTarget, nothing, targetOf } from './fault.ts';
 
-/** A process ends right before a message leaves. */
+/** A process crashes just before it sends a message. */
 export const crashAtSend: Fault = {
   name: 'crash at a message',
   weight: 2,

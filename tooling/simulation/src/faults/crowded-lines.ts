@@ -1,14 +1,14 @@
 import type { Fault } from './fault.ts';
 
 const LOOK_MS = 50;
-/** The chance that a connection is given up between two looks. */
+/** The probability that a connection is dropped between two checks. */
 const GIVEN_UP = 1 / 12;
-/** Of so many such lines one is as thin the other way: what is asked waits as well. */
+/** One in this many slow links is slow in both directions, so requests queue up too. */
 const BOTH_WAYS = 3;
 
 /**
- * A node, and whoever catches up besides, gets what it lacks over lines that are too thin for it: answers wait, come too late,
- * and go with the connection.
+ * One node, and any other that is catching up, receives data over links with too little bandwidth. Responses queue up, arrive
+ * late, and are lost with the connection.
  */
 export const crowdedLines: Fault = {
   name: 'crowded lines',
@@ -21,7 +21,7 @@ export const crowdedLines: Fault = {
   strike: (world, { target, bytesPerMs }) => {
     const { network } = world.sim;
     const thin = new Set<string>();
-    // Out of the same draw, so that plans are otherwise what they were.
+    // Reuses an existing random value, so that the rest of the plan is unaffected.
     const isBothWays = Number(bytesPerMs) % BOTH_WAYS === 0;
     const set = (id: string, conditions: { readonly bytesPerMs?: number }): void => {
       for (const other of world.ids) {
@@ -52,7 +52,7 @@ export const crowdedLines: Fault = {
       over = true;
       for (const id of thin) {
         set(id, {});
-        // What is under way would still come as slowly.
+        // Data in flight would still arrive at the slow rate.
         for (const other of world.ids) if (other !== id) network.reset(other, id);
       }
     };

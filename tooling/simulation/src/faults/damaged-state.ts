@@ -7,8 +7,8 @@ import { bitsOfPart, rot } from './rotten-part.ts';
 const LOOK_MS = 100;
 
 /**
- * The state that a node would begin with is damaged while the node is down, and its log has nothing in its place any more: it
- * takes part without one, and gets another from its peers.
+ * Corrupts a stopped node's starting checkpoint after its log was compacted. The node must participate without a state and
+ * fetch one from its peers.
  */
 export const damagedState: Fault = {
   name: 'damaged state',
@@ -30,13 +30,13 @@ export const damagedState: Fault = {
   },
 };
 
-/** @returns false if the node does not run, or would do without that state. */
+/** @returns false if the node is not running or does not need that checkpoint. */
 function damage(world: World, member: Member, bit: number): boolean {
   const { checkpoints } = world.truth;
   const { id, live, sim } = member;
   const { base } = world.truth.mirror(id);
   const needed = checkpoints.of(id).filter(({ agreed, anchor }) => agreed && anchor.index >= base.index);
-  // Of one of them even the root, if there are more.
+  // If there are several checkpoints, sometimes corrupt the root of one too.
   const isRoot = bit % 2 === 1 && needed.length > 1;
   const tops = new Set(
     needed.map(({ root }, i) =>

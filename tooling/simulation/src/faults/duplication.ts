@@ -1,6 +1,6 @@
 import type { Fault } from './fault.ts';
 
-/** What engines say arrives twice. */
+/** Raft messages are delivered twice. */
 export const duplication: Fault = {
   name: 'duplication',
   lasts: [500, 6_000],

@@ -13,7 +13,7 @@ function failing(name: string, kinds: readonly DiskOperationKind[], most: number
     strike: (world, particulars) => {
       const member = targetOf(world, particulars);
       const { kind, after } = particulars;
-      // A part that cannot be read is one that the store does not have any more.
+      // The store treats an unreadable chunk as lost.
       if (kind === 'read' && !world.budget.rot(member.id)) return null;
       member.excused = true;
       member.sim.disk.fail({ kind: kind as DiskOperationKind, after: Number(after) });
@@ -22,11 +22,11 @@ function failing(name: string, kinds: readonly DiskOperationKind[], most: number
   };
 }
 
-/** A write is cut short, or fails: some of its sectors are there. */
+/** A write is cut short or fails, leaving only some of its sectors written. */
 export const shortWrite = failing('short write', ['write'], 20);
-/** A sync fails: what it covered is in the cache and never on the disk. */
+/** An fsync fails. The data it covered stays in the page cache and never reaches the disk. */
 export const failedSync = failing('failed sync', ['sync'], 20);
-/** Something else that a store asks of its disk fails. */
+/** Any other disk operation fails. */
 export const ioError = failing(
   'I/O error',
   ['read', 'allocate', 'create', 'syncDirectory', 'rename', 'unlink'],

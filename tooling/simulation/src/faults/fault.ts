@@ -2,33 +2,34 @@ import type { SimRandom } from '@smalti/simulator';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 
-/** Particulars of one occurrence of a fault, drawn when the plan is made: plain values, so that a plan can be printed. */
+/** The parameters of one occurrence of a fault, sampled with the plan. They are plain values, so that a plan can be printed. */
 export type Particulars = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
-/** What can go wrong. One file each. */
+/** A kind of fault that the simulator can inject. */
 export interface Fault {
-  /** As plans, counts and timelines call it. */
+  /** The name used in plans, counts and timelines. */
   readonly name: string;
-  /** How often it is drawn, beside the others. Default 1. */
+  /** The sampling weight relative to other faults. Default 1. */
   readonly weight?: number;
-  /** Milliseconds that it lasts, from a range, before it is undone. Default: nothing is to be undone. */
+  /** The range of the fault's duration in milliseconds. By default there is nothing to undo. */
   readonly lasts?: readonly [min: number, max: number];
-  /** @param nodes of the cluster. `leader` may be drawn as a name too: whoever leads when it strikes. */
+  /** @param nodes the cluster's nodes. The name `leader` is valid too, and means the leader at injection time. */
   draw(random: SimRandom, nodes: readonly string[]): Particulars;
   /**
-   * Lets it happen. Undone by what it returns, at the latest when everything heals.
+   * Injects the fault.
    *
-   * @returns null if it could not happen now, and did not.
+   * @returns a function that undoes it, called at the latest when the cluster heals; null if the fault does not apply
+   * now.
    */
   strike(world: World, particulars: Particulars): (() => void) | null;
 }
 
-/** Draws one of the nodes, or rather often whoever leads. */
+/** Picks a random node, with a bias towards the leader. */
 export function drawTarget(random: SimRandom, nodes: readonly string[]): string {
   return random.chance(0.4) ? 'leader' : random.pick(nodes);
 }
 
-/** The member of that name, or one that takes its part as long as it sleeps. */
+/** Resolves the target to a member, or to a substitute if that member has not been started yet. */
 export function targetOf(world: World, { target }: Particulars): Member {
   if (target === 'leader') return world.leader ?? world.member('n1');
   const member = world.member(String(target));
@@ -36,5 +37,5 @@ export function targetOf(world: World, { target }: Particulars): Member {
   return member.asleep ? (world.members[world.members.indexOf(member) % nodes] ?? member) : member;
 }
 
-/** For what need not be undone. */
+/** The undo function of faults that need none. */
 export const nothing = (): void => {};

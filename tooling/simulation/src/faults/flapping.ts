@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
-/** A node is cut off and reached again, over and over. */
+/** A node is repeatedly disconnected and reconnected. */
 export const flapping: Fault = {
   name: 'flapping',
   lasts: [1_000, 5_000],

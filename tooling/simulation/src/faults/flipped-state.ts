@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
-/** A bit in the memory of a node turns over, in a place of its state that no client sees: its checkpoints show it. */
+/** Flips a bit in a part of a node's in-memory state that no client sees. Only its checkpoints reveal the change. */
 export const flippedState: Fault = {
   name: 'flipped state',
   weight: 1.5,
@@ -11,7 +11,7 @@ export const flippedState: Fault = {
     if (machine === null || live === null || world.settings.checkpoints === undefined) return null;
     if (!world.budget.mayFlip(id)) return null;
     machine.flip(Number(particulars.bits));
-    // What was captured before is as it should be.
+    // Snapshots captured before the flip are still correct.
     world.truth.checkpoints.flip(id, live.status().applied.index);
     return nothing;
   },

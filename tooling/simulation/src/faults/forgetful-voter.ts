@@ -2,7 +2,7 @@ import type { Fault } from './fault.ts';
 import { drawForgetting, forgetCommit, forgetterOf } from './forgotten-commit.ts';
 import { rotTail } from './rotten-tail.ts';
 
-/** The disk of a voter rots where it has an entry that most others lack. */
+/** Corrupts a voter's disk at an entry that most other voters lack. */
 export const forgetfulVoter: Fault = {
   name: 'forgetful voter',
   weight: 0.7,

@@ -10,7 +10,10 @@ export function drawForgetting(random: SimRandom, nodes: readonly string[]): Par
   return { order: random.shuffle(nodes), forMs: Math.round(random.between(1_000, 4_000)) };
 }
 
-/** Who is to forget something: the first of that order, if all voters are there and its disk may be lost; null if not. */
+/**
+ * Picks the voter that will lose an entry: the first in the given order. Null unless all voters are up and its disk may
+ * be lost.
+ */
 export function forgetterOf(world: World, particulars: Particulars): Member | null {
   const { voters } = world;
   const [first] = followersOf(world, particulars);
@@ -24,11 +27,12 @@ function followersOf({ leader, voters }: World, { order }: Particulars): readonl
 }
 
 /**
- * Lets half of the others miss an entry that the rest commits. The voter forgets it, and is left alone with them for a while.
- * All of these lack it, and they are a majority: its vote must not be enough.
+ * Makes half of the other voters miss an entry that the rest commit. The voter then loses the entry and is partitioned with
+ * that half for a while. Together they are a majority without the entry, so the voter's vote must not be enough to elect a
+ * leader.
  *
- * @param forget the process of the voter has ended; what is done to its disk.
- * @returns what ends it, wherever it is.
+ * @param forget damages the voter's disk after its process has stopped.
+ * @returns a function that cancels the scenario at any stage.
  */
 export function forgetCommit(
   world: World,

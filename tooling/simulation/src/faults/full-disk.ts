@@ -1,9 +1,6 @@
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
-/**
- * A disk has no room any more, and later has. On half of them, as on btrfs, nothing is written in place: what had its room is
- * refused as well.
- */
+/** A disk is full for a while. Half of these disks are copy-on-write, like btrfs, and also reject writes to allocated space. */
 export const fullDisk: Fault = {
   name: 'full disk',
   weight: 1.5,
@@ -11,13 +8,13 @@ export const fullDisk: Fault = {
   draw: (random, nodes) => {
     const target = drawTarget(random, nodes);
     const spare = random.below(8 * 1024);
-    // Out of the same draw, so that plans are otherwise what they were.
+    // Reuses an existing random value, so that the rest of the plan is unaffected.
     return { target, spare, copyOnWrite: spare % 2 === 1 };
   },
   strike: (world, particulars) => {
     const member = targetOf(world, particulars);
     const { disk } = member.sim;
-    // A node that starts on a full disk may say so and end; one that runs may not.
+    // A node that starts on a full disk may exit with an error; a running node may not.
     member.wasFull = true;
     disk.capacity = disk.used + Number(particulars.spare);
     disk.copyOnWrite = particulars.copyOnWrite === true;

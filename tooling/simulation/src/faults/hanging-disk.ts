@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
-/** No sync completes for a while. */
+/** No fsync completes for a while. */
 export const hangingDisk: Fault = {
   name: 'hanging sync',
   lasts: [200, 4_000],

@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
-/** A node, the leader as a rule, is cut off from all others. */
+/** One node, usually the leader, is isolated from all others. */
 export const isolation: Fault = {
   name: 'isolation',
   weight: 1.5,

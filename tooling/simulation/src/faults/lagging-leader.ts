@@ -1,12 +1,12 @@
 import type { Fault } from './fault.ts';
 
-/** What the others say is under way for ever longer before it reaches the leader: too slowly to be missed. */
+/** The delay of messages to the leader grows in steps, slowly enough that the leader does not time out. */
 const LAGS_MS = [200, 400, 600, 800] as const;
 const STEP_MS = 400;
 
 /**
- * What a leader hears is old, and then nobody hears it any more: it believes to lead, with good reason as far as it
- * knows, while the others elect another. Whatever it answers by itself then is stale.
+ * The leader receives delayed messages and is then cut off. It still has reason to believe that it leads while the
+ * others elect a successor, so any read that it answers locally is stale.
  */
 export const laggingLeader: Fault = {
   name: 'lagging leader',

@@ -1,8 +1,8 @@
 import type { Fault } from './fault.ts';
 
 /**
- * A leader has one follower left, and what it sends is long on its way to the disk of that one. Meanwhile others write something
- * else in its place: that it gets there then says nothing.
+ * A leader has one follower left, whose disk write is slow. Meanwhile another leader overwrites those entries, so the completion
+ * of that write proves nothing.
  */
 export const lateDisk: Fault = {
   name: 'late disk',

@@ -4,13 +4,13 @@ import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
 
 const LOOK_MS = 20;
-/** How long a wish of an operator is pursued, and how much longer it may still be fulfilled, in milliseconds. */
+/** The timeout of an operator's request, and how much longer the request may still take effect, in milliseconds. */
 const TIMEOUT_MS = 2_000;
 const AFTERWARDS_MS = 4_000;
 
 /**
- * A node joins, and what it says is long on its way. An operator removes it as soon as it is named, while its requests still
- * come in. It may be started again with its directory, and the operator may want it back.
+ * A node joins over a slow link. An operator removes it as soon as it is a member, while its join requests are still
+ * arriving. It may then be restarted with its directory, and the operator may add it again.
  */
 export const lateJoiner: Fault = {
   name: 'late joiner',
@@ -58,7 +58,7 @@ export const lateJoiner: Fault = {
   },
 };
 
-/** Somebody who is no member, on the way to become one. */
+/** Returns a node that is not yet a member and is about to join. */
 function newcomer(world: World, target: string): Member | null {
   const member = [world.member(target), ...world.members].find(
     (each) => !each.lost && !each.heldDown && (each.asleep || each.removed),
@@ -92,13 +92,13 @@ function remove(world: World, { id }: Member): void {
   group.members.remove(id, { timeoutMs: TIMEOUT_MS }).catch(() => {});
 }
 
-/** A process is started on the directory of a node that was removed. */
+/** Starts a process on the directory of a removed node. */
 function startAgain(world: World, member: Member): void {
   world.kill(member);
   world.boot(member);
 }
 
-/** An operator has the group name it again, with the directory that it has, and starts it when that is done. */
+/** An operator adds the node again with its existing directory, and starts it once that is done. */
 function takeBack(world: World, member: Member): void {
   const { key } = world.truth.mirror(member.id);
   const group = world.leader?.live;

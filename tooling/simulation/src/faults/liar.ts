@@ -5,7 +5,7 @@ import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
-/** What shows least by itself comes more often. */
+/** The lies that are hardest to detect have more weight. */
 export const DRAWN_LIES: readonly Lie[] = [
   ...LIES,
   'phantoms',
@@ -17,7 +17,7 @@ export const DRAWN_LIES: readonly Lie[] = [
   'too much',
 ];
 
-/** A node answers those who catch up with what is wrong, short, empty, stale or overlapping. */
+/** A node serves sync requests with wrong, short, empty, stale or overlapping responses. */
 export const liar: Fault = {
   name: 'liar',
   weight: 2,
@@ -26,7 +26,7 @@ export const liar: Fault = {
   strike: (world, particulars) => letLie(world, targetOf(world, particulars), particulars.lie as Lie),
 };
 
-/** From now on that node lies. @returns what ends it, or null if it does not take part. */
+/** Makes the node's sync providers lie. @returns a function that stops it, or null if the node is not participating. */
 export function letLie(world: World, { id, live }: Member, lie: Lie): (() => void) | null {
   const found = world.liars.get(id);
   const cluster = live?.status().cluster ?? null;

@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
-/** The directory of a node that runs is copied, and the copy is started elsewhere, under the same name. */
+/** A running node's directory is copied, and the copy is started elsewhere under the same id. */
 export const liveCopy: Fault = {
   name: 'live copy',
   weight: 0.5,

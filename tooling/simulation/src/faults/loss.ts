@@ -1,6 +1,6 @@
 import type { Fault } from './fault.ts';
 
-/** Now and then something is lost, and the connection with it. */
+/** Occasionally a message is lost, which drops the connection. */
 export const loss: Fault = {
   name: 'loss',
   lasts: [500, 4_000],

@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
-/** A disk puts one write where it does not belong, and says that all is well. */
+/** A disk writes to the wrong offset and reports success. */
 export const misdirectedWrite: Fault = {
   name: 'misdirected write',
   weight: 0.4,
@@ -12,7 +12,7 @@ export const misdirectedWrite: Fault = {
   strike: (world, particulars) => {
     const member = targetOf(world, particulars);
     if (member.lost || !world.budget.spend(member.id)) return null;
-    // From now on anything may be missing or overwritten there.
+    // From now on, any data on that disk may be missing or overwritten.
     world.truth.mirror(member.id).damaged = true;
     member.excused = true;
     const by = Number(particulars.sectors) * 512;

@@ -3,8 +3,8 @@ import type { Fault } from './fault.ts';
 const LOOK_MS = 100;
 
 /**
- * Machines are replaced one after the other: each node goes on with its directory at another address, as soon as the list of the
- * members has those that have moved before it.
+ * Replaces the machines one by one. Each node moves with its directory to a new address, as soon as the configuration has the
+ * new addresses of those that moved before it.
  */
 export const moving: Fault = {
   name: 'moving members',

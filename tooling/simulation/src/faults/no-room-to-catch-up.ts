@@ -2,7 +2,7 @@ import type { Fault } from './fault.ts';
 
 const LOOK_MS = 50;
 
-/** Whoever catches up has no room any more while it does, for parts, for entries or for what it installs, and later has. */
+/** The disk of a node that is catching up is full for a while, whether it is writing chunks, entries or the installed state. */
 export const noRoomToCatchUp: Fault = {
   name: 'no room to catch up',
   lasts: [3_000, 10_000],

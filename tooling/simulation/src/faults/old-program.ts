@@ -1,8 +1,8 @@
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
 /**
- * Somebody starts a node with the program that it had before, though what only the new one knows is in force: it applies no
- * more, or does not start, until it is given the new one again.
+ * A node is downgraded after the new machine version is in force. It must stop applying entries, or refuse to start, until
+ * it is upgraded again.
  */
 export const oldProgram: Fault = {
   name: 'old program',
@@ -12,7 +12,7 @@ export const oldProgram: Fault = {
     const { programs, settings } = world;
     const member = targetOf(world, particulars);
     const { id } = member;
-    // Where machines fail at commands, operators look after those that have.
+    // In runs with poison commands, the operator already manages the programs of the failed nodes.
     if (!programs.raised || settings.poison !== undefined || member.live === null || programs.isOld(id))
       return null;
     const give = (isOld: boolean): void => {

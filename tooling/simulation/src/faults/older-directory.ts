@@ -5,12 +5,12 @@ import { drawForgetting, forgetCommit, forgetterOf } from './forgotten-commit.ts
 
 const LOOK_MS = 100;
 const PATIENCE_MS = 10_000;
-/** After so long with all other voters, these have on disk what they remember of a directory. */
+/** After this long connected to all other voters, they have persisted the generation of the node's directory. */
 const KNOWN_MS = 1_500;
 
 /**
- * The directory of a voter is copied, the node goes on, and later the copy is put in its place: just when the node has an
- * entry that most others lack, and those who lack it remember more of the directory than there is.
+ * Rolls a voter's directory back to an older copy, just when the voter has an entry that most others lack. Those others
+ * remember a newer generation of the directory.
  */
 export const olderDirectory: Fault = {
   name: 'older directory',
@@ -21,7 +21,7 @@ export const olderDirectory: Fault = {
     if (voter === null) return null;
     const copy = voter.sim.disk.clone();
     const { key } = world.truth.mirror(voter.id);
-    // Directories are marked at each start: by that a copy can be told from what it was made of.
+    // Each start increments the directory generation, which distinguishes the copy from the original.
     world.kill(voter);
     world.boot(voter);
     let end = nothing;
@@ -41,7 +41,7 @@ export const olderDirectory: Fault = {
   },
 };
 
-/** Calls back once all other voters have been with that process of the node for long enough, unless they never are. */
+/** Calls back once all other voters have been connected to this process for long enough, which may be never. */
 function whenKnown(world: World, member: Member, known: () => void): void {
   const { sim } = world;
   const began = sim.now;

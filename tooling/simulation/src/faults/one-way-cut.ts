@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
-/** A node is not heard by another, which it hears. */
+/** Messages between two nodes are lost in one direction only. */
 export const oneWayCut: Fault = {
   name: 'one-way cut',
   weight: 1.5,

@@ -1,6 +1,6 @@
 import type { Fault } from './fault.ts';
 
-/** The nodes fall into two parts. */
+/** The network splits into two partitions. */
 export const partition: Fault = {
   name: 'partition',
   weight: 1.5,

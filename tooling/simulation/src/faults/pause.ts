@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
-/** A process stands still, for longer than an election now and then. */
+/** A process is paused, sometimes for longer than an election timeout. */
 export const pause: Fault = {
   name: 'pause',
   weight: 1.5,

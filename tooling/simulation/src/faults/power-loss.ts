@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
-/** A node loses power, with whatever was not synced, and comes back later. */
+/** A node loses power and its unsynced data, and restarts later. */
 export const powerLoss: Fault = {
   name: 'power loss',
   weight: 2,

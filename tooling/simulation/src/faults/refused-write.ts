@@ -2,12 +2,12 @@ import type { DiskStage } from '@smalti/simulator';
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 import { SEGMENT } from './written.ts';
 
-/** The file that names the segment which is written. */
+/** The file that names the active segment. */
 const SECOND_FILE = 'hard-state';
 
 /**
- * A write into a segment that is allocated already finds no room halfway, as on a thin volume or over a quota, and soon
- * after that the power fails: while the log goes on elsewhere, or a little later.
+ * A write to a preallocated segment runs out of space halfway, as on a thin volume or over a quota. The power then
+ * fails, during the rollover to another segment or shortly after.
  */
 export const refusedWrite: Fault = {
   name: 'refused write',
@@ -27,7 +27,7 @@ export const refusedWrite: Fault = {
     const kind = particulars.kind as 'write' | 'sync';
     const { what, after, stage: at, downMs } = particulars;
     const end = disk.onOperation((operation, stage) => {
-      // A segment begins with its head, and is then named in the second file.
+      // A segment's header is written first; then the second file names the segment.
       const isHead = operation.offset === 0;
       const isMeant = isHead === (what !== 'entries') && SEGMENT.test(operation.path);
       if (stage !== 'submitted' || operation.kind !== 'write' || !isMeant || member.live === null) return;

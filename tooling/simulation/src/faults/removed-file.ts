@@ -1,10 +1,10 @@
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 import { fileAt } from './written.ts';
 
-/** The share of files that are of logs: of those there are few, and each is needed. */
+/** The probability of picking a log file. There are few of them, and each is needed. */
 const OF_LOGS = 0.7;
 
-/** Somebody removes one file of a node that is down: to make room, or because a copy of the directory was not whole. */
+/** One file of a stopped node is deleted, as if to free space or by an incomplete copy of the directory. */
 export const removedFile: Fault = {
   name: 'removed file',
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), where: random.next() }),

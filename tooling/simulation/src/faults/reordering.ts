@@ -1,6 +1,6 @@
 import type { Fault } from './fault.ts';
 
-/** What engines say arrives after what they said later. */
+/** Raft messages are delivered out of order. */
 export const reordering: Fault = {
   name: 'reordering',
   lasts: [500, 6_000],

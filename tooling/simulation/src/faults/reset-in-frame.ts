@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
-/** A connection is reset while a frame is on it: part of the frame has arrived, and the rest never does. */
+/** A connection is reset after only part of a frame has arrived. */
 export const resetInFrame: Fault = {
   name: 'reset in the middle of a frame',
   draw: (random, nodes) => ({

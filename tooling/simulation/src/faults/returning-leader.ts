@@ -4,24 +4,24 @@ import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
 
 const LOOK_MS = 5;
-/** Less than any message takes. */
+/** Shorter than any message delay. */
 const AT_ONCE_MS = 0.05;
-/** Other faults cut and heal as well: who reaches whom is said again so often. */
+/** Other faults also cut and heal links, so the partition is reapplied at this interval. */
 const SPLIT_MS = 100;
-/** After so long without success it waits for another occasion. */
+/** After this long without progress, the scenario waits for another opportunity. */
 const PATIENCE_MS = 5_000;
 
 /**
- * A leader stands still as soon as it has written the end of a joint configuration. Its successor writes something else in
- * that place, and is cut off in turn before any of it is committed; then the first one leads again, with the joint
- * configuration that it had done with.
+ * A leader is paused just after it writes the entry that ends a joint configuration. Its successor overwrites that entry
+ * and is isolated before committing anything. The first leader is then re-elected, back in the joint configuration that it
+ * had left.
  */
 export const returningLeader: Fault = {
   name: 'returning leader',
   lasts: [15_000, 30_000],
   draw: () => ({}),
   strike: (world) => {
-    // Two would be in each other's way.
+    // Two instances of this scenario would interfere with each other.
     if (plotted.has(world)) return null;
     plotted.add(world);
     const plot = new Plot(world);
@@ -34,21 +34,21 @@ export const returningLeader: Fault = {
 
 const plotted = new WeakSet<World>();
 
-/** Who may still reach whom. */
+/** Returns whether two nodes can still reach each other. */
 type Lines = (a: string, b: string) => boolean;
 
 class Plot {
   readonly #world: World;
   readonly #listener = (news: LeaderNews): void => this.#hear(news);
-  /** The leader that is to return, and the joint configuration that it has done with. */
+  /** The leader that will return, and the joint configuration that it has left. */
   #first: { readonly id: string; readonly joint: number } | null = null;
   #successor: { readonly id: string; readonly term: number } | null = null;
   #lines: Lines | null = null;
-  /** When the last thing came about. */
+  /** The time of the scenario's last step. */
   #since = 0;
   #splitAt = 0;
   #held: SimProcess | null = null;
-  /** The first leader has what its successor wrote. */
+  /** True once the first leader has its successor's entries. */
   #isBack = false;
   #over = false;
 
@@ -75,7 +75,7 @@ class Plot {
       this.#since = sim.now;
       this.#hold(node);
     } else if (this.#successor === null && change === null && node !== this.#first.id) {
-      // It has the first leader alone to talk to, and gets no majority.
+      // The successor can reach only the first leader, so it has no majority.
       const { id } = this.#first;
       this.#since = sim.now;
       this.#successor = { id: node, term };
@@ -84,7 +84,7 @@ class Plot {
     }
   }
 
-  /** It stands still, and nothing that it has just sent arrives: its lines are there again as soon as it goes on. */
+  /** Pauses the node and drops the messages it has just sent. Its links are restored when it resumes. */
   #hold(node: string): void {
     const { sim, ids } = this.#world;
     this.#held = sim.node(node).process;
@@ -111,7 +111,7 @@ class Plot {
         this.end();
         return;
       }
-      // Now it has more than all others, and each of them reaches nobody else.
+      // The first leader now has the most up-to-date log, and the others cannot reach each other.
       if (terms.at(-1) === term && !this.#isBack) {
         this.#since = sim.now;
         this.#isBack = true;

@@ -1,6 +1,6 @@
 import type { Fault } from './fault.ts';
 
-/** Each voter reaches its two neighbours alone: everybody sees a majority, and no two see the same one. */
+/** Each voter reaches only its two neighbours, so every voter sees a different majority. */
 export const ring: Fault = {
   name: 'ring',
   lasts: [500, 5_000],

@@ -4,10 +4,10 @@ import { type SimDisk, SimRandom } from '@smalti/simulator';
 import type { Member } from '../world/member.ts';
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
-/** Most sectors that rot are not alone. */
+/** Corruption usually affects more than one sector. */
 const MAX_BITS = 40;
 
-/** Bits of a checkpoint turn over, under a running node: whoever reads these parts has to notice. */
+/** Flips bits in a running node's checkpoint. Any reader of these chunks must detect it. */
 export const rottenPart: Fault = {
   name: 'rotten part',
   draw: (random, nodes) => ({
@@ -39,12 +39,12 @@ interface Bit {
   readonly mask: number;
 }
 
-/** Some bits, anywhere in one of the packs. @param where from 0 to 1. */
+/** Picks some bits in one of the pack files. @param where the relative position, from 0 to 1. */
 export function bitsOfPack(disk: SimDisk, where: number): readonly Bit[] {
   const packs = packsOf(disk);
   const path = packs[Math.floor(where * packs.length)];
   if (path === undefined) return [];
-  // What a pack is allocated for and does not have yet is zeros.
+  // The preallocated, unwritten part of a pack is zeros.
   const length = disk.contents(path).findLastIndex((byte) => byte !== 0) + 1;
   if (length === 0) return [];
   const random = new SimRandom(where);
@@ -54,11 +54,11 @@ export function bitsOfPack(disk: SimDisk, where: number): readonly Bit[] {
   });
 }
 
-/** In a pack, a part follows its name and its length. */
+/** In a pack, each chunk is preceded by its name and length. */
 const NAME_BYTES = 32;
 const HEAD_BYTES = NAME_BYTES + 4;
 
-/** A bit of a part of a checkpoint, wherever the store has it whole. */
+/** Locates one bit of a checkpoint chunk in every intact copy that the store has. */
 export function bitsOfPart(disk: SimDisk, name: PartName, bit: number): readonly Bit[] {
   const head = Buffer.from(fromHex(name));
   return packsOf(disk).flatMap((path) => {
@@ -67,7 +67,7 @@ export function bitsOfPart(disk: SimDisk, name: PartName, bit: number): readonly
     for (let at = pack.indexOf(head); at >= 0; at = pack.indexOf(head, at + 1)) {
       const offset = at + HEAD_BYTES;
       if (offset > pack.length) break;
-      // Other parts name it as well.
+      // The name also occurs in chunks that refer to this one.
       const part = pack.subarray(offset, offset + pack.readUInt32LE(at + NAME_BYTES));
       if (nameOfPart(part, nodeHasher) === name) found.push({ path, offset, mask: 1 << bit });
     }
@@ -75,7 +75,7 @@ export function bitsOfPart(disk: SimDisk, name: PartName, bit: number): readonly
   });
 }
 
-/** Turns bits of a node's checkpoints over. @returns false if there are none. */
+/** Flips the given bits in a node's checkpoints. @returns false if there are none. */
 export function rot(member: Member, bits: readonly Bit[]): boolean {
   for (const { path, offset, mask } of bits) member.sim.disk.corrupt(path, offset, mask);
   return bits.length > 0;

@@ -6,8 +6,8 @@ import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 const SECTOR = 512;
 
 /**
- * A bit of what was synced last turns over while the node is down. It cannot be told from a write that a crash tore, so
- * the node goes on without it, and in doubt.
+ * Flips a bit in the most recently synced data of a stopped node. This looks like a torn write, so the node drops the
+ * entry and continues in doubt (possible log loss).
  */
 export const rottenTail: Fault = {
   name: 'rotten tail',
@@ -29,7 +29,7 @@ export const rottenTail: Fault = {
   },
 };
 
-/** Turns a bit over, in the last sector of a log or one shortly before it. Nothing runs on that node. */
+/** Flips a bit in or shortly before the last sector of the log. The node must be stopped. */
 export function rotTail(world: World, { id, sim }: Member, back: number, byte: number, bit: number): void {
   world.truth.mirror(id).damaged = true;
   const place = endOf(sim.disk);

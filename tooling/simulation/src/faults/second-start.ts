@@ -7,7 +7,7 @@ import { boundsOf } from '../world/settings.ts';
 import type { World } from '../world/world.ts';
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
-/** Somebody starts a node a second time on the directory of one that runs: it has to find that out, and touch nothing. */
+/** A second process is started on a running node's directory. It must detect the first and change nothing. */
 export const secondStart: Fault = {
   name: 'second start',
   draw: (random, nodes) => ({ target: drawTarget(random, nodes) }),
@@ -26,7 +26,7 @@ function startAgain(world: World, { id, sim }: Member): void {
     process.kill();
     sim.disk.kill(process);
   };
-  // Whoever comes after the first one may have the directory.
+  // Once the first process is gone, the second may legitimately take the directory.
   const unlisten = sim.onCrash(end);
   const { clock, scheduler } = process;
   const ports = { clock, scheduler, random: new SimRandom(`${id} twice`), hasher: nodeHasher };

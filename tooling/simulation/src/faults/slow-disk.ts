@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
-/** A disk takes its time. */
+/** A disk has high latency. */
 export const slowDisk: Fault = {
   name: 'slow disk',
   lasts: [500, 6_000],
@@ -15,7 +15,7 @@ export const slowDisk: Fault = {
       kind === 'sync' || kind === 'syncDirectory'
         ? random.between(1, Number(particulars.mostMs))
         : random.between(0.01, 2);
-    // What it took before may be what another of these had set, and that one may have ended since.
+    // The previous latency may come from another instance of this fault, which may have ended since.
     return () => {
       disk.latency = latency;
     };

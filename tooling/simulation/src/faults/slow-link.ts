@@ -1,6 +1,6 @@
 import { type Fault, nothing } from './fault.ts';
 
-/** The line between the leader and one other node stays so thin that hardly more than heartbeats goes over it. */
+/** The link between the leader and one other node has barely enough bandwidth for heartbeats. */
 export const slowLink: Fault = {
   name: 'slow link',
   lasts: [4_000, 12_000],

@@ -1,6 +1,9 @@
 import type { Fault } from './fault.ts';
 
-/** The disks of most voters stay slower than the clients, but for that of the leader: it takes what they cannot keep up with. */
+/**
+ * The disks of most voters, but not the leader's, stay slower than the clients, so the leader accepts more than they can
+ * persist.
+ */
 export const slowMajority: Fault = {
   name: 'slow majority',
   lasts: [4_000, 12_000],

@@ -1,6 +1,6 @@
 import type { Fault } from './fault.ts';
 
-/** Everything takes long, and arrives at very different times. */
+/** All messages have a long and highly variable delay. */
 export const slowNetwork: Fault = {
   name: 'slow network',
   lasts: [500, 5_000],

@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
-/** What one node sends and gets goes over a thin line. */
+/** All of one node's traffic has low bandwidth. */
 export const slowPeer: Fault = {
   name: 'slow peer',
   lasts: [500, 6_000],

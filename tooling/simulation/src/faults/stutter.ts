@@ -1,9 +1,6 @@
 import type { Fault } from './fault.ts';
 
-/**
- * Whoever leads stands still again and again, for less than it takes to lose leadership: as a process does that has too much
- * to do at once.
- */
+/** The leader pauses repeatedly, too briefly to lose leadership, like an overloaded process. */
 export const stutter: Fault = {
   name: 'stutter',
   lasts: [3_000, 9_000],

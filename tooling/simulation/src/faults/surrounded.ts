@@ -4,12 +4,12 @@ import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
 import { DRAWN_LIES, letLie } from './liar.ts';
 
-/** The share of the others that lie, if they do not all tell the same. */
+/** The fraction of the other nodes that lie, unless all tell the same lie. */
 const LYING = 0.8;
-/** What is worst if all do it. */
+/** The lies that do most harm when all peers tell them. */
 const ALL: readonly Lie[] = ['empty', 'empty', 'damaged', 'silent', 'never pruned'];
 
-/** A node was away, or has lost its disk, and most of those who could give it what it lacks lie. */
+/** A node was down or lost its disk, and most of the peers that it could catch up from lie. */
 export const surrounded: Fault = {
   name: 'surrounded by liars',
   lasts: [4_000, 14_000],

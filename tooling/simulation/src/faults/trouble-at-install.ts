@@ -4,9 +4,9 @@ import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
 import { bitsOfPack, bitsOfPart, rot } from './rotten-part.ts';
 
-/** What may happen to whoever has fetched a checkpoint, just before it is installed. */
+/** Faults that can hit a fetched checkpoint just before it is installed. */
 const TROUBLES = {
-  /** It has to be fetched again, the root or what is below it. */
+  /** The root, or the chunks below it, must be fetched again. */
   'its root rots': (member: Member, _: World, root: PartName) => {
     rot(member, bitsOfPart(member.sim.disk, root, 1));
   },
@@ -26,7 +26,7 @@ const TROUBLES = {
   },
 } as const;
 
-/** All parts of a checkpoint were fetched, and it cannot be installed. */
+/** All chunks of a checkpoint were fetched, but it cannot be installed. */
 export const troubleAtInstall: Fault = {
   name: 'trouble at an install',
   lasts: [4_000, 12_000],

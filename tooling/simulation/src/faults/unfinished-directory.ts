@@ -1,10 +1,10 @@
 import type { DiskStage } from '@smalti/simulator';
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
-/** As many things as stores do to make their directories, about. */
+/** Roughly the number of disk operations that the stores need to create their directories. */
 const STEPS = 60;
 
-/** A node gets an empty disk, and its process ends in the midst of making its directories: the next one finds half of them. */
+/** A node gets an empty disk and crashes while creating its directories. The next process finds them half created. */
 export const unfinishedDirectory: Fault = {
   name: 'unfinished directory',
   draw: (random, nodes) => ({

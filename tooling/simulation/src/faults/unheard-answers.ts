@@ -1,8 +1,8 @@
 import type { Fault } from './fault.ts';
 
 /**
- * A node is heard by all and hears nobody, until its connection to the leader is reset: then it sends again what has been
- * applied long since.
+ * A node can send but not receive until its connection to the leader is reset. It then resends commands that were applied
+ * long ago.
  */
 export const unheardAnswers: Fault = {
   name: 'unheard answers',

@@ -2,8 +2,8 @@ import { membersOf } from '@smalti/core';
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
 /**
- * The volume of a member is not mounted when its machine starts again: its directory is empty, and its flags are those with
- * which it once founded the cluster.
+ * A member restarts without its volume mounted. Its directory is empty, and it still has the flags that bootstrapped the
+ * cluster.
  */
 export const unmounted: Fault = {
   name: 'unmounted volume',

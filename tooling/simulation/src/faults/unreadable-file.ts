@@ -1,9 +1,9 @@
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
-/** The share of files that are of checkpoints: of those that hold what a node has to know there are few. */
+/** The probability of picking a checkpoint file. The files with a node's essential state are few. */
 const OF_CHECKPOINTS = 0.6;
 
-/** A place of a disk is not read any more, for some time: of a log, or of whatever else a node keeps. */
+/** Part of a log or of another file is unreadable for a while. */
 export const unreadableFile: Fault = {
   name: 'unreadable file',
   draw: (random, nodes) => ({
@@ -22,7 +22,7 @@ export const unreadableFile: Fault = {
     const paths = disk.paths().filter((each) => each.includes('checkpoints/') === isOfCheckpoint);
     const path = paths[Math.floor(Number(where) * paths.length)];
     const { budget } = world;
-    // Without one of the others a node is in doubt of all that it has.
+    // Losing any other file puts all of a node's data in doubt.
     const isBorne = path !== undefined && (isOfCheckpoint ? budget.rot(member.id) : budget.spend(member.id));
     if (!isBorne) return null;
     disk.fail({ kind: 'read', path, after: Number(after), times: Number(times) });

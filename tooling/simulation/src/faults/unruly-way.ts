@@ -1,10 +1,10 @@
 import { MOODS, type Mood } from '../world/ways/unruly.ts';
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
-/** Of so many times one it is a bug that all nodes have. */
+/** The probability that all nodes have the bug. */
 const EVERYWHERE = 1 / 2;
 
-/** Ways to catch up do wrong for a while: ask for what is refused, end as none may, or serve others badly. */
+/** Sync strategies misbehave for a while: they make forbidden requests, end in invalid ways, or serve peers badly. */
 export const unrulyWay: Fault = {
   name: 'unruly way',
   lasts: [1_000, 6_000],

@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
-/** A node loses its disk, and comes back with an empty one: under its old name, but as nobody who counts. */
+/** A node loses its disk and returns with an empty one. It has its old id but is a new incarnation, which counts for no quorum. */
 export const wipe: Fault = {
   name: 'wiped disk',
   weight: 0.5,

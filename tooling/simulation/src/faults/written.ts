@@ -2,19 +2,19 @@ import type { SimDisk } from '@smalti/simulator';
 
 const SECTOR = 512;
 
-/** A segment of the log. */
+/** Matches the path of a log segment. */
 export const SEGMENT = /\/?wal-\d+\.log$/;
 
-/** One of the segments of the log, or one of the other files. @param where from 0 to 1. */
+/** Picks a log segment or one of the other files. @param where the relative position in the list, from 0 to 1. */
 export function fileAt(disk: SimDisk, where: number, isOfLog: boolean): string | undefined {
   const paths = disk.paths().filter((path) => path.endsWith('.log') === isOfLog);
   return paths[Math.floor(where * paths.length)];
 }
 
 /**
- * Where a file has something: most of what is allocated was never written.
+ * Picks an offset that holds data. Most of a preallocated file was never written.
  *
- * @param where from 0 to 1: how much of it comes before.
+ * @param where the fraction of the data that precedes the offset, from 0 to 1.
  * @returns null if nothing was ever written.
  */
 export function writtenAt(disk: SimDisk, path: string, where: number): number | null {

@@ -1,7 +1,7 @@
 import { ALL_MISTAKES, type Mistake } from '../world/ways/mistakes.ts';
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
-/** A node is started with ways to catch up that cannot be: it has to say so and to end, and is started as before. */
+/** A node is started with an invalid set of sync strategies. It must exit with an error, and is then restarted normally. */
 export const wrongWays: Fault = {
   name: 'wrong ways',
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), mistake: random.pick(ALL_MISTAKES) }),

@@ -1,9 +1,9 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** An answer that may be so old sees all that was acknowledged anywhere longer ago than that. */
+/** A read with a maximum age sees every write that was acknowledged anywhere longer ago than that age. */
 export const agesAreHonest: WatchMaker = (truth) => {
   const name = 'an answer is no older than it says';
-  /** The highest index that was acknowledged up to a time: both rise. */
+  /** The highest acknowledged index over time. Both fields increase. */
   const acknowledged: { readonly time: number; readonly index: number }[] = [];
   return {
     name,

@@ -4,14 +4,14 @@ import { marksIn } from '../observe/marks.ts';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * A root is agreed when more than half of the voters in force at its marker have reported it, of both lists in a joint
- * configuration; and a node takes for agreed what the log has said to be.
+ * A checkpoint root is agreed only when a majority of the voters at its marker reported it (of both sets in a joint
+ * configuration). A node treats a root as agreed only if the log records it so.
  */
 export const agreedByAMajority: WatchMaker = (truth) => {
   const name = 'a majority has reported what is agreed';
-  /** By marker and root: whose it is. */
+  /** The members that reported each root, by marker and root. */
   const reports = new Map<string, Set<MemberKey>>();
-  /** By marker and root: where the log says that it is agreed, on some node or other. */
+  /** The log positions, on any node, that record the agreement, by marker and root. */
   const agreed = new Map<string, { readonly index: number; readonly term: number }[]>();
   const noted = (marker: number, root: PartName): Set<MemberKey> => {
     const those = reports.get(`${marker} ${root}`) ?? new Set<MemberKey>();

@@ -1,17 +1,17 @@
 import type { Manifest } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** How often everything is looked at again though nothing has changed, in milliseconds. */
+/** The interval at which everything is rechecked even without changes, in milliseconds. */
 const AGAIN_MS = 2_000;
 
 /**
- * Whoever says that it holds a checkpoint on which there is agreement has every part of it, also after a crash, and in the end
- * each can be read. What a fault has damaged is as if it were missing from when it is found.
+ * A node that claims to hold an agreed checkpoint has all its chunks, even after a crash, and all are readable at the end of
+ * the run. A chunk damaged by a fault counts as missing once the damage is detected.
  */
 export const agreedCheckpointsAreWhole: WatchMaker = (truth) => {
   const name = 'agreed checkpoints are whole';
   const { checkpoints } = truth;
-  /** By node: when it was looked at last. Looked at again as soon as its checkpoints change. */
+  /** When each node was last checked. A node is rechecked as soon as its checkpoints change. */
   const lookedAt = new Map<string, number>();
   const agreedOf = (node: string): readonly Manifest[] => {
     const isDamaged = checkpoints.rotten.has(node) || truth.mirror(node).damaged;

@@ -2,8 +2,8 @@ import type { WatchMaker } from '../observe/watch.ts';
 import { isSameResult, type KvResult } from '../world/kv-machine.ts';
 
 /**
- * An OK is the client's own command, committed and on disk at a majority at that moment; what was said not to be applied
- * never is.
+ * A success means that the client's own command is committed and durable on a majority. A command reported as not
+ * applied is never applied.
  */
 export const answersAreHonest: WatchMaker = (truth) => {
   const name = 'answers are honest';

@@ -4,7 +4,7 @@ import { isSameResult, type KvResult } from '../world/kv-machine.ts';
 interface Applied {
   readonly term: number;
   readonly version: number;
-  /** Of the command. */
+  /** The command's id. */
   readonly id: number;
   readonly result: KvResult;
 }
@@ -17,7 +17,7 @@ function textOf({ term, version, id, result: { before, value } }: Applied): stri
   return `${term} ${id} ${before} ${value}, by version ${version}`;
 }
 
-/** One command at each index, by one version of the machine, with one result, on all nodes; and each command once. */
+/** All nodes apply the same command at each index, with the same machine version and result. No command is applied twice. */
 export const appliedAlike: WatchMaker = (truth) => {
   const results = new Map<number, Applied>();
   const places = new Map<number, number>();

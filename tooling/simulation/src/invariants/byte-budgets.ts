@@ -1,9 +1,9 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** What a link puts before a message, at most: it is not known when there has to be room. */
+/** The maximum header that a link adds to a message. Its exact size is unknown when capacity is checked. */
 const HEAD_BYTES = 16;
 
-/** What waits in a lane of a bond is bounded, but for one message in an empty lane. */
+/** The bytes queued in each lane of a bond are bounded, except that an empty lane accepts one message of any size. */
 export const byteBudgets: WatchMaker = (truth) => {
   const name = 'byte budgets hold';
   return {

@@ -44,7 +44,7 @@ import { storageKeeps } from './storage-keeps.ts';
 import { versionsThatAllKnow } from './versions-that-all-know.ts';
 import { weakReads } from './weak-reads.ts';
 
-/** Everything that has to hold at every step. */
+/** The invariants that must hold at every step. */
 export const INVARIANTS: readonly WatchMaker[] = [
   oneCluster,
   oneLeaderATerm,

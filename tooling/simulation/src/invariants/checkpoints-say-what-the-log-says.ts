@@ -5,11 +5,11 @@ import type { WatchMaker } from '../observe/watch.ts';
 interface AsOf {
   /** Group time. */
   readonly stamp: number;
-  /** Of the machine, in force. */
+  /** The machine version in force. */
   readonly version: number;
 }
 
-/** A checkpoint has the group time of its marker, and the version of the machine that the log up to there brings into force. */
+/** A checkpoint has the group time of its marker, and the machine version that is in force at that point of the log. */
 export const checkpointsSayWhatTheLogSays: WatchMaker = (truth) => {
   const name = 'checkpoints say what the log says';
   const known = new Map<number, AsOf>();

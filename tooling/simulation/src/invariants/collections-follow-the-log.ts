@@ -2,11 +2,11 @@ import { kvCommands, kvResults } from '@smalti/collections';
 import type { WatchMaker } from '../observe/watch.ts';
 import { CollectionsModel } from '../workloads/collections-model.ts';
 
-/** Whichever way a node came by its collections: each change of the log leaves in them what it leaves in a plain map, set or array. */
+/** However a node obtained its state, each command has the same effect on its collections as on a plain map, set or array. */
 export const collectionsFollowTheLog: WatchMaker = (truth) => {
   const name = 'collections hold what the log says';
   const model = new CollectionsModel();
-  /** The last entry that the model has. Others apply it after it, and have to give the same. */
+  /** The last entry applied to the model. Nodes that apply it later must get the same result. */
   let last = 0;
   return {
     name,

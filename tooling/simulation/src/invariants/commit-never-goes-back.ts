@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** Within a process's life. */
+/** The commit index never decreases during the life of a process. */
 export const commitNeverGoesBack: WatchMaker = (truth) => {
   const name = 'the commit index never goes back';
   const told = new Map<string, { term: number; commit: number }>();

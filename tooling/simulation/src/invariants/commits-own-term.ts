@@ -1,8 +1,8 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * Raft §5.4.2: only a leader finds out that more is committed, and only from an entry of its own term; all others know
- * it from a leader.
+ * Raft §5.4.2: only a leader advances the commit index, and only to an entry of its own term. Other nodes learn it from
+ * a leader.
  */
 export const commitsOwnTerm: WatchMaker = (truth) => {
   const name = 'a leader commits by counting its own term only';
@@ -10,7 +10,7 @@ export const commitsOwnTerm: WatchMaker = (truth) => {
   const advance = (node: string, commit: number, leads: boolean): void => {
     if (commit <= known) return;
     const { terms, hard } = truth.mirror(node);
-    // It may have found out right before it stopped leading.
+    // The node may have advanced the commit index just before it stepped down.
     const found = truth.leaders.get(terms[commit] ?? 0) === node;
     if (!leads && !found)
       truth.violate(name, `${node} knows of ${commit} being committed, and nobody has told: ${known} was`);

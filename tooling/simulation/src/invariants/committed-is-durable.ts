@@ -1,10 +1,10 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * When something is first considered committed, more than half of the voters have it on disk, and with it all that comes
- * before (Raft §5.3). Who votes, the newest configuration in the log of whoever considers it committed says. What was
- * committed a moment ago may have brought a newer one: then it is the one as of that entry. With a joint one under way
- * that is no less safe: nobody is elected without a majority of the configuration before it.
+ * When an entry is first considered committed, a majority of voters has it and all earlier entries on disk (Raft §5.3).
+ * The voters are those of the newest configuration in the committing node's log. If the commit itself just caused a
+ * newer configuration, the one in force at that entry applies. This is equally safe during a joint configuration,
+ * because an election needs a majority of the previous configuration.
  */
 export const committedIsDurable: WatchMaker = (truth) => ({
   name: 'the commit index stays within what a majority has on disk',

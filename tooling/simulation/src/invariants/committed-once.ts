@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** Raft figure 3, state machine safety, for entries of every kind: what anybody considers committed, all agree on. */
+/** Raft figure 3, state machine safety, for all kinds of entry: all nodes agree on any entry that one considers committed. */
 export const committedOnce: WatchMaker = (truth) => ({
   name: 'state machine safety',
   claimed: (node, index) => {

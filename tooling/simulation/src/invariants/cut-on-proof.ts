@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** An entry is deleted only when another term was shown at its index: the write that cuts it has that entry. */
+/** An entry is deleted only on proof of another term at its index: the truncating write contains that entry. */
 export const cutOnProof: WatchMaker = (truth) => {
   const name = 'entries are cut on proof only';
   return {

@@ -1,6 +1,9 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** A session's commands have effect once: however often one was sent, it is applied at one place, on every node. */
+/**
+ * A client session's commands take effect exactly once: however often one is sent, every node applies it at the same
+ * single index.
+ */
 export const effectOnce: WatchMaker = (truth) => {
   const name = 'commands count once';
   const places = new Map<number, number>();

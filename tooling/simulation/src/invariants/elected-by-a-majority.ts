@@ -4,8 +4,8 @@ import type { Mirror } from '../observe/mirror.ts';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * True if a node votes by the configuration that it knows to be committed, or by a later one before that entry: it may be needed
- * then, and has no vote of its own unless the newest gives it one (Thesis §4.2.2).
+ * Returns true if a node is a voter in the configuration it knows to be committed, or in a later one before that entry. Such a
+ * node may be needed as leader, but its own vote counts only if the newest configuration includes it (Thesis §4.2.2).
  */
 export function mayLead(
   { key, configurations }: Pick<Mirror, 'key' | 'configurations'>,
@@ -20,14 +20,14 @@ export function mayLead(
 }
 
 /**
- * Raft §5.2 and §6: whoever leads a term is a voter, or has refused to vote for one that lacks something, and has the votes of more than half of the voters of the newest
- * configuration in its log, of both in a joint one. A vote in doubt counts only when all voters have given theirs.
+ * Raft §5.2 and §6: a leader is a voter, or has refused its vote to a candidate whose log was behind. It has the votes of a majority of the
+ * newest configuration in its log (of both sets in a joint one). A vote cast in doubt counts only if all voters have voted.
  */
 export const electedByAMajority: WatchMaker = (truth) => {
   const name = 'a leader is elected by a majority of the voters';
   const given = new Map<string, Map<MemberKey, { readonly sure: boolean }>>();
   const seen = new Set<number>();
-  /** Nodes that have refused to vote. */
+  /** The nodes that have refused a vote. */
   const refusers = new Set<string>();
   const votesFor = (candidate: string, term: number): Map<MemberKey, { readonly sure: boolean }> => {
     const votesOfTerm = given.get(`${candidate} ${term}`) ?? new Map<MemberKey, { readonly sure: boolean }>();
@@ -39,7 +39,7 @@ export const electedByAMajority: WatchMaker = (truth) => {
     seen.add(term);
     const mirror = truth.mirror(node);
     const { key, terms, hard } = mirror;
-    // Its own configurations come later.
+    // Ignore the configurations that the leader wrote in this term.
     const first = terms.indexOf(term);
     const configuration = mirror.configurationAt(first < 0 ? terms.length : first - 1);
     if (key === null || configuration === null || hard.term !== term) return;

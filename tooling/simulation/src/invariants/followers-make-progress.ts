@@ -3,13 +3,13 @@ import type { GroupStatus } from '@smalti/raft';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * How long a follower may be behind without a step ahead, in milliseconds: by the log, and by a session. One that has come back
- * waits until its old process is known to be gone, which is asked for a second and a half, and dials again within two more.
+ * How long a lagging follower may make no progress, by replication and by a sync session, in milliseconds. A restarted node
+ * waits 1.5 s for confirmation that its old process is gone, and redials within another 2 s.
  */
 const LIMIT_MS = 6_000;
 const SESSION_MS = 12_000;
 
-/** What changes when a node gets ahead, by the log or by a session that catches up. */
+/** Returns a value that changes whenever the node makes progress, by replication or by a sync session. */
 function stepOf({ committed, log, sync, checkpoints }: GroupStatus): string {
   const session = sync?.session ?? null;
   const { bytesDone, mostHeldBytes } = session?.progress ?? {};
@@ -25,13 +25,10 @@ function stepOf({ committed, log, sync, checkpoints }: GroupStatus): string {
   ].join();
 }
 
-/**
- * A member that lacks something gets it while its leader stays, if the line between them, its machine and its disk work: it
- * does not take another leader.
- */
+/** A lagging member catches up without a change of leader, as long as its link to the leader, its machine and its disk work. */
 export const followersMakeProgress: WatchMaker = (truth) => {
   const name = 'a follower makes progress';
-  /** Who leads as far as it knows: one that hears no majority any more has ceased to. */
+  /** The nodes that believe they lead. A leader that loses contact with its majority steps down. */
   const leading = new Set<string>();
   const last = new Map<string, { readonly step: string; readonly of: number; readonly since: number }>();
   return {

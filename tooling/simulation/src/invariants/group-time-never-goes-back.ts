@@ -1,7 +1,7 @@
 import { entryName } from '../observe/truth.ts';
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** Each entry's stamp is at least that of the entry before it: whoever leads, and wherever its log begins. */
+/** Entry timestamps never decrease, regardless of which node leads and where its log starts. */
 export const groupTimeNeverGoesBack: WatchMaker = (truth) => {
   const name = 'group time never goes back';
   const stamps = new Map<number, number>();

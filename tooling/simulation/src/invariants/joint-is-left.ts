@@ -2,18 +2,18 @@ import { type Configuration, memberId } from '@smalti/core';
 import { describe, isMajority } from '../observe/configurations.ts';
 import type { Sound, WatchMaker } from '../observe/watch.ts';
 
-/** Until it is committed: many round trips, in milliseconds. */
+/** The time allowed until the joint configuration commits, in milliseconds: many round trips. */
 const LIMIT_MS = 2_000;
-/** Once it is, nothing is in the way but a leadership that was to be handed over, and was not. */
+/** After the commit, only a failed leadership transfer can cause a delay. */
 const COMMITTED_MS = 1_000;
 
 /**
- * A joint configuration is a step, and no state: a leader that stays leaves it (Raft §6), once it is committed or a majority of
- * both sets has been within reach for long enough, and nobody lied to those who catch up.
+ * A joint configuration is transient (Raft §6). A stable leader leaves it once it is committed, or once a majority of both sets
+ * has been reachable for long enough and no sync provider has lied.
  */
 export const jointIsLeft: WatchMaker = (truth) => {
   const name = 'joint configurations are left in time';
-  /** By leader: the one that it leads with, and since when nothing is in the way of leaving it. */
+  /** For each leader: its joint configuration, and since when it has been free to leave it. */
   const open = new Map<string, { readonly at: string; readonly since: number }>();
   return {
     name,
@@ -27,7 +27,7 @@ export const jointIsLeft: WatchMaker = (truth) => {
       const { configuration, index } = newest;
       const claimed = truth.claims.get(node) ?? 0;
       const isCommitted = claimed >= index && mirror.terms[claimed] === term;
-      // Voters that lack what is committed get it from others than the leader, and acknowledge nothing before.
+      // Voters that lack committed entries fetch them from other peers, and acknowledge nothing until then.
       const mayCommit = sound.isHonest && reaches(node, configuration, sound);
       const isFree = sound.ofNode(node) <= truth.now && (isCommitted || mayCommit);
       const at = `${index} ${newest.term} ${term} ${isCommitted}`;

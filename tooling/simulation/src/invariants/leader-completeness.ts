@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** Raft figure 3: whoever leads has every entry that was committed in a lower term. */
+/** Raft figure 3, leader completeness: a leader has every entry that was committed in an earlier term. */
 export const leaderCompleteness: WatchMaker = (truth) => {
   const seen = new Set<number>();
   return {
@@ -11,9 +11,9 @@ export const leaderCompleteness: WatchMaker = (truth) => {
       seen.add(body.term);
       const { terms } = truth.mirror(from);
       const { committed, committedIn } = truth;
-      // A leader may be heard late, when others of a higher term have committed more.
+      // A leader may be observed late, after leaders of higher terms have committed more.
       const end = committedIn.findLastIndex((term) => term < body.term);
-      // Its log matches another up to an entry that both hold.
+      // By log matching, two logs are equal up to any entry that both hold.
       if (terms[end] === committed[end]) return;
       const lacks = committed.findIndex((term, index) => terms[index] !== term);
       truth.violate(

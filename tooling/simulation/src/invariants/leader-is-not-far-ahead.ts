@@ -1,7 +1,7 @@
 import type { WatchMaker } from '../observe/watch.ts';
 import { MAX_AHEAD } from '../world/settings.ts';
 
-/** A leader's log is bounded by what is committed, however slow the others are. */
+/** A leader's log is a bounded distance ahead of the commit index, however slow the followers are. */
 export const leaderIsNotFarAhead: WatchMaker = (truth) => {
   const name = 'a leader is not far ahead';
   return {

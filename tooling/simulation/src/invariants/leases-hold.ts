@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** What a session fetches stays for as long as it was promised: the checkpoint, and the log after it. */
+/** A checkpoint leased to a sync session, and the log after it, are kept for as long as promised. */
 export const leasesHold: WatchMaker = (truth) => {
   const name = 'leases hold';
   return {

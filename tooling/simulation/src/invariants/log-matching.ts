@@ -2,8 +2,8 @@ import { checksumOf } from '../observe/truth.ts';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * Raft figure 3, log matching: an index and a term name one entry, and one entry before it. Held for each entry as it
- * is written, that makes it hold for whole logs.
+ * Raft figure 3, log matching: an index and a term identify one entry and its predecessor. Checking each entry as it is
+ * written proves the property for whole logs.
  */
 export const logMatching: WatchMaker = (truth) => {
   const known = new Map<

@@ -1,18 +1,19 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** When everything has been answered and everybody has everything, nothing is in use any more that is bounded or lent. */
+/** Once all requests are answered and all nodes have caught up, no bounded or leased resource is still in use. */
 export const nothingIsLeftOver: WatchMaker = (truth) => {
   const name = 'at rest nothing is in use';
   return {
     name,
     rests: (node, { status, leases }) => {
       const { pending, members, sync, checkpoints } = status;
-      // Checkpoints are due at any time: their marker may be on its way.
+      // A checkpoint can become due at any time, so its marker may be in flight.
       const inflight = members.reduce(
         (sum, { inflightBytes, lag }) => sum + (lag === 0 ? (inflightBytes ?? 0) : 0),
         0,
       );
-      // What a session has taken is left to lapse, for the next one, and what is cut again by now takes one.
+      // A session's lease is left to expire so that the next session can use it, and a checkpoint being created holds
+      // one too.
       const lapses = (sync?.totals.sessions ?? 0) > 0 || checkpoints?.cutting != null;
       const inUse = {
         'commands that wait': pending.commands,

@@ -6,7 +6,7 @@ function namesOf(list: Configuration['voters']): string {
   return list.map(keyOf).sort().join(' ');
 }
 
-/** What may follow a configuration (Raft §6): other voters by way of a joint one only, which ends as it says. */
+/** Checks a configuration change (Raft §6): voters change only through a joint configuration, which must end in its target set. */
 function mayFollow(before: Configuration, next: Configuration): boolean {
   if (before.outgoing.length > 0) {
     return next.outgoing.length === 0 && namesOf(next.voters) === namesOf(before.voters);
@@ -16,8 +16,8 @@ function mayFollow(before: Configuration, next: Configuration): boolean {
 }
 
 /**
- * The members are changed one step after the other: the next one begins when more than half have the last one on disk,
- * and something of the leader's own term.
+ * Membership changes happen one at a time. The next starts only when a majority has persisted the previous one and an
+ * entry of the leader's own term.
  */
 export const oneChangeAtATime: WatchMaker = (truth) => {
   const name = 'one change of the members at a time';

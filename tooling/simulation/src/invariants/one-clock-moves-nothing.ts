@@ -1,28 +1,34 @@
 import { type Configuration, keyOf, type Member } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** For so long a leader may go by what it was told of a clock: a process may be paused, and messages be late. */
+/** How long a leader may rely on a reported clock reading, since processes can pause and messages can be late. */
 const HEARD_MS = 15_000;
-/** Entries have their stamps before they are written, and a slow disk makes them wait. Clocks are wrong by minutes here. */
+/**
+ * Entries are timestamped before they are written, and a slow disk delays them. Clock errors here are minutes, so this
+ * slack is safe.
+ */
 const WAITED_MS = 10_000;
 
 interface Told {
   readonly at: number;
-  /** What the wall clock has more than the time of the run. */
+  /** How far the wall clock is ahead of simulation time. */
   readonly ahead: number;
 }
 
 /**
- * Group time jumps ahead only to where the clocks of others have got as well: with that of the leader, those of a majority
- * of the voters. Otherwise it goes no faster than time does.
+ * Group time jumps ahead only as far as the clocks of a majority of voters, including the leader's. Otherwise it advances
+ * no faster than real time.
  */
 export const oneClockMovesNothing: WatchMaker = (truth) => {
   const name = 'one clock moves nothing';
-  /** By directory, the newest last. */
+  /** The reported clock readings by incarnation, newest last. */
   const told = new Map<string, Told[]>();
-  /** What group time ever had more than the time of the run: who has seen that remembers it, whatever others write later. */
+  /**
+   * The furthest that group time has ever been ahead of simulation time. A node that saw it remembers it, whatever is
+   * written later.
+   */
   let most = Number.NEGATIVE_INFINITY;
-  /** What counts still of what a directory has told. */
+  /** Returns the readings of an incarnation that are still valid. */
   const toldBy = (key: string): Told[] => {
     const all = told.get(key) ?? [];
     told.set(key, all);
@@ -32,7 +38,7 @@ export const oneClockMovesNothing: WatchMaker = (truth) => {
   };
   const aheadOf = (key: string): number =>
     toldBy(key).reduce((most, { ahead }) => Math.max(most, ahead), Number.NEGATIVE_INFINITY);
-  /** What as many others have reached as are a majority together with the leader. */
+  /** Returns the offset reached by enough other voters to form a majority with the leader. */
   const reached = (members: readonly Member[], leader: string): number => {
     if (members.length === 0) return Number.POSITIVE_INFINITY;
     const others = members.map(keyOf).filter((key) => key !== leader);
@@ -57,9 +63,9 @@ export const oneClockMovesNothing: WatchMaker = (truth) => {
       if (key === null || configuration === null || !truth.isLeader(node)) return;
       for (const { index, term, stamp } of entries) {
         const ahead = stamp - truth.now;
-        // The entry with which a cluster begins has no time.
+        // The genesis entry has no timestamp.
         if (term !== hard.term || stamp === 0 || ahead <= most) continue;
-        // What changes the members has its time before it is in force.
+        // A configuration entry is timestamped before that configuration is in force.
         const before = mirror.configurationAt(index - 1) ?? configuration;
         const may = Math.max(most, majority(before, key), majority(configuration, key)) + WAITED_MS;
         if (most > Number.NEGATIVE_INFINITY && ahead > may) {

@@ -1,7 +1,7 @@
 import { decodeGenesis, EntryKind, payloadOf } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** A group has one cluster: whoever founds another one takes writes that the others never see. */
+/** A group is bootstrapped only once. A second cluster would accept writes that the first never sees. */
 export const oneCluster: WatchMaker = (truth) => {
   const name = 'one group has one cluster';
   let first: string | null = null;

@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** Raft figure 3, election safety: in a term one node at most says what leaders say. */
+/** Raft figure 3, election safety: at most one node sends leader messages in a term. */
 export const oneLeaderATerm: WatchMaker = (truth) => ({
   name: 'one leader a term',
   sent: ({ from, body }) => {

@@ -1,7 +1,7 @@
 import { marksIn, openMarker } from '../observe/marks.ts';
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** A leader asks for a checkpoint when its log says what became of the last one, and says that once. */
+/** A leader writes a checkpoint marker only after its log has the outcome of the previous one, and writes each outcome once. */
 export const oneMarkerOpen: WatchMaker = (truth) => {
   const name = 'one marker is open at a time';
   return {

@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** Raft §5.2: a node gives one vote in a term, over all its lives. */
+/** Raft §5.2: a node votes at most once per term, even across restarts. */
 export const oneVoteATerm: WatchMaker = (truth) => {
   const votes = new Map<string, string>();
   const voted = (node: string, term: number, candidate: string): void => {

@@ -1,6 +1,9 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** A node that comes online has applied all that was committed before its leader's term: programs read it at once. */
+/**
+ * A node that comes online has applied everything committed before its leader's term, because programs read from it
+ * immediately.
+ */
 export const onlineIsComplete: WatchMaker = (truth) => {
   const name = 'who comes online has what was committed';
   return {

@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** Nothing of a term leaves before term and vote are on disk, and nothing is acknowledged before it is. */
+/** A node sends nothing in a term until the term and vote are on disk, and acknowledges only entries that are on disk. */
 export const promisesAreDurable: WatchMaker = (truth) => {
   const name = 'promises are on disk before they leave';
   return {
@@ -24,7 +24,7 @@ export const promisesAreDurable: WatchMaker = (truth) => {
           truth.violate(name, `${from} gives ${to} a vote of term ${body.term} that is not on its disk`);
       }
       if (body.type === 'append-reply' || body.type === 'heartbeat-reply') {
-        // What is acknowledged is what the log holds now, and not what lay there before.
+        // The acknowledged entry must be the log's current one, not an overwritten one that is still on disk.
         if (durableTerms[body.match] === terms[body.match] && body.match < terms.length) return;
         const what = `${from} acknowledges entries up to ${body.match}, of term ${terms[body.match]} there`;
         truth.violate(name, `${what}: on its disk is ${durableTerms[body.match] ?? 'nothing'}`);

@@ -2,8 +2,8 @@ import { sameCursor } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * No log begins after more than its node's newest checkpoint that is whole on its disk and agreed: neither when it is
- * pruned, nor when it is made to begin at one, nor when a checkpoint is forgotten, nor after a crash at any moment.
+ * A log never starts after its node's newest agreed checkpoint that is complete on disk. This holds after compaction, a
+ * log reset, the removal of a checkpoint, and a crash at any moment.
  */
 export const prunedBehindCheckpoints: WatchMaker = (truth) => {
   const name = 'nothing is pruned that no checkpoint holds';

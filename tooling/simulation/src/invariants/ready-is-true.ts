@@ -1,20 +1,20 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** Until what is told late has been noticed, in milliseconds. */
+/** The time allowed for a late notification to take effect, in milliseconds. */
 const LIMIT_MS = 2_000;
 
 /**
- * Readiness, by which clients are sent to a node, is true both ways. A ready node has a leader. A node is ready once its
- * leader has committed an entry of its own term, and the node has applied all that is committed.
+ * Readiness, which routes clients to a node, is accurate in both directions. A ready node has a leader. A node becomes
+ * ready once its leader has committed an entry of its own term and the node has applied all committed entries.
  */
 export const readyIsTrue: WatchMaker = (truth) => {
   const name = 'who is ready says so';
-  /** By node: what is wrong, and since when. */
+  /** The current mismatch of each node, and when it began. */
   const wrong = new Map<string, { readonly what: string; readonly since: number }>();
   return {
     name,
     stands: (node, { leader, applied, trouble, term }, _sound, ready) => {
-      // What its leader commits while a node catches up is to be caught up with as well. One that is gone says nothing of that.
+      // A node must also catch up with what its leader commits in the meantime. A stopped leader has no known commit index.
       const committed = leader === null ? undefined : truth.claims.get(leader);
       const isReady =
         committed !== undefined && applied.index >= committed && truth.committed[committed] === term;

@@ -5,7 +5,7 @@ import type { WatchMaker } from '../observe/watch.ts';
 const names = (of: Configuration | undefined, id: string): boolean =>
   of !== undefined && membersOf(of).some((member) => member.id === id || keyOf(member) === id);
 
-/** The last configuration of a history that does not name what the one before it does: 0 if there is none. */
+/** Returns the index of the last configuration in a history that removed the member, or 0 if there is none. */
 function removalOf(of: MemberKey | string, history: readonly ConfigurationAt[]): number {
   const at = history.findLast(
     ({ configuration }, i) => !names(configuration, of) && names(history[i - 1]?.configuration, of),
@@ -14,21 +14,21 @@ function removalOf(of: MemberKey | string, history: readonly ConfigurationAt[]):
 }
 
 /**
- * Whoever was removed is named again only if an operator or the node has asked for it since: the node with another directory, as
- * far as the leader or the node itself can tell.
+ * A removed member is added again only if an operator or the node has requested it since. A node's own request must come from a
+ * new directory, as far as the leader or the node can tell.
  */
 export const removedStayAway: WatchMaker = (truth) => {
   const name = 'who was removed is named again only if that is wanted';
-  /** Whatever any leader has written of the members. */
+  /** Every configuration that any leader has written. */
   const written = new Map<string, ConfigurationAt>();
-  /** The newest configuration when a node asked last to be named, and when an operator did. */
+  /** The newest configuration at the time of a node's last join request, and of an operator's last request to add it. */
   const asked = new Map<MemberKey, number>();
   const wanted = new Map<MemberKey, number>();
-  /** True if the log of a node says for sure that it was a member. */
+  /** Returns true if a node's log proves that it was a member. */
   const knowsOfItself = (key: MemberKey): boolean => {
     const id = memberId(key);
     const { key: now, configurations } = truth.mirror(id);
-    // What it does not know to be committed may never be: it has to ask again.
+    // A configuration not known to be committed may never commit, so the node has to ask again.
     const known = truth.claims.get(id) ?? 0;
     return now === key && configurations.some((at) => at.index <= known && names(at.configuration, key));
   };

@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** A log is made to begin at what is committed, and keeps what follows there: others may count on it. */
+/** A log is reset only to a committed entry, and keeps the entries after it, because other nodes may rely on them. */
 export const resetsKeepWhatFollows: WatchMaker = (truth) => {
   const name = 'a reset keeps what follows';
   return {

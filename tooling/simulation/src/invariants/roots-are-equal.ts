@@ -2,8 +2,8 @@ import type { PartName } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * Every replica's checkpoint of an index is the same, byte for byte, but for those whose state a fault has changed, or
- * has what others skip: on those nobody agrees.
+ * All replicas produce byte-identical checkpoints for an index. The exceptions are states corrupted by a fault and
+ * states that include a skipped command, and those are never agreed.
  */
 export const rootsAreEqual: WatchMaker = (truth) => {
   const name = 'checkpoints of an index are the same';

@@ -2,8 +2,8 @@ import { keyOf, membersOf } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * A command is skipped when the machine of every member has failed at exactly that one. Whoever has that in the log passes
- * over the command, and whoever has applied it before goes no further than there.
+ * A command is skipped only if every member's machine has failed on exactly that command. A node with the skip entry in
+ * its log omits the command, and a node that has already applied it stops there.
  */
 export const skippedByAll: WatchMaker = (truth) => {
   const name = 'what is skipped was applied by nobody';

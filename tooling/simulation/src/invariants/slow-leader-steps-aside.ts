@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** A write counts as clearly slow from this duration on, and an acknowledgement as clearly fast within this share of it. */
+/** A write is clearly slow from this duration on, and an acknowledgement is clearly fast within this fraction of it. */
 const SLOW_MS = 240;
 const FAST_SHARE = 1 / 8;
 /** A leader may need two of its windows, each of five seconds and five writes. */

@@ -2,19 +2,19 @@ import type { WatchMaker } from '../observe/watch.ts';
 import { NO_TRAIL, type Trail, trailAfter } from '../world/kv-snapshot.ts';
 
 /**
- * Whichever way a node came by its state, by a restart, from peers or command by command: it is what replay of all
- * commands up to there gives, and the next command is the next one in the log.
+ * However a node obtained its state (restart, sync or applying commands), the state equals a replay of all commands so
+ * far, and the next command applied is the next one in the log.
  */
 export const stateIsReplayed: WatchMaker = (truth) => {
   const name = 'a state is what replay gives';
-  /** After each command that anybody has applied. */
+  /** The history digest after each command that any node has applied. */
   const trails: Trail[] = [NO_TRAIL];
   const histories = new Map<string, { readonly index: number; readonly value: string | null }[]>();
-  /** How many commands are in the state of each process. */
+  /** The number of commands in the state of each process. */
   const counts = new Map<string, number>();
   const valueAt = (key: string, index: number): string | null =>
     histories.get(key)?.findLast((at) => at.index <= index)?.value ?? null;
-  /** The last command up to there. */
+  /** Returns the index of the last command at or before `index`. */
   const lastAt = (index: number): number => trails.findLast((trail) => trail.last <= index)?.last ?? 0;
   return {
     name,

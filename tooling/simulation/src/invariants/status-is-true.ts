@@ -3,22 +3,22 @@ import type { GroupStatus } from '@smalti/raft';
 import { votes } from '../observe/configurations.ts';
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** For so long a node may not have noticed that its disk has room again, or has none, in milliseconds. */
+/** How long a node may take to notice that its disk is full or has space again, in milliseconds. */
 const NOTICED_MS = 3_000;
 
-/** What a node says of itself is what is known of it from outside. */
+/** A node's status matches what the simulator observes. */
 export const statusIsTrue: WatchMaker = (truth) => {
   const name = 'what a node says of itself is true';
-  /** The last entry that the machine of each process was given. */
+  /** The last entry applied by each process's machine. */
   const applied = new Map<string, number>();
-  /** Since when its log has refused whatever it was given for lack of room. */
+  /** Since when each node's log has rejected all writes for lack of space. */
   const full = new Map<string, number>();
   return {
     name,
     applying: (node, index) => {
       applied.set(node, index);
     },
-    // Of a repaired state, whose log is applied again.
+    // A repaired state applies its log again.
     restored: (node, _values, trail) => {
       applied.set(node, trail.last);
     },
@@ -41,7 +41,7 @@ export const statusIsTrue: WatchMaker = (truth) => {
     },
   };
 
-  /** What is not so, or null. */
+  /** Describes what is wrong in the status, or returns null. */
   function lieOf(node: string, status: GroupStatus): string | null {
     const mirror = truth.mirror(node);
     const { role, term, leader, committed, log, trouble } = status;

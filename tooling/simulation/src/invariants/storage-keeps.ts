@@ -1,7 +1,7 @@
 import type { HardState } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** What a store has said to be durable is there when it is opened again, and term and vote never go back. */
+/** Data that a store reported as durable is present when it is reopened, and term and vote never go back. */
 export const storageKeeps: WatchMaker = (truth) => {
   const name = 'what is on disk stays';
   return {
@@ -24,7 +24,7 @@ export const storageKeeps: WatchMaker = (truth) => {
         return terms.findLast(({ first }) => first <= index)?.term ?? base.term;
       };
       const end = durableTerms.length - 1;
-      // Equal ends are equal logs; a log may be longer by what was under way.
+      // Logs with equal last entries are equal. The log may also include writes that were in flight.
       if (last < end || termAt(end) !== durableTerms[end]) {
         const what = `entries up to ${end} of term ${durableTerms[end]}, and comes back with ${last}, of term ${termAt(end)} there`;
         if (!overwritten(node)) truth.violate(name, `${node} had on disk ${what}`);
@@ -46,7 +46,7 @@ export const storageKeeps: WatchMaker = (truth) => {
         `${node} writes a vote for ${hardState.vote} over one for ${vote}, in term ${term}`,
       );
   }
-  /** A write that was under way when the process ended, or was refused just before, may have cut the log. */
+  /** A write that was in flight at the crash, or was rejected just before, may have truncated the log. */
   function overwritten(node: string): boolean {
     const { terms, refusedTerms, durableTerms } = truth.mirror(node);
     return [terms, refusedTerms ?? terms].some((submitted) =>

@@ -1,7 +1,7 @@
 import { decodeMachineVersion, EntryKind, membersOf, payloadOf } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** A version of the machine comes into force when the program of every member knows it, those that are away included. */
+/** A machine version comes into force only when every member's program supports it, including members that are down. */
 export const versionsThatAllKnow: WatchMaker = (truth) => {
   const name = 'a version comes into force when every member knows it';
   return {

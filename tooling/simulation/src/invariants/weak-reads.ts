@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** A weak read gives the state after the entry that it names. */
+/** A stale read returns the state at the position that it reports. */
 export const weakReads: WatchMaker = (truth) => {
   const name = 'a weak read is of its position';
   const histories = new Map<string, { readonly index: number; readonly value: string | null }[]>();
@@ -9,7 +9,7 @@ export const weakReads: WatchMaker = (truth) => {
     applied: (_node, { index }, { key, more }, { value }) => {
       const history = histories.get(key) ?? [];
       histories.set(key, history);
-      // A run takes effect with its last entry, and what it last says of a key is what counts.
+      // A batch takes effect at its last entry, and its last write to a key wins.
       const newest = history.at(-1)?.index ?? 0;
       if (index + more === newest) history.pop();
       if (index + more >= newest) history.push({ index: index + more, value });

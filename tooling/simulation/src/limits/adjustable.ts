@@ -1,13 +1,13 @@
 import { LIMITS } from './catalogue.ts';
 import type { DrawnLimits, Limit, LimitValue } from './limit.ts';
 
-/** A constant that was loaded, and how it gets another value. */
+/** A loaded constant and its setter. */
 interface Place {
   readonly original: LimitValue;
   readonly set: (value: LimitValue) => void;
 }
 
-/** Where sources that were made adjustable leave their constants: they can import nothing of ours. */
+/** The global in which rewritten sources register their constants, since they cannot import from the simulator. */
 const REGISTRY = 'smaltiLimits';
 
 const FILE = /\/packages\/([^/]+)\/(?:src|dist)\/(?:.+\/)?([^/]+)\.[jt]s$/;
@@ -16,7 +16,7 @@ function constantsOf(limits: readonly Limit[]): readonly string[] {
   return limits.flatMap(({ name, shares = {} }) => [name, ...Object.keys(shares)]);
 }
 
-/** A source of the product, or what was built of it, whose limits can be set. Lines and columns stay where they are. */
+/** Rewrites a product source, or its built output, so that its limits can be set. Lines and columns are preserved. */
 export function adjustable(url: string, code: string): string {
   const [, of = '', name = ''] = FILE.exec(url) ?? [];
   const file = `${of}/${name}`;
@@ -26,7 +26,7 @@ export function adjustable(url: string, code: string): string {
   const told: string[] = [];
   for (const constant of constantsOf(limits)) {
     const pieces = changed.split(new RegExp(`^((?:export )?)const (?=${constant}\\b)`, 'm'));
-    // Another source of that name.
+    // This is a different source with the same name.
     if (pieces.length === 1) continue;
     changed = `${pieces[0]}${pieces[1]}let   ${pieces[2]}`;
     const set = `(value) => { ${constant} = value; }`;
@@ -36,7 +36,7 @@ export function adjustable(url: string, code: string): string {
   return `${changed}\n(globalThis.${REGISTRY} ??= new Map())${told.join('')};\n`;
 }
 
-/** Limits of the list that were not found in any source: somebody has given them another name or place. */
+/** Returns the catalogued limits that were not found in any source, because they were renamed or moved. */
 export function lostLimits(): readonly string[] {
   const places = placesNow();
   return Object.entries(LIMITS).flatMap(([file, limits]) =>
@@ -45,10 +45,10 @@ export function lostLimits(): readonly string[] {
 }
 
 /**
- * From now on the product has these limits, and its own for the rest: in the whole process, so that all nodes of a run
- * have the same.
+ * Sets these limits and resets all others to their defaults. This affects the whole process, so all nodes of a run have
+ * the same limits.
  *
- * @throws Error if one of them is no limit, or none can be set.
+ * @throws Error if a limit is unknown, or if limits are not adjustable in this process.
  */
 export function setLimits(drawn: DrawnLimits): void {
   const places = placesNow();

@@ -1,17 +1,17 @@
 import type { Limits } from './limit.ts';
 
 /**
- * How long work may hold up a turn, where virtual time stands still: so each piece of it gets a turn of its own, as if it had taken
- * that long.
+ * A time slice that is always used up. Virtual time stands still during a turn, so this value makes each piece of work yield as if
+ * it had taken the whole slice.
  */
 const AT_ONCE = -1;
 
 /**
- * Every constant that a run may change, and to what. Those that belong together have values that fit each other, whichever
- * are drawn. What is no option of a user, and where it matters that all nodes have the same, can be set in this way alone.
+ * Every constant that a run may override, with its candidate values. Related constants have values that are compatible in
+ * any combination. This is the only way to vary limits that are not user options and must be equal on all nodes.
  */
 export const LIMITS: Limits = {
-  // What replicas agree on: a session that one has forgotten and another has not would make states differ.
+  // Replicas must agree on these: a client session that expired on only one replica would make states diverge.
   'core/session-limits': [
     { name: 'SESSION_IDLE_MS', values: [600, 2_000, 8_000] },
     { name: 'SESSION_STEP_MS', values: [100, 2_000] },
@@ -43,7 +43,7 @@ export const LIMITS: Limits = {
     { name: 'ASK_EVERY_MS', values: [300, 2_000] },
     { name: 'KNOWN_MS', values: [1_000, 20_000] },
   ],
-  // At least what one campaign says to all others.
+  // At least the messages that one election campaign sends to all peers.
   'raft/persistence': [{ name: 'MAX_WAITING', values: [12, 64] }],
   'raft/term-table': [{ name: 'MAX_TERM_ROWS', values: [1, 3] }],
 
@@ -163,7 +163,7 @@ export const LIMITS: Limits = {
   'snapshot-sync/lease-keeper': [{ name: 'RENEW_EVERY_MS', values: [100, 1_000] }],
   'snapshot-sync/messages': [
     { name: 'MAX_NAMES', values: [2, 32] },
-    // Room for the one that is cut, the agreed one before it, and one that is kept for the peer.
+    // Enough for the checkpoint being created, the previous agreed one, and one leased to the peer.
     { name: 'MAX_OFFERED', values: [3, 4] },
   ],
   'snapshot-sync/missing-parts': [
@@ -201,7 +201,7 @@ export const LIMITS: Limits = {
   ],
   'storage-wal/frame-reader': [{ name: 'MAX_GAP', values: [0, 512] }],
 
-  // Last, so that runs draw all others as they did.
+  // Listed last, so that the values sampled for the other limits are unaffected.
   'snapshot-sync/name-set': [{ name: 'FIRST_SLOTS', values: [2, 32] }],
   'snapshot-sync/peer-leases': [{ name: 'MAX_REMEMBERED', values: [1, 2] }],
   'raft/limited-warnings': [{ name: 'MAX_KEYS', values: [1, 16] }],

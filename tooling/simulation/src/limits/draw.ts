@@ -6,17 +6,17 @@ import type { DrawnLimits, LimitValue } from './limit.ts';
 
 const KIB = 1024;
 
-/** What is drawn by itself, and far more often than the rest: what makes replicas forget a client. */
+/** The limits that expire client sessions. They are sampled separately, and far more often than the rest. */
 const SESSIONS = 'core/session-limits';
 
-/** Of so many runs one forgets clients while their commands are under way, and one has other limits here and there. */
+/** The fractions of runs that expire clients with commands in flight, and that override other limits. */
 const FORGETFUL = 1 / 3;
 const OTHERS = 1 / 2;
 
-/** Constants of the product that are others in a run, and their values. */
+/** Samples the product constants that a run overrides, and their values. */
 export function drawLimits(random: SimRandom): DrawnLimits {
   const drawn: Record<string, LimitValue> = {};
-  // Few of them, so that what comes of one is not hidden by another, or many.
+  // Override either a few limits, so that one's effect does not mask another's, or many.
   const share = random.chance(OTHERS) ? random.pick([0.05, 0.2, 0.5]) : 0;
   const forgets = random.chance(FORGETFUL);
   for (const [file, limits] of Object.entries(LIMITS)) {
@@ -29,17 +29,16 @@ export function drawLimits(random: SimRandom): DrawnLimits {
   return drawn;
 }
 
-/** True if sessions are forgotten that are still in use. */
+/** Returns true if these limits expire client sessions that are still in use. */
 export function forgetsClients(limits: DrawnLimits): boolean {
   return ['SESSION_IDLE_MS', 'MAX_SESSIONS'].some((name) => `${SESSIONS}:${name}` in limits);
 }
 
 /**
- * What users can bound: as ever in half of the runs, and otherwise each with a chance of its own.
+ * Samples the user-configurable limits. Half of the runs keep the defaults; in the rest each limit varies independently.
  *
- * @param crowded answers wait for room in the lane, and all that may wait are as long as one may be: whatever is not given back
- *   is missed.
- * @param isSurrounded whoever catches up among liars loses patience before they are done with.
+ * @param crowded responses queue up in the lane, and all have the maximum size, so that any leaked capacity shows.
+ * @param isSurrounded a node that catches up from lying peers gives up before they stop lying.
  */
 export function drawBounds(
   random: SimRandom,
@@ -89,7 +88,7 @@ export function drawBounds(
         maxUncommittedBytes: [2 * KIB, 16 * KIB],
       }),
     },
-    // So that something is collected: nothing is for so long after a start.
+    // Short grace periods let garbage collection run, since nothing is collected for this long after a start.
     chunks: {
       graceMs: random.pick([0, 500, 3_000, 60_000]),
       ...some<Bounds['chunks']>({

@@ -1,9 +1,9 @@
-/** Why a constant is the same in all runs. */
+/** The reason why a constant is the same in all runs. */
 type Reason = string;
 
 /**
- * Numbers of the product that no run changes, by their sources as in `catalogue.ts`: all of a source that are no limits there,
- * or those that are named.
+ * The product constants that no run overrides, by source as in `catalogue.ts`. A bare source covers all its constants that the
+ * catalogue does not list; `source:NAME` covers one.
  */
 export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'what is stored or sent says so, to every version there is': [
@@ -84,11 +84,11 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   ],
   'what ways to catch up are promised, and keep within': [
     'raft/bounds',
-    // The last three checkpoints that were announced are good: here and there.
+    // The last three announced checkpoints are valid, and both sides rely on that.
     'raft/session-state',
     'snapshot-sync/missing-parts:MAX_PUT_BYTES',
     'snapshot-sync/moves:INSTALLABLE_CHECKPOINTS',
-    // Fewer than there may be members: a session that finds no place is promised nothing.
+    // Fewer than the maximum number of members. A session that gets no slot is given no lease.
     'snapshot-sync/peer-leases:MAX_LEASES',
     'sync-kit/async-session',
     'sync-kit/entry-server:MAX_READS',

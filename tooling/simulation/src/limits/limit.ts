@@ -1,18 +1,18 @@
-/** What stands in the place of a constant: a number, or an object of several. */
+/** The replacement for a constant: a number, or an object of numbers. */
 export type LimitValue = number | Readonly<Record<string, number>>;
 
-/** A constant of the product that bounds or delays something. */
+/** A product constant that is a limit or a delay. */
 export interface Limit {
   /** Its name in the source. */
   readonly name: string;
-  /** Other values that it may have in a run. */
+  /** The alternative values that a run may use. */
   readonly values: readonly LimitValue[];
-  /** Constants of the same file that are computed from it when that is loaded, and the part of it that they are. */
+  /** Constants of the same file that are derived from this one at load time, each with its ratio to it. */
   readonly shares?: Readonly<Record<string, number>>;
 }
 
-/** By the package and the name of the source that has them, whatever folder it is in: `core/session-limits`. */
+/** Limits keyed by package and source file name, without folders: `core/session-limits`. */
 export type Limits = Readonly<Record<string, readonly Limit[]>>;
 
-/** Of a plan: `<source>:<name>` and its value. What is not named is as it is in the source. */
+/** A plan's overrides, keyed by `<source>:<name>`. Constants that are not listed keep their source values. */
 export type DrawnLimits = Readonly<Record<string, LimitValue>>;

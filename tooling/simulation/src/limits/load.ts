@@ -1,4 +1,4 @@
-/** Packages that are loaded after this have limits that a run can set. To be imported before anything that needs them. */
+/** Makes the limits of packages loaded after this module adjustable. Import it before any of them. */
 import { registerHooks } from 'node:module';
 import { adjustable } from './adjustable.ts';
 

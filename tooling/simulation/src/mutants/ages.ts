@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs of time: of the group's, of answers that say how old they are, and of leases. */
+/** Planted bugs in group time, the reported age of reads, and leader leases. */
 export const ages: readonly Mutant[] = [
   {
     id: 'time-by-one-clock',

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs of what clients are told. */
+/** Planted bugs in the responses to clients. */
 export const answers: readonly Mutant[] = [
   {
     id: 'unknown-said-not-applied',

@@ -18,7 +18,7 @@ import { sessions } from './sessions.ts';
 import { skips } from './skips.ts';
 import { versions } from './versions.ts';
 
-/** Bugs of others, and of the textbooks. A new one is an entry in one of these lists. */
+/** All planted bugs, taken from other systems and from the literature. To add one, extend one of these lists. */
 export const MUTANTS: readonly Mutant[] = [
   ...elections,
   ...commits,

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs of catching up. */
+/** Planted bugs in catch-up. */
 export const catchUp: readonly Mutant[] = [
   {
     id: 'asked-once-where-it-joins',

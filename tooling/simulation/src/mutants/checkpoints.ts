@@ -5,7 +5,7 @@ const VERDICT = {
   find: "    if (hasQuorum(configuration, (key) => reports.get(key) === root)) return { type: 'agreed', root };",
 } as const;
 
-/** Bugs of checkpoints: of what is in them, who agrees on them, and what is done with them. */
+/** Planted bugs in the contents, agreement and use of checkpoints. */
 export const checkpoints: readonly Mutant[] = [
   {
     id: 'only-the-newest-is-needed',

@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.ts';
 const LOADER = 'packages/keyspace/src/items/collection-loader.ts';
 const SAFETY = 'Raft §5.4.3';
 
-/** Bugs of collections: of what replicas hold alike, and of what of it is in a checkpoint. */
+/** Planted bugs in the replication and checkpointing of collections. */
 export const collections: readonly Mutant[] = [
   {
     id: 'captured-trees-written',

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs of what counts as committed, and as on disk. */
+/** Planted bugs in commitment and durability. */
 export const commits: readonly Mutant[] = [
   {
     id: 'proposes-whatever-comes',

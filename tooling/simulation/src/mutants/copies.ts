@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs with data directories that are in use twice. */
+/** Planted bugs in detecting a data directory that is in use twice. */
 export const copies: readonly Mutant[] = [
   {
     id: 'directory-not-locked',

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs of the log storage. */
+/** Planted bugs in log storage. */
 export const disks: readonly Mutant[] = [
   {
     id: 'full-and-silent',

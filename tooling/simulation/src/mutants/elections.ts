@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs of elections: who may vote, and when a vote counts. */
+/** Planted bugs in elections: who may vote, and when a vote counts. */
 export const elections: readonly Mutant[] = [
   {
     id: 'vote-not-persisted',

@@ -8,7 +8,7 @@ const LISTENING = {
   replace: '    if (leftMs <= listenMs) {',
 } as const;
 
-/** Bugs of how a cluster begins, and does not begin again. */
+/** Planted bugs in bootstrap, and in preventing a second bootstrap. */
 export const founding: readonly Mutant[] = [
   {
     id: 'everybody-founds',

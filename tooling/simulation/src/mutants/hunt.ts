@@ -4,19 +4,19 @@ import { createInterface } from 'node:readline';
 import type { Violation } from '../observe/truth.ts';
 import type { Mutant } from './mutant.ts';
 
-/** What came of a mutant. */
+/** The result of hunting a mutant. */
 export interface Hunted {
   readonly mutant: Mutant;
-  /** How many seeds it took, or were tried. */
+  /** The number of seeds that were run. */
   readonly seeds: number;
-  /** What found it; null if nothing did. */
+  /** What caught the mutant; null if it survived. */
   readonly by: string | null;
 }
 
-/** A seed that takes so long goes in a circle, also on a machine that has other things to do. */
+/** A seed that runs this long is in an endless loop, even on a busy machine. */
 const STUCK_MS = 900_000;
 
-/** Lets seeds look for a planted bug, in a process of its own. */
+/** Runs seeds against a planted bug in a child process. */
 export function hunt(mutant: Mutant, mostSeeds: number, first = 1): Promise<Hunted> {
   return new Promise((resolve, reject) => {
     const script = join(import.meta.dirname, 'try-mutant.ts');

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs of what is appended to a log, and cut from it. */
+/** Planted bugs in appending to and truncating the log. */
 export const logs: readonly Mutant[] = [
   {
     id: 'divergent-suffix-kept',

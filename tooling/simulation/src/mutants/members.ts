@@ -10,7 +10,7 @@ const VOTES = {
   find: '  if (hasQuorum(configuration, sure) || neededBy(core).every(any)) {',
 } as const;
 
-/** Bugs of who counts, and of how that changes. */
+/** Planted bugs in quorums and membership changes. */
 export const members: readonly Mutant[] = [
   {
     id: 'commit-by-the-new-voters',

@@ -1,24 +1,24 @@
-/** A place in the product's source, and what stands there with the bug. */
+/** A location in the product's source, and its buggy replacement. */
 export interface Change {
-  /** From the root of the repository; a source of a published package. */
+  /** The source file of a published package, relative to the repository root. */
   readonly file: string;
-  /** Stands there exactly once. */
+  /** Must occur exactly once in the file. */
   readonly find: string;
   readonly replace: string;
 }
 
 /** A change that can be planted in the product's source before it is loaded. */
 export interface Planted extends Change {
-  /** For the command line. */
+  /** The name used on the command line. */
   readonly id: string;
-  /** Further places, where what is made sure of more than once is made sure of again. */
+  /** Additional changes that disable redundant checks for the same condition. */
   readonly also?: readonly Change[];
 }
 
-/** A known bug: seeds or tests have to find it. */
+/** A known bug that seeds or tests must catch. */
 export interface Mutant extends Planted {
-  /** The hazard that it brings back, or a rule of Raft. */
+  /** The hazard that it reintroduces, or the Raft rule that it breaks. */
   readonly of: string;
-  /** What is wrong with it. */
+  /** A description of the bug. */
   readonly what: string;
 }

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs with data directories that were put back from older copies. */
+/** Planted bugs in detecting data directories that were rolled back to older copies. */
 export const olderDirectories: readonly Mutant[] = [
   {
     id: 'marks-compared-by-number',

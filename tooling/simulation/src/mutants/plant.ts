@@ -10,9 +10,9 @@ export type { Mutant } from './mutant.ts';
 const ROOT = join(import.meta.dirname, '../../../..');
 
 /**
- * The sources with the bug in them, by their files.
+ * Returns the mutated sources by file.
  *
- * @throws Error if a place is not there, or not alone.
+ * @throws Error if a target text is missing or occurs more than once.
  */
 export function mutated({ id, also = [], ...first }: Planted): ReadonlyMap<string, string> {
   const sources = new Map<string, string>();
@@ -28,18 +28,15 @@ export function mutated({ id, also = [], ...first }: Planted): ReadonlyMap<strin
   return sources;
 }
 
-/**
- * From now on the packages of the mutant are loaded from their sources, with the bug in them. Nothing of them may have
- * been imported before.
- */
+/** Loads the mutant's packages from source from now on, with the bug planted. None of their modules may be imported yet. */
 export function plant(mutant: Planted): void {
   loadSources(mutated(mutant));
 }
 
 /**
- * From now on the packages of these files are loaded from their sources, and these files from what is given here.
+ * Loads these files' packages from source from now on, substituting the given contents.
  *
- * @param sources by their paths from the root of the repository.
+ * @param sources the contents by path, relative to the repository root.
  */
 export function loadSources(sources: ReadonlyMap<string, string>): void {
   const folders = new Map<string, string>();

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs of strong reads. */
+/** Planted bugs in linearizable reads. */
 export const reads: readonly Mutant[] = [
   {
     id: 'ready-without-a-leader',

@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.ts';
 const TABLE = 'packages/core/src/client-session/session-table.ts';
 const COMMANDS = 'packages/raft/src/calls/commands.ts';
 
-/** Bugs of client sessions: of what makes a command count once. */
+/** Planted bugs in client sessions, which give commands exactly-once semantics. */
 export const sessions: readonly Mutant[] = [
   {
     id: 'copies-applied',

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs of commands that are skipped: of who may have applied them all the same. */
+/** Planted bugs in skipping commands that some node may already have applied. */
 export const skips: readonly Mutant[] = [
   {
     id: 'skipped-by-a-majority',

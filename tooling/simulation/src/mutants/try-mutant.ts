@@ -1,6 +1,6 @@
 /**
- * Runs seeds with one bug planted, until one of them finds it. A process of its own, because what was loaded stays
- * loaded: `node try-mutant.ts <id> <most seeds> <the first of them>`. Prints one line of JSON for each seed.
+ * Runs seeds with one planted bug until one catches it: `node try-mutant.ts <id> <max seeds> <first seed>`. It needs
+ * its own process because modules cannot be unloaded. Prints one JSON line per seed.
  */
 import '../limits/load.ts';
 import { MUTANTS } from './catalogue.ts';

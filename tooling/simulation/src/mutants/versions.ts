@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs of upgrades: of which version of the machine is in force where. */
+/** Planted bugs in upgrades: which machine version is in force where. */
 export const versions: readonly Mutant[] = [
   {
     id: 'raised-before-all-know',

@@ -10,20 +10,19 @@ import {
 import { nodeHasher } from '@smalti/platform-node';
 import type { Place } from './skips.ts';
 
-/** The checkpoints of all nodes, as their stores were told, and which of them cannot be like the others. */
+/** Tracks the checkpoints in every node's store, and which of them are expected to diverge. */
 export class Checkpoints {
-  /** Roots of states that had a bit turned over. */
+  /** The roots of states with a flipped bit. */
   readonly odd = new Set<PartName>();
-  /** Roots of states with a command that others may skip, and its entry. */
+  /** The roots of states that include a command that others may skip, with that command's entry. */
   readonly doubtful = new Map<PartName, Place>();
-  /** What checkpoints say of themselves, by their roots, as far as a store was given those. */
+  /** The checkpoint headers by root, for the roots that any store has received. */
   readonly headers = new Map<PartName, CheckpointRoot>();
-  /** Nodes of whose checkpoints something was damaged behind their backs. */
+  /** The nodes whose checkpoints a fault has corrupted. */
   readonly rotten = new Set<string>();
   /**
-   * Markers and what came of them, by what leaders have written; logs that were made to begin at a checkpoint; starts
-   * with the state of one; entries that were pruned; and packs of parts that stores have removed or written anew, as nobody
-   * needed what was in them.
+   * Counts of markers and their outcomes as written by leaders, log resets to a checkpoint, starts from a checkpoint,
+   * compacted entries, and pack files that garbage collection removed or rewrote.
    */
   readonly counts = {
     markers: 0,
@@ -35,92 +34,92 @@ export class Checkpoints {
     pruned: 0,
     collected: 0,
   };
-  /** When a leader has last written that a checkpoint is agreed. */
+  /** When a leader last recorded a checkpoint as agreed. */
   agreedAt = Number.NEGATIVE_INFINITY;
-  /** Nodes whose log was made to begin at a checkpoint, and whose state is to follow. */
+  /** The nodes whose log was reset to a checkpoint and whose state is not restored yet. */
   readonly #installing = new Set<string>();
-  /** Nodes that have found that their state is not what a majority has. */
+  /** The nodes that have detected that their state diverges from the majority's. */
   readonly #hiding = new Set<string>();
   readonly #of = new Map<string, Manifest[]>();
-  /** Every part that any store was given, and what each root reaches. */
+  /** Every chunk that any store has received, and the chunks reachable from each root. */
   readonly #bytes = new Map<PartName, Uint8Array>();
   readonly #reached = new Map<PartName, readonly PartName[]>();
   readonly #heldBy: (node: string) => Place | null;
-  /** By node: after which entry its state is not what it should be. */
+  /** For each node, the index after which its state is corrupt. */
   readonly #flips = new Map<string, number>();
 
-  /** @param heldBy as {@link Skips.heldBy}. */
+  /** @param heldBy see {@link Skips.heldBy}. */
   constructor(heldBy: (node: string) => Place | null) {
     this.#heldBy = heldBy;
   }
 
-  /** Nodes whose state is not what it should be. */
+  /** The nodes whose state is corrupt. */
   get flipped(): readonly string[] {
     return [...this.#flips.keys()];
   }
 
-  /** A bit of the state of a node turns over, after it has applied that entry. */
+  /** Records that a bit of a node's state was flipped after it applied this entry. */
   flip(node: string, after: number): void {
     if (!this.#flips.has(node)) this.#flips.set(node, after);
   }
 
-  /** A node has found that its state is not what a majority has: peers see none of its checkpoints until it has another. */
+  /** Records that a node has detected divergence. It hides its checkpoints from peers until it has a new state. */
   hides(node: string): void {
     this.#hiding.add(node);
   }
 
-  /** The log of a node begins at a checkpoint. */
+  /** Records that a node's log was reset to a checkpoint. */
   installed(node: string): void {
     this.counts.installs += 1;
     this.#installing.add(node);
   }
 
-  /** Its state is that of a checkpoint from now on. */
+  /** Records that a node restored its state from a checkpoint. */
   restored(node: string): void {
     if (!this.#installing.delete(node)) this.counts.restarts += 1;
     this.#flips.delete(node);
     this.#hiding.delete(node);
   }
 
-  /** Its process has ended, and its state with it. */
+  /** Records that a node's process ended, which discards its state. */
   ended(node: string): void {
     this.#installing.delete(node);
     this.#flips.delete(node);
     this.#hiding.delete(node);
   }
 
-  /** Those that a node has on disk, oldest first. */
+  /** Returns the checkpoints on a node's disk, oldest first. */
   of(node: string): readonly Manifest[] {
     return this.#of.get(node) ?? [];
   }
 
-  /** Those that it shows to peers. */
+  /** Returns the checkpoints that a node offers to peers. */
   shownBy(node: string): readonly Manifest[] {
     return this.#hiding.has(node) ? [] : this.of(node);
   }
 
-  /** The newest on which there is agreement, or null. */
+  /** Returns a node's newest agreed checkpoint, or null. */
   newestAgreed(node: string): Manifest | null {
     return this.of(node).findLast(({ agreed }) => agreed) ?? null;
   }
 
-  /** A store was opened. */
+  /** Records that a store was opened. */
   opened(node: string, manifests: readonly Manifest[]): void {
     this.#of.set(node, [...manifests]);
   }
 
-  /** A store is given a part. */
+  /** Records that a store received a chunk. */
   putting(name: PartName, bytes: Uint8Array): void {
     if (this.#bytes.has(name)) return;
     this.#bytes.set(name, bytes.slice());
     try {
       this.headers.set(name, decodeRoot(bytes));
     } catch {
-      // Most parts are no roots.
+      // Most chunks are not roots.
     }
   }
 
-  /** All parts of the checkpoint with that root. */
+  /** Returns all chunks of the checkpoint with this root. */
   partsOf(root: PartName): readonly PartName[] {
     const known = this.#reached.get(root);
     if (known !== undefined) return known;
@@ -136,7 +135,7 @@ export class Checkpoints {
     return all;
   }
 
-  /** A node is about to make that checkpoint known: it is of a state that the node has or had. */
+  /** Records that a node is about to commit a checkpoint of its current or an earlier state. */
   keeping(node: string, { anchor, root, agreed }: Manifest): void {
     const after = this.#flips.get(node) ?? Number.POSITIVE_INFINITY;
     if (!agreed && anchor.index > after) this.odd.add(root);

@@ -1,13 +1,13 @@
 import { decodeEnvelope, type Entry, EntryKind, NO_RESULTS, payloadOf, SessionTable } from '@smalti/core';
 
-/** What the log says of client sessions, by the rules that replicas have in this run: for counting alone. */
+/** Replays the log's client sessions under this run's limits. It is used only for statistics. */
 export class ClientSessions {
-  /** Copies of commands that came after their session was forgotten. */
+  /** The number of duplicate commands that arrived after their session had expired. */
   late = 0;
   readonly #table = new SessionTable();
   /** Commands that took effect. */
   readonly #taken = new Set<string>();
-  /** Commands by their indices, as they were written last; none that is committed. */
+  /** The most recently written uncommitted command at each index. */
   readonly #entries = new Map<number, Entry>();
   #end = 0;
 
@@ -24,7 +24,7 @@ export class ClientSessions {
     const envelope = decodeEnvelope(payloadOf(entry));
     if (envelope.type === 'close') this.#table.close(envelope.session, entry.stamp);
     if (!('sequence' in envelope)) return;
-    // Of several parts the last one decides.
+    // For a multi-part command, the last part decides.
     if ('of' in envelope && envelope.part < envelope.of - 1) return;
     const { session, sequence } = envelope;
     const { type } = this.#table.take(envelope, index, entry.stamp);

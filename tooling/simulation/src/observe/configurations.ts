@@ -10,14 +10,14 @@ import {
   payloadOf,
 } from '@smalti/core';
 
-/** A configuration, and the entry that brings it. */
+/** A configuration and the entry that contains it. */
 export interface ConfigurationAt {
   readonly index: number;
   readonly term: number;
   readonly configuration: Configuration;
 }
 
-/** The configurations that some entries of a log bring, in their order. */
+/** Returns the configurations in these log entries, in order. */
 export function configurationsIn(entries: readonly Entry[]): ConfigurationAt[] {
   const found: ConfigurationAt[] = [];
   for (const entry of entries) {
@@ -30,36 +30,36 @@ export function configurationsIn(entries: readonly Entry[]): ConfigurationAt[] {
   return found;
 }
 
-/** True if a log has its newest configuration from these entries, which were written last: otherwise it has none from them. */
+/** Returns true if the log's newest configuration comes from these most recently written entries. If not, none does. */
 export function bringsNewest(entries: readonly Entry[], configurations: readonly ConfigurationAt[]): boolean {
   const [first] = entries;
   const newest = configurations.at(-1);
   return first !== undefined && newest !== undefined && newest.index >= first.index;
 }
 
-/** The lists of voters that have a say: one, or two in a joint configuration (Raft §6). Written without the product's. */
+/** Returns the voter sets: one, or two in a joint configuration (Raft §6). This is independent of the product's code. */
 export function electorates({ voters, outgoing }: Configuration): readonly (readonly Member[])[] {
   return [voters, outgoing].filter((list) => list.length > 0);
 }
 
-/** True if more than half of the voters are meant; in a joint configuration, of each list. */
+/** Returns true if the predicate holds for a majority of the voters, of both sets in a joint configuration. */
 export function isMajority(of: Configuration, meant: (key: MemberKey) => boolean): boolean {
   return electorates(of).every(
     (list) => list.filter((member) => meant(keyOf(member))).length * 2 > list.length,
   );
 }
 
-/** True if all voters are. */
+/** Returns true if the predicate holds for all voters. */
 export function isEverybody(of: Configuration, meant: (key: MemberKey) => boolean): boolean {
   return electorates(of).every((list) => list.every((member) => meant(keyOf(member))));
 }
 
-/** True if it is a voter, of either list. */
+/** Returns true if the member is a voter in either set. */
 export function votes(of: Configuration, key: MemberKey): boolean {
   return electorates(of).some((list) => list.some((member) => keyOf(member) === key));
 }
 
-/** For people: `n1 n2 n3`, `n1 n2 n4 after n1 n2 n3, learning n5`. */
+/** Formats a configuration for display: `n1 n2 n3`, `n1 n2 n4 after n1 n2 n3, learning n5`. */
 export function describe({ voters, outgoing, learners }: Configuration): string {
   const names = (list: readonly Member[]): string =>
     list.map(({ id, incarnation }) => `${id}@${incarnation.slice(0, 4)}`).join(' ');

@@ -2,10 +2,10 @@ import type { Watch } from './watch.ts';
 
 type Hook = Exclude<keyof Watch, 'name'>;
 
-/** Of each hook, what is to be called, in the order of the watches. */
+/** The callbacks of each hook, in the order of the watches. */
 export type Hooks = { readonly [Name in Hook]: readonly NonNullable<Watch[Name]>[] };
 
-/** Sorted once for a run: most watches have few of the hooks, and some hooks are called at every event. */
+/** Collects the callbacks once per run, because most watches implement few hooks and some hooks fire on every event. */
 export function hooksOf(watches: readonly Watch[]): Hooks {
   const of = <Name extends Hook>(name: Name): readonly NonNullable<Watch[Name]>[] =>
     watches.flatMap((watch) => {

@@ -1,26 +1,26 @@
 import type { Cursor, PartName } from '@smalti/core';
 
-/** A checkpoint that a node keeps for a session of a peer, and the log after it. */
+/** A checkpoint, and the log after it, that a node retains for a peer's sync session. */
 export interface Lease {
   readonly peer: string;
   readonly nonce: number;
   readonly at: Cursor;
   readonly root: PartName;
   readonly until: number;
-  /** Whatever else is kept: nodes may have little room for what they keep. */
+  /** True if the lease is guaranteed regardless of other leases. Nodes may have little capacity for leases. */
   readonly promised: boolean;
 }
 
-/** What a node is asked to keep. */
+/** A request for a lease. */
 export type Asked = Omit<Lease, 'until' | 'promised'>;
 
-/** For how long, and how surely. */
+/** The duration of a lease, and whether it is guaranteed. */
 export interface LeaseTerms {
   readonly leaseMs: number;
   readonly promised: boolean;
 }
 
-/** What each node has been asked to keep for sessions of its peers, and has to. */
+/** Tracks the leases that each node must honour for its peers' sync sessions. */
 export class Leases {
   readonly #of = new Map<string, Map<string, Lease>>();
 
@@ -28,14 +28,14 @@ export class Leases {
     return this.mayBeOf(node, now).filter(({ promised }) => promised);
   }
 
-  /** And what may be kept besides. */
+  /** Returns the leases that a node may hold, including those that are not guaranteed. */
   mayBeOf(node: string, now: number): readonly Lease[] {
     return [...(this.#of.get(node)?.values() ?? [])].filter(({ until }) => until > now);
   }
 
   /**
-   * @param shows the node has that checkpoint, and shows it to peers.
-   * @param terms how long it is kept without a word of the session, in milliseconds, and whether that is promised.
+   * @param shows whether the node has the checkpoint and offers it to peers.
+   * @param terms how long the lease lasts without renewal, in milliseconds, and whether that is guaranteed.
    */
   asked(node: string, lease: Asked, shows: boolean, now: number, { leaseMs, promised }: LeaseTerms): void {
     const held = this.#of.get(node) ?? new Map<string, Lease>();

@@ -1,6 +1,6 @@
 import { type CheckpointOutcome, decodeOutcome, type Entry, EntryKind, payloadOf } from '@smalti/core';
 
-/** What a log says about checkpoints: where one is to be made, and what became of it. */
+/** A log entry about a checkpoint: either a marker that requests one, or its outcome. */
 export interface Mark {
   readonly index: number;
   readonly term: number;
@@ -8,7 +8,7 @@ export interface Mark {
   readonly outcome: CheckpointOutcome | null;
 }
 
-/** The marks among some entries of a log, in their order. */
+/** Returns the marks in these log entries, in order. */
 export function marksIn(entries: readonly Entry[]): Mark[] {
   const marks: Mark[] = [];
   for (const entry of entries) {
@@ -19,7 +19,7 @@ export function marksIn(entries: readonly Entry[]): Mark[] {
   return marks;
 }
 
-/** The marker of which these marks do not say what became of it, or null. */
+/** Returns the marker that has no outcome among these marks, or null. */
 export function openMarker(marks: readonly Mark[]): Mark | null {
   const at = marks.findLastIndex(({ outcome }) => outcome === null);
   const marker = marks[at];

@@ -13,49 +13,49 @@ import { type ConfigurationAt, configurationsIn } from './configurations.ts';
 import { type Mark, marksIn } from './marks.ts';
 
 /**
- * A log as terms by index; place 0 is before the first entry. What was pruned stays, and what an installed checkpoint
- * stands for counts as being there: the state has it.
+ * A log as terms by index, where index 0 precedes the first entry. It includes compacted entries and those covered by
+ * an installed checkpoint, because the state contains them.
  */
 export type Terms = number[];
 
-/** What a store says its log is. */
+/** A log as its store reports it. */
 export interface LogNow {
   readonly base: Cursor;
   readonly last: number;
   readonly terms: readonly TermStart[];
   readonly hard: HardState;
-  /** Entries that say who counts. */
+  /** The configuration entries. */
   readonly configurations: readonly Entry[];
 }
 
-/** What a node's log looks like to the node, and what of it is on its disk as far as the store has said so. */
+/** Mirrors a node's log: what the node has submitted, and what its store has reported as durable. */
 export class Mirror {
   /** As last submitted. */
   readonly terms: Terms = [0];
   hard: HardState = NO_HARD_STATE;
-  /** As last submitted: what the entries of the log say about who counts, in their order. */
+  /** The log's configurations in order, as last submitted. */
   configurations: ConfigurationAt[] = [];
-  /** As last submitted: what they say about checkpoints. */
+  /** The log's checkpoint marks, as last submitted. */
   marks: Mark[] = [];
-  /** As last submitted: the entry before the first one. */
+  /** The entry before the log's first, as last submitted. */
   base: Cursor = ORIGIN;
-  /** As last completed. */
+  /** As of the last completed write. */
   readonly durableTerms: Terms = [0];
   durableHard: HardState = NO_HARD_STATE;
-  /** With what was refused since a write was last completed: a log without room may have that on disk all the same. */
+  /** The log including writes rejected since the last completed one. A full disk may have persisted them anyway. */
   refusedTerms: Terms | null = null;
-  /** Of the directory that the node has now. */
+  /** The member key of the node's current directory. */
   key: MemberKey | null = null;
-  /** What is on the disk was changed behind the node's back: nothing can be expected of it. */
+  /** A fault has corrupted the disk, so nothing can be expected of its contents. */
   damaged = false;
-  /** Terms of what is committed, by index: what is below the base of a log. */
+  /** The terms of committed entries by index, used for the part below a log's base. */
   readonly #committed: Terms;
   /**
-   * What each directory that the node ever had has had on disk by its own word, cut by nobody but the node: also after
-   * the disk was lost or damaged, which no leader knows that counts an acknowledgement it has.
+   * The entries that each of the node's past directories reported as durable and did not itself truncate. They remain
+   * after a disk is lost or damaged, because a leader that counts an earlier acknowledgement cannot know of that.
    */
   readonly #held = new Map<MemberKey, Terms>();
-  /** Marks that the log has or had: some are there again when a write is refused. */
+  /** The marks that the log has or had. Some reappear when a write is rejected. */
   readonly #seen = new Map<string, Mark>();
 
   constructor(committed: Terms) {
@@ -66,23 +66,23 @@ export class Mirror {
     return this.terms.length - 1;
   }
 
-  /** The newest configuration of the log: in force as soon as it is there (Raft §6). */
+  /** The log's newest configuration, which is in force as soon as it is appended (Raft §6). */
   get configuration(): Configuration | null {
     return this.configurations.at(-1)?.configuration ?? null;
   }
 
-  /** What the log says about who counts as of that entry. */
+  /** Returns the configuration in force at this index. */
   configurationAt(index: number): Configuration | null {
     return this.configurations.findLast((at) => at.index <= index)?.configuration ?? null;
   }
 
-  /** What it says as of that entry, and as of those after it. */
+  /** Returns the configuration in force at this index, and all later ones. */
   configurationsSince(index: number): readonly Configuration[] {
     const first = this.configurations.findLastIndex((at) => at.index <= index);
     return this.configurations.slice(Math.max(0, first)).map(({ configuration }) => configuration);
   }
 
-  /** The term of the entry that a directory has had on disk at the index. */
+  /** Returns the term of the entry that a directory has had on disk at this index. */
   heldBy(key: MemberKey, index: number): number | undefined {
     return this.#held.get(key)?.[index];
   }
@@ -106,18 +106,18 @@ export class Mirror {
     if (write.hardState !== undefined) this.durableHard = write.hardState;
   }
 
-  /** True if the log has that entry: then what follows it stays when it becomes the base. */
+  /** Returns true if the log has this entry. If so, later entries survive when it becomes the base. */
   has({ index, term }: Pick<Mark, 'index' | 'term'>): boolean {
     return this.terms[index] === term;
   }
 
-  /** The log begins after that entry from now on. @param now what the store says of it. */
+  /** Records a submitted log reset. @param now the log as the store reports it. */
   reset(now: LogNow): void {
     this.#is(now);
     if (!this.marks.some(({ index }) => index === now.base.index)) this.#mark({ ...now.base, outcome: null });
   }
 
-  /** ... and is so on disk. */
+  /** Records that a log reset is durable. */
   resetCompleted(cursor: Cursor, hard: HardState): void {
     for (const terms of [this.durableTerms, this.#heldNow]) {
       if (terms[cursor.index] === cursor.term) continue;
@@ -127,26 +127,26 @@ export class Mirror {
     this.durableHard = hard;
   }
 
-  /** A write was refused, and all after it: the log is what the store says now. */
+  /** Records that a write and all later ones were rejected. The log reverts to what the store reports. */
   refused(now: LogNow): void {
     this.refusedTerms ??= [...this.terms];
     this.#is(now);
   }
 
-  /** A store was opened on what the last process left. */
+  /** Records that a store was opened on the previous process's data. */
   recovered(now: LogNow): void {
     this.#is(now);
     this.refusedTerms = null;
     this.#replace(this.durableTerms, now);
     this.durableHard = now.hard;
     const held = this.#heldNow;
-    // What a damaged disk does not show any more, it has had.
+    // Entries that a damaged disk has lost still count as once held.
     const lost = this.damaged ? held.slice(now.last + 1) : [];
     this.#replace(held, now);
     held.push(...lost);
   }
 
-  /** An empty disk: what is written next is another directory's. */
+  /** Records an empty disk. Later writes belong to a new directory. */
   wiped(): void {
     const empty: LogNow = { base: ORIGIN, last: 0, terms: [], hard: NO_HARD_STATE, configurations: [] };
     this.#is(empty);
@@ -188,7 +188,7 @@ export class Mirror {
     }
   }
 
-  /** Up to the base of a log is what is committed, by which the base was made. */
+  /** Fills the log up to its base with the committed entries that the base stands for. */
   #fill(terms: Terms, { index, term }: Cursor): void {
     for (let i = 1; i < index; i++) terms[i] = this.#committed[i] ?? -1;
     if (index > 0) terms[index] = term;

@@ -9,65 +9,65 @@ import {
 } from '@smalti/core';
 import type { KvCommand } from '../world/kv-machine.ts';
 
-/** An entry. */
+/** The position of an entry. */
 export interface Place {
   readonly index: number;
   readonly term: number;
 }
 
-/** A skip, and the entry that it is in. */
+/** A skip and the entry that contains it. */
 export interface SkipAt {
   readonly at: Cursor;
   readonly entry: EntryName;
 }
 
-/** What is known elsewhere. */
+/** The facts that `Skips` needs from the rest of the simulator. */
 export interface SkipsPort {
   isCommitted(at: Cursor): boolean;
-  /** True if the log of that node has the entry. */
+  /** Returns true if the node's log has the entry. */
   has(node: string, at: Cursor): boolean;
   keyOf(node: string): MemberKey | null;
 }
 
-/** The last entry of the run of a command: what a skip names, and what a machine that fails is said to have failed at. */
+/** Returns the last entry of a command's batch. Skips and machine failures refer to that entry. */
 export function lastOf({ index, term }: Place, { more }: KvCommand): Place {
   return { index: index + more, term };
 }
 
 /**
- * Which commands logs skip, where machines have failed, and who has applied what is poison to others. A process whose
- * program can apply it may come to it before its log has the skip: then it stops there, and until it does so nobody is to
- * rely on its state. So what such a process does is not taken for what all do before somebody has relied on it.
+ * Tracks skipped commands, machine failures, and the nodes that applied a command that is poison to others. A process
+ * that can apply such a command may reach it before the skip entry arrives. It then stops, and until then its state must
+ * not be relied on. So its actions are checked against the other nodes' only once a client has relied on them.
  */
 export class Skips {
   readonly #port: SkipsPort;
-  /** Every one that was ever written, by index and term. */
+  /** Every skip that was ever written, by index and term. */
   readonly #all = new Map<string, SkipAt>();
-  /** By member and entry. */
+  /** Machine failures, by member and entry. */
   readonly #failed = new Set<string>();
-  /** Nodes whose machines have failed in the process that they have now. */
+  /** The nodes whose machine has failed in their current process. */
   readonly #failing = new Set<string>();
   readonly #appliers = new Map<string, Set<MemberKey>>();
-  /** Entries with poison that somebody relies on having been applied. */
+  /** The poison entries whose application a client has relied on. */
   readonly #relied = new Map<string, Place>();
-  /** By node: what its process has applied that nobody relies on yet, and what it has done since. */
+  /** For each node, the poison entry it applied that no client relies on yet, and its deferred events since. */
   readonly #held = new Map<string, { readonly entry: Place; readonly rest: (() => void)[] }>();
 
   constructor(port: SkipsPort) {
     this.#port = port;
   }
 
-  /** Those that are committed. */
+  /** The committed skips. */
   get committed(): readonly SkipAt[] {
     return [...this.#all.values()].filter(({ at }) => this.#port.isCommitted(at));
   }
 
-  /** How many machines have failed, and at how many commands each. */
+  /** The number of distinct pairs of failed machine and command. */
   get failures(): number {
     return this.#failed.size;
   }
 
-  /** Entries were written to some log. @returns those that skip one. */
+  /** Records entries written to any log. @returns the skips among them. */
   wrote(entries: readonly Entry[]): readonly SkipAt[] {
     const skips: SkipAt[] = [];
     for (const written of entries) {
@@ -84,12 +84,12 @@ export class Skips {
     return this.committed.some((skip) => isSame(skip.entry, entry));
   }
 
-  /** True if the log of that node has an entry that skips this one. */
+  /** Returns true if the node's log has a skip for this entry. */
   isSkippedIn(node: string, entry: Place): boolean {
     return [...this.#all.values()].some((skip) => isSame(skip.entry, entry) && this.#port.has(node, skip.at));
   }
 
-  /** The machine of that node fails at the command of an entry. */
+  /** Records that a node's machine failed on this entry's command. */
   fails(node: string, entry: Place): void {
     this.#failing.add(node);
     this.#failed.add(`${this.#port.keyOf(node)} ${nameOf(entry)}`);
@@ -99,7 +99,7 @@ export class Skips {
     return this.#failed.has(`${key} ${nameOf(entry)}`);
   }
 
-  /** It applies one that is poison to others. */
+  /** Records that a node applied a command that is poison to others. */
   applies(node: string, entry: Place): void {
     const key = this.#port.keyOf(node);
     const those = this.#appliers.get(nameOf(entry)) ?? new Set();
@@ -107,12 +107,12 @@ export class Skips {
     if (key !== null) those.add(key);
   }
 
-  /** Members, and what members were before they lost their disks, that have ever applied that command. */
+  /** Returns the members, including earlier incarnations, that have ever applied this command. */
   appliersOf(entry: Place): ReadonlySet<MemberKey> {
     return this.#appliers.get(nameOf(entry)) ?? new Set();
   }
 
-  /** True if it is known why the machine of that node applies no more. */
+  /** Returns true if there is a known reason why the node's machine has stopped applying. */
   explains(node: string): boolean {
     return this.#failing.has(node) || this.#held.has(node);
   }
@@ -121,18 +121,18 @@ export class Skips {
     return this.#relied.has(nameOf(entry));
   }
 
-  /** Entries that somebody relies on having been applied, and that are skipped all the same. */
+  /** The entries that were skipped even though a client relies on their application. */
   get broken(): readonly Place[] {
     if (this.#relied.size === 0) return [];
     return this.committed.flatMap(({ entry }) => (this.isReliedOn(entry) ? [entry] : []));
   }
 
-  /** What that process has applied that nobody relies on yet; null if there is nothing. */
+  /** Returns the poison entry that the process applied and no client relies on yet, or null. */
   heldBy(node: string): Place | null {
     return this.#held.get(node)?.entry ?? null;
   }
 
-  /** Where it has to stop, as far as that is known. */
+  /** Returns the index at which the node must stop, as far as is known. */
   limitOf(node: string): number {
     const held = this.heldBy(node);
     const skips = held === null ? [] : this.committed.filter(({ entry }) => isSame(entry, held));
@@ -143,12 +143,12 @@ export class Skips {
     this.#held.set(node, { entry, rest: [] });
   }
 
-  /** It is told when somebody relies on that process. */
+  /** Defers an event until a client relies on the process. */
   later(node: string, what: () => void): void {
     this.#held.get(node)?.rest.push(what);
   }
 
-  /** Somebody relies on that entry having been applied. @returns what those who did have done since. */
+  /** Records that a client relies on this entry. @returns the deferred events of the nodes that applied it. */
   reliedOn(entry: Place): readonly (() => void)[] {
     this.#relied.set(nameOf(entry), entry);
     const found = [...this.#held].filter(([, held]) => isSame(held.entry, entry));
@@ -156,7 +156,7 @@ export class Skips {
     return found.flatMap(([, { rest }]) => rest);
   }
 
-  /** Its state is that of a checkpoint from now on. */
+  /** Records that a node restored its state from a checkpoint. */
   restored(node: string): void {
     this.#held.delete(node);
   }

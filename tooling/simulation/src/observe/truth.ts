@@ -27,24 +27,24 @@ import type { Rest, Sent, Sound, Told, WatchMaker } from './watch.ts';
 
 const SKIPPED = 'what is skipped was applied by nobody';
 
-/** An invariant that did not hold. */
+/** A violated invariant. */
 export interface Violation {
   readonly invariant: string;
   readonly what: string;
   readonly at: number;
 }
 
-/** Something that a leader has just done. */
+/** An action that a leader has just taken. */
 export interface LeaderNews {
   readonly node: string;
   readonly term: number;
-  /** What it has written of who counts; null if it has begun to lead. */
+  /** The configuration it wrote, or null if it has just become leader. */
   readonly change: ConfigurationAt | null;
 }
 
 /**
- * What is known of a run from outside: every node's log as its store was told, what leaders have said, and what is
- * committed. Everything that is watched comes through here, in order.
+ * The simulator's ground truth for a run: every node's log as submitted to its store, the messages of leaders, and the
+ * committed entries. All observed events pass through here in order.
  */
 export class Truth {
   readonly mirrors = new Map<string, Mirror>();
@@ -56,33 +56,33 @@ export class Truth {
   });
   readonly checkpoints = new Checkpoints((node) => this.skips.heldBy(node));
   readonly clientSessions = new ClientSessions();
-  /** The newest version of the machine that the last program of each node knows. */
+  /** The newest machine version that each node's latest program supports. */
   readonly programs = new Map<string, number>();
-  /** Who has led each term. */
+  /** The leader of each term. */
   readonly leaders = new Map<number, string>();
-  /** The term of the entry at each index that anybody considers committed. */
+  /** The term at each index that any node considers committed. */
   readonly committed: number[] = [0];
-  /** By index: the highest term that anybody led when the entry was first considered committed. Never goes back. */
+  /** By index, the highest term with a leader when the entry was first considered committed. Never decreases. */
   readonly committedIn: number[] = [0];
   #newestTerm = 0;
-  /** How far each process that runs has shown its commit index to be. */
+  /** The commit index that each running process has revealed. */
   readonly claims = new Map<string, number>();
-  /** Entries that a log lost because another leader's took their place. */
+  /** The number of entries overwritten by another leader's. */
   truncations = 0;
-  /** Entries about the members that leaders have written. */
+  /** The number of configuration entries that leaders have written. */
   configurations = 0;
-  /** Messages for which there was no room in their lane. */
+  /** The number of messages rejected because their lane was full. */
   withoutRoom = 0;
   violation: Violation | null = null;
-  /** Told within the event in which a node begins to lead, or writes as a leader who counts: for faults that need that moment. */
+  /** Called synchronously when a node becomes leader or a leader writes a configuration, for faults that target that moment. */
   readonly listeners = new Set<(news: LeaderNews) => void>();
-  /** What nodes were told to keep to. */
+  /** The limits that the nodes were configured with. */
   bounds: Bounds = BOUNDS;
   readonly #now: () => number;
   readonly #tell: (what: string) => void;
   readonly #hooks: Hooks;
 
-  /** @param tell is told what is worth a line of a timeline. */
+  /** @param tell receives the events that belong in the timeline. */
   constructor(
     nodes: readonly string[],
     now: () => number,
@@ -114,15 +114,15 @@ export class Truth {
     return this.committed.length - 1;
   }
 
-  /** True if more than half of its voters have that entry on disk, or had until it was lost; of both in a joint one. */
+  /** Returns true if a majority of voters (of both sets if joint) has the entry on disk, or had it before losing a disk. */
   isOnMajority(of: Configuration | null, index: number, term: number): boolean {
     const holds = (key: MemberKey): boolean => this.mirrors.get(memberId(key))?.heldBy(key, index) === term;
     return of !== null && isMajority(of, holds);
   }
 
   /**
-   * True if a log that has that entry says, as of it or later, that those who have it are a majority. Its leader may have
-   * committed it by a configuration that came later, and that others do not have yet.
+   * Returns true if the entry is on a majority under any configuration, at or after its index, of a log that has it. Its
+   * leader may have committed it under a later configuration that other nodes do not have yet.
    */
   mayBeCommitted(index: number, term: number): boolean {
     return [...this.mirrors.values()].some(
@@ -132,7 +132,7 @@ export class Truth {
     );
   }
 
-  /** Everything that may be in force: the newest configuration that is committed, and whatever a log has after it. */
+  /** The configurations that may be in force: the newest committed one, and any later one in any log. */
   get inForce(): readonly ConfigurationAt[] {
     const all = [...this.mirrors.values()].flatMap(({ configurations }) => configurations);
     const agreed = all.filter(({ index, term }) => this.committed[index] === term);
@@ -145,12 +145,12 @@ export class Truth {
     return [...found.values()];
   }
 
-  /** True if that node leads, as far as it knows. */
+  /** Returns true if the node believes that it is the leader. */
   isLeader(node: string): boolean {
     return this.leaders.get(this.mirror(node).hard.term) === node;
   }
 
-  /** The first violation of a run is the one that counts. */
+  /** Records a violation. Only the first of a run is kept. */
   violate(invariant: string, what: string): void {
     if (this.violation !== null) return;
     this.violation = { invariant, what, at: this.now };
@@ -170,7 +170,8 @@ export class Truth {
       this.#tell(`${node} cuts its log from ${write.truncateFrom}, it ended at ${before}`);
     }
     const cutTerm = write.truncateFrom === undefined ? undefined : mirror.terms[write.truncateFrom];
-    // Others are told with the entries of this write, or later; and a leader whose machine has failed applies nothing.
+    // Followers learn the commit index with this write's entries or later, and a leader whose machine failed applies
+    // nothing.
     if (write.hardState !== undefined) this.claim(node, write.hardState.commit);
     mirror.submitted(write);
     this.#noteLeader(node, write);
@@ -179,7 +180,7 @@ export class Truth {
     for (const hook of this.#hooks.wrote) hook(node, write, before, cutTerm);
   }
 
-  /** Entries up to that one are removed from the beginning of its log. */
+  /** Records that a node compacts its log through this index. */
   prunes(node: string, through: number): void {
     const mirror = this.mirror(node);
     for (const hook of this.#hooks.pruning) hook(node, through);
@@ -187,7 +188,7 @@ export class Truth {
     mirror.base = { index: through, term: mirror.terms[through] ?? 0 } as Cursor;
   }
 
-  /** Its log begins after that entry from now on. @param now what the store says of the log. */
+  /** Records that a node resets its log to start after this entry. @param now the log as the store reports it. */
   resets(node: string, to: Cursor, now: LogNow): void {
     const mirror = this.mirror(node);
     const reset = { to, had: mirror.has(to), before: mirror.last, after: now.last };
@@ -225,7 +226,7 @@ export class Truth {
     for (const hook of this.#hooks.restored) hook(node, values, trail);
   }
 
-  /** Entries of a term are its leader's. One that has nobody to send them to writes them all the same. */
+  /** Only a term's leader creates its entries. This also detects a leader that has no peer to send them to. */
   #noteLeader(node: string, { entries = [] }: LogWrite): void {
     const { hard, configurations } = this.mirror(node);
     for (const { index, term, kind } of entries) {
@@ -267,7 +268,7 @@ export class Truth {
     for (const hook of this.#hooks.persisted) hook(node, write);
   }
 
-  /** An operator wants that node to be a member, whatever was asked before. */
+  /** Records an operator's request to add this member, which overrides earlier requests. */
   wants(key: MemberKey): void {
     for (const hook of this.#hooks.wanted) hook(key);
   }
@@ -282,7 +283,7 @@ export class Truth {
     if (type === 'heartbeat' || type === 'catch-up') this.claim(from, body.leaderCommit);
   }
 
-  /** A node shows that it considers everything up to there committed. */
+  /** Records that a node considers everything through this index committed. */
   claim(node: string, index: number): void {
     if (index <= (this.claims.get(node) ?? 0)) return;
     for (const hook of this.#hooks.claimed) hook(node, index);
@@ -318,7 +319,7 @@ export class Truth {
     else for (const hook of this.#hooks.applied) hook(node, at, command, result);
   }
 
-  /** Somebody was given a strong answer by a process: all that it has applied has to be what all have. */
+  /** Records that a process gave a linearizable response, so everything it has applied must match all other nodes. */
   reliesOn(node: string): void {
     for (let held = this.skips.heldBy(node); held !== null; held = this.skips.heldBy(node))
       this.#rely(node, held);
@@ -330,7 +331,7 @@ export class Truth {
     for (const tell of this.skips.reliedOn(entry)) tell();
   }
 
-  /** The machine of a node fails at a command. */
+  /** Records that a node's machine failed on a command. */
   machineFails(node: string, at: AppliedAt, command: KvCommand): void {
     const last = lastOf(at, command);
     this.claim(node, last.index);
@@ -349,18 +350,18 @@ export class Truth {
   }
 
   weakly(node: string, key: string, value: string | null, index: number, ageMs: number): void {
-    // The guide for operators says so: such a node may show what others skip.
+    // As the operations guide documents, such a node may expose a command that others skip.
     if (this.skips.heldBy(node) !== null) return;
     for (const hook of this.#hooks.weakly) hook(node, key, value, index, ageMs);
   }
 
-  /** A provider of the node was told something by a session of that peer. */
+  /** Records a message that a node's provider received from a peer's sync session. */
   heard(node: string, peer: string, { type, nonce, at, root, release = false }: Heard): void {
     if (type !== 'lease' || nonce === undefined || at === undefined || root === undefined) return;
     this.leased(node, { peer, nonce, at, root }, release);
   }
 
-  /** The session asks that a checkpoint be kept, or says that it needs it no more. */
+  /** Records that a session requested or released a checkpoint lease. */
   leased(node: string, lease: Asked, release: boolean): void {
     if (release) this.leases.released(node, lease);
     else {
@@ -369,7 +370,7 @@ export class Truth {
     }
   }
 
-  /** The default of snapshot sync is a minute. Where few bytes or little time are given to all of them, nothing is promised. */
+  /** Snapshot sync's default lease is one minute. If the total bytes or time are capped, leases are not guaranteed. */
   get #leaseTerms(): LeaseTerms {
     const { leaseMs = 60_000, maxLeaseMs, leasedBytes } = this.bounds.parts;
     return { leaseMs, promised: maxLeaseMs === undefined && leasedBytes === undefined };
@@ -391,13 +392,13 @@ export class Truth {
     for (const hook of this.#hooks.rests) hook(node, rest);
   }
 
-  /** A write was refused, and all after it: the log is what the store says now. */
+  /** Records that a write and all later ones were rejected. The log reverts to what the store reports. */
   refusedWrite(node: string, now: LogNow): void {
     this.mirror(node).refused(now);
     for (const hook of this.#hooks.refusedRoom) hook(node);
   }
 
-  /** A log that has refused a write has found room for another. */
+  /** Records that a log which rejected a write has space again. */
   foundRoom(node: string): void {
     for (const hook of this.#hooks.foundRoom) hook(node);
   }
@@ -411,7 +412,7 @@ export class Truth {
   }
 }
 
-/** An index and a term, which name one entry, in one number: quicker to make and to look up than a text. */
+/** Packs an entry's index and term into one number, which is faster to build and look up than a string. */
 export function entryName(index: number, term = Number.NaN): number {
   return term * 2 ** 32 + index;
 }

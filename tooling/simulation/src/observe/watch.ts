@@ -7,49 +7,49 @@ import type { LogNow } from './mirror.ts';
 import type { Place } from './skips.ts';
 import type { Truth } from './truth.ts';
 
-/** A message that a node gave to its transport, which took it. */
+/** A message that a node's transport accepted. */
 export interface Sent {
   readonly from: string;
   readonly to: string;
   readonly lane: Lane;
   readonly body: GroupMessage;
   readonly bytes: number;
-  /** Bytes that wait in that lane now, these included. */
+  /** The bytes now queued in the lane, including this message. */
   readonly queued: number;
 }
 
-/** A log was made to begin elsewhere. */
+/** A log reset. */
 export interface Reset {
-  /** The entry that it begins after from now on. */
+  /** The new base: the entry after which the log starts. */
   readonly to: Cursor;
   /** True if the log had that entry. */
   readonly had: boolean;
-  /** The last entry before, and afterwards. */
+  /** The last index before and after the reset. */
   readonly before: number;
   readonly after: number;
 }
 
-/** Since when nothing has been wrong, from outside: infinity if something is. */
+/** Since when components have been healthy, as seen by the simulator; infinity if they are not. */
 export interface Sound {
   ofNode(node: string): number;
-  /** Of the line between two nodes alone. */
+  /** Considers only the link between two nodes. */
   ofLine(a: string, b: string): number;
-  /** Of the line between two nodes, and of both. */
+  /** Considers the link and both nodes. */
   between(a: string, b: string): number;
-  /** Nobody lies to those who catch up. */
+  /** True if no sync provider is lying. */
   readonly isHonest: boolean;
 }
 
-/** A node at the end of a run, when everything has been answered, and everybody has everything. */
+/** A node at the end of a run, when all requests are answered and all nodes have caught up. */
 export interface Rest {
   readonly status: GroupStatus;
-  /** Leases of its store of checkpoints that were taken and not released. */
+  /** The number of unreleased leases in its checkpoint store. */
   readonly leases: number;
-  /** Reads a part of a checkpoint: null if it is missing or damaged. */
+  /** Reads a checkpoint chunk. The result is null if it is missing or corrupt. */
   read(part: PartName, done: (bytes: Uint8Array | null) => void): void;
 }
 
-/** What a client was told. */
+/** The response that a client received. */
 export interface Told {
   readonly command: KvCommand;
   readonly result: KvResult;
@@ -57,63 +57,63 @@ export interface Told {
 }
 
 /**
- * Something that looks at a run as it happens, and objects by calling `truth.violate`. Every hook is called within
- * the event that it tells of, after {@link Truth} has taken note of it.
+ * Observes a run and reports violations through `truth.violate`. Each hook is called synchronously within its event,
+ * after {@link Truth} has recorded that event.
  */
 export interface Watch {
-  /** Of the invariant, as it is printed. */
+  /** The invariant's printed name. */
   readonly name: string;
-  /** A store was opened; what `truth` knows of the node is still what it was before. */
+  /** A store was opened. `truth` still has the node's previous state. */
   opening?(node: string, opened: LogNow): void;
   /**
-   * A write was given to the store; the mirror has it already. `before` is where the log ended, `cutTerm` the term of the
-   * first entry that was cut, or undefined if none was.
+   * A write was submitted to the store, and the mirror already has it. `before` is the previous end of the log. `cutTerm`
+   * is the term of the first truncated entry, or undefined if there was none.
    */
   wrote?(node: string, write: LogWrite, before: number, cutTerm: number | undefined): void;
   /** A write has completed. */
   persisted?(node: string, write: LogWrite): void;
-  /** Entries up to that one are about to be removed from the beginning of a log. */
+  /** A log is about to be compacted through this index. */
   pruning?(node: string, through: number): void;
-  /** A reset was given to the store; the mirror has it already. */
+  /** A reset was submitted to the store, and the mirror already has it. */
   reset?(node: string, reset: Reset): void;
-  /** A checkpoint was made known, durably. What `truth.checkpoints` says of the node has it already. */
+  /** A checkpoint was durably committed. `truth.checkpoints` already includes it. */
   kept?(node: string, manifest: Manifest): void;
-  /** A checkpoint is about to be forgotten. */
+  /** A checkpoint is about to be dropped. */
   dropping?(node: string, anchor: Cursor): void;
-  /** A checkpoint took the place of a machine's state. */
+  /** A machine's state was replaced by a checkpoint. */
   restored?(node: string, values: Iterable<[string, string]>, trail: Trail): void;
-  /** A node is looked at, now and then, while it runs. @param has whether its store has that part. */
+  /** Called periodically for each running node. @param has returns whether its store has a chunk. */
   looked?(node: string, has: (part: PartName) => boolean): void;
-  /** A node that runs says how it is doing: asked now and then. @param ready null for those that are not asked that. */
+  /** Called periodically with a running node's status. @param ready null if its readiness is not tracked. */
   stands?(node: string, status: GroupStatus, sound: Sound, ready: boolean | null): void;
-  /** A node that is asked whether it is ready has just come online. */
+  /** A node whose readiness is tracked has just come online. */
   online?(node: string, status: GroupStatus): void;
-  /** Everything is over, and the node runs. */
+  /** The run is over, and the node is still running. */
   rests?(node: string, rest: Rest): void;
-  /** A write was refused for lack of room, and all after it. */
+  /** A write and all later ones were rejected for lack of space. */
   refusedRoom?(node: string): void;
-  /** A log that has refused a write has found room for another. */
+  /** A log that rejected a write has space again. */
   foundRoom?(node: string): void;
-  /** An operator wants that node to be a member. */
+  /** An operator asked to add this member. */
   wanted?(key: MemberKey): void;
-  /** A message left. */
+  /** A message was sent. */
   sent?(message: Sent): void;
-  /** A node has shown that it considers everything up to there committed. */
+  /** A node revealed that it considers everything through this index committed. */
   claimed?(node: string, index: number): void;
   applied?(node: string, at: AppliedAt, command: KvCommand, result: KvResult): void;
-  /** A machine has come to a command that is poison, and fails at it or applies it. @param last of the run of it. */
+  /** A machine reached a poison command, and either fails on it or applies it. @param last the last entry of its batch. */
   meets?(node: string, last: Place): void;
-  /** A machine applies the command there. `applied` follows, when it is known that this is so on all nodes. */
+  /** A machine is applying the command at this index. `applied` follows once it is known that all nodes apply it. */
   applying?(node: string, index: number): void;
-  /** A client was told that its command was applied. */
+  /** A client's command was acknowledged as applied. */
   acknowledged?(node: string, told: Told): void;
-  /** A client was told that its command was not applied and never will be. */
+  /** A client's command was reported as not applied, and must never be. */
   refused?(node: string, command: KvCommand): void;
-  /** A weak read was answered, from the state at that index, which may be so old; infinity if nobody knows. */
+  /** A stale read was answered from the state at `index`. `ageMs` is its maximum age, or infinity if unknown. */
   weakly?(node: string, key: string, value: string | null, index: number, ageMs: number): void;
-  /** A process has ended, in whatever way. */
+  /** A process has ended, for any reason. */
   ended?(node: string): void;
 }
 
-/** Makes a watch for one run. One file in `invariants` has one of these. */
+/** Creates a watch for one run. Each file in `invariants` exports one. */
 export type WatchMaker = (truth: Truth) => Watch;

@@ -14,7 +14,7 @@ import { logMistakes, manyLogs } from './logs/mistakes.ts';
 import { mixedCopies } from './logs/mixed-copies.ts';
 import { doubtfulEnd, logNonsense, strangePromises, strangeSegment } from './logs/nonsense.ts';
 
-/** Everything that programs do with parts by themselves. */
+/** All scenarios that use a product component on its own. */
 export const ERRANDS: readonly Errand[] = [
   logHistory,
   closedStore,
@@ -43,7 +43,7 @@ export const ERRANDS: readonly Errand[] = [
   ownCheckpoints,
 ];
 
-/** One of them, by chance. */
+/** Picks a scenario at random, by weight. */
 export function drawErrand(random: SimRandom): Errand {
   let left = random.between(
     0,

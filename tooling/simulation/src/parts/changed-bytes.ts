@@ -3,7 +3,7 @@ import type { SimRandom } from '@smalti/simulator';
 
 const TIMES = 8;
 
-/** Bytes that somebody has changed, cut off or gone on with. */
+/** Returns the bytes modified, truncated or extended. */
 export function changed(bytes: Uint8Array, random: SimRandom): Uint8Array {
   if (random.chance(0.1)) return bytes.slice(0, random.below(bytes.length));
   if (random.chance(0.1)) return Uint8Array.of(...bytes, random.below(256));
@@ -14,10 +14,10 @@ export function changed(bytes: Uint8Array, random: SimRandom): Uint8Array {
 }
 
 /**
- * Changes the bytes of a value, some times. They are refused, or are those of another value: what is read of them is written as
- * the same bytes again, so that nothing was passed over.
+ * Corrupts a value's encoding several times. Each result must be rejected, or decode to a value that encodes to the same bytes,
+ * which shows that the decoder ignored nothing.
  *
- * @throws Error if they are not; and what reading throws, unless it says that the bytes are none.
+ * @throws Error if neither holds. Decoder errors other than a rejection of the bytes are rethrown.
  */
 export function readChanged<T>({ encode, decode }: Codec<T>, value: T, random: SimRandom): void {
   const whole = encode(value);

@@ -1,9 +1,9 @@
 import type { DiskFile } from '@smalti/core';
 import type { LoneProgram } from './lone-program.ts';
 
-/** What becomes of files while no process has them open: other programs, operators and bad disks do that. */
+/** Modifies files while no process has them open, as other programs, operators and bad disks do. */
 
-/** Puts these bytes there; the file is made if it is missing, and keeps what is before and behind. */
+/** Writes bytes at an offset, creating the file if needed and keeping the surrounding data. */
 export function overwrite({ node, sim }: LoneProgram, path: string, offset: number, bytes: Uint8Array): void {
   const mode = node.disk.paths().includes(path) ? 'existing' : 'create';
   const file = sim.call<DiskFile>((done) => node.disk.open(path, mode, done));
@@ -12,13 +12,13 @@ export function overwrite({ node, sim }: LoneProgram, path: string, offset: numb
   sim.call<void>((done) => node.disk.syncDirectory('', done));
 }
 
-/** The file has these bytes, and no others. */
+/** Replaces the file's contents. */
 export function replace(program: LoneProgram, path: string, bytes: Uint8Array): void {
   if (program.node.disk.paths().includes(path)) program.node.disk.remove(path);
   overwrite(program, path, 0, bytes);
 }
 
-/** The file ends there. */
+/** Truncates the file to this length. */
 export function shorten({ node, sim }: LoneProgram, path: string, length: number): void {
   const file = sim.call<DiskFile>((done) => node.disk.open(path, 'existing', done));
   sim.call<void>((done) => file.truncate(length, done));

@@ -1,10 +1,10 @@
 import type { LoneProgram } from './lone-program.ts';
 
-/** One thing that a program does with a part of the product by itself. */
+/** A scenario in which a program uses one product component on its own. */
 export interface Errand {
   readonly name: string;
-  /** How often it is drawn, compared with others. Default 1. */
+  /** The sampling weight relative to other scenarios. Default 1. */
   readonly weight?: number;
-  /** @throws Error if the part does not keep its word. */
+  /** @throws Error if the component violates its contract. */
   readonly run: (program: LoneProgram) => void | Promise<void>;
 }

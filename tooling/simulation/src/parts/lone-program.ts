@@ -2,16 +2,16 @@ import type { ErrorCode, SmaltiError, StoreCallback } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 import { type SimNode, type SimPorts, SimRandom, Simulation } from '@smalti/simulator';
 
-/** Longer than anything that a store does by itself, in milliseconds. */
+/** Longer than any background work of a store, in milliseconds. */
 const REST_MS = 1_000;
 
-/** What a call was told. */
+/** The result of a call. */
 export interface Told<T> {
   readonly error: SmaltiError | null;
   readonly value: T;
 }
 
-/** A program on a machine of its own, in a time of its own: it uses a part of the product without a node. */
+/** A program with its own simulated machine and clock, which uses a product component without a node. */
 export class LoneProgram {
   readonly random: SimRandom;
   readonly sim: Simulation;
@@ -23,7 +23,7 @@ export class LoneProgram {
     this.node = this.sim.node('alone');
   }
 
-  /** Of the process that runs. */
+  /** The ports of the running process. */
   get ports(): SimPorts {
     return { ...this.node.ports, hasher: nodeHasher };
   }
@@ -33,24 +33,24 @@ export class LoneProgram {
     return this.sim.call(submit);
   }
 
-  /** Waits for a call, whatever it is told. */
+  /** Waits for a call and returns its result, whether it succeeds or fails. */
   ask<T = void>(submit: (done: StoreCallback<T>) => void): Told<T> {
     return this.sim.call<Told<T>>((done) => submit((error, value) => done(null, { error, value })));
   }
 
-  /** Waits for a call that has to be refused for that reason. */
+  /** Waits for a call that must fail with this code. */
   refused<T = void>(what: string, code: ErrorCode, submit: (done: StoreCallback<T>) => void): SmaltiError {
     const { error } = this.ask(submit);
     check(error?.code === code, `${what}: ${error?.code ?? 'nothing'} is told, and not ${code}`);
     return error as SmaltiError;
   }
 
-  /** Lets happen what a store does by itself. */
+  /** Lets the store's background work finish. */
   rest(): void {
     this.sim.runSync(this.sim.now + REST_MS);
   }
 
-  /** The same, for what gives a promise. */
+  /** Waits for a promise and returns its result, whether it resolves or rejects. */
   async promised<T>(work: Promise<T>): Promise<Told<T | null>> {
     const told = work.then(
       (value) => ({ error: null, value }),
@@ -60,14 +60,14 @@ export class LoneProgram {
     return told;
   }
 
-  /** The process ends, in one of the ways in which processes do, and another one begins. */
+  /** Ends the process by a kill or a power loss, and starts a new one. */
   restart(how: 'kill' | 'power loss'): void {
     if (how === 'kill') this.node.kill();
     else this.node.crash({ random: this.random });
     this.node.restart();
   }
 
-  /** Everything that is on its disk, but the lock: equal if nothing has changed. */
+  /** A fingerprint of all files on the disk except the lock, for detecting changes. */
   get files(): string {
     const { disk } = this.node;
     const paths = disk.paths().filter((path) => path !== 'lock');
@@ -75,7 +75,7 @@ export class LoneProgram {
   }
 }
 
-/** @throws Error if the part does not keep its word. */
+/** @throws Error if the component violates its contract. */
 export function check(holds: boolean, what: string): asserts holds {
   if (!holds) throw new Error(what);
 }

@@ -1,21 +1,21 @@
 import { type Expression, type IfStatement, parseSync, type Statement, Visitor } from 'oxc-parser';
 
-/** What a branch is, and so where it can say that it was entered. */
+/** The syntactic kind of a branch, which determines how it is instrumented. */
 export type Kind = 'block' | 'statement' | 'value' | 'rest';
 
-/** A part of a source that a run may leave out though it enters what stands around it. */
+/** A part of a source that a run may skip even though it executes the enclosing code. */
 export interface Branch {
-  /** Where it stands in the text. */
+  /** The branch's range in the source. */
   readonly start: number;
   readonly end: number;
-  /** `rest` is statements up to the end of a list of them. */
+  /** `rest` means the remaining statements of a statement list. */
   readonly kind: Kind;
   readonly line: number;
-  /** The functions around it that have names, or its own; empty if there is none. */
+  /** The names of the enclosing functions, or the branch's own; empty if there are none. */
   readonly within: string;
-  /** What it says, with what decides on it, on one line. */
+  /** The branch's code and its condition, on one line. */
   readonly text: string;
-  /** The one around it, by its place in the list; null if there is none. */
+  /** The index of the enclosing branch in the list, or null. */
   readonly parent: number | null;
 }
 
@@ -28,19 +28,18 @@ type Piece = Span & { readonly type: string };
 type Found = Span & Pick<Branch, 'kind' | 'text'>;
 
 /**
- * The branches of a source, in their order: bodies of functions and loops, both arms of `if` and `?:`, what follows an `if`
- * that always leaves, the right side of `&&`, `||` and `??`, cases, and what catches errors. The way past an `if` without `else` is
- * none if both ways go on at the same place. A mere value after `??` is none either: it says what stands for something absent, and
- * runs nothing.
+ * Lists a source's branches in order: function and loop bodies, both arms of `if` and `?:`, the code after an `if` that always
+ * exits, the right side of `&&`, `||` and `??`, cases, and catch clauses. The implicit `else` of an `if` does not count if both
+ * paths rejoin. Nor does a plain value after `??`, which is only a default and runs no code.
  *
- * @throws Error if it cannot be parsed.
+ * @throws Error if the source cannot be parsed.
  */
 export function branchesOf(path: string, source: string): readonly Branch[] {
   const { program, errors } = parseSync(path, source);
   if (errors[0] !== undefined) throw new Error(`${path}: ${errors[0].message}`);
   const found: Found[] = [];
   const functions: (Span & { readonly name: string })[] = [];
-  /** What functions are called, by where they begin. */
+  /** Function names by start offset. */
   const names = new Map<number, string>();
 
   const said = ({ start, end }: Span): string => source.slice(start, end);
@@ -131,7 +130,7 @@ function inOrder(
   });
 }
 
-/** What constants are called. */
+/** Matches the name of a constant. */
 const CONSTANT = /^[A-Z][A-Z0-9_]+$/;
 
 /** True for `0`, `null`, `[]`, `-1`, `(0 as Index)`, `MAX_BYTES` and the like. */
@@ -157,7 +156,7 @@ function isValue(expression: Expression): boolean {
   }
 }
 
-/** True if whatever comes after it is what happens otherwise. */
+/** Returns true for a guard clause, where the following code acts as the `else` branch. */
 function isGuard({ consequent, alternate }: IfStatement): boolean {
   if (!leaves(consequent)) return false;
   return alternate === null || (alternate.type === 'IfStatement' && isGuard(alternate));

@@ -11,38 +11,38 @@ const FOLDER = join(import.meta.dirname, '../../reach');
 const REASONS = join(FOLDER, 'reasons.txt');
 const KEPT = join(FOLDER, 'kept.json');
 
-/** So much is printed of a branch. */
+/** The maximum characters printed per branch. */
 const TEXT = 160;
 
-/** Sees which branches of the product a run of `sim` enters. */
+/** Measures which branches of the product a run of `sim` covers. */
 export class Coverage {
   readonly #reach: Reach;
   readonly #lines: Record<string, Readonly<Record<string, readonly Lines[]>>> = {};
 
-  /** Nothing of the product may have been loaded before. */
+  /** Must be created before any product module is loaded. */
   constructor() {
     const sources = measuredSources();
     loadMarked(sources);
     this.#reach = new Reach(sources);
   }
 
-  /** To be told of each run. */
+  /** Records the coverage of one run. */
   ran(seed: number | string, marks: Marks): void {
     this.#lines[seed] = this.#reach.add(seed, marks);
   }
 
-  /** Writes which lines each seed has entered. */
+  /** Writes the lines that each seed covered. */
   write(file: string): void {
     writeFileSync(file, `${JSON.stringify(this.#lines)}\n`);
   }
 
   /**
-   * What came of it.
+   * Prints the coverage report.
    *
    * @param first the first seed of the run.
-   * @param lists what is missed is named.
-   * @param keeps what is reached now is what others are compared with from now on.
-   * @returns whether less was reached than by as many seeds before.
+   * @param lists whether to list the missed branches.
+   * @param keeps whether to save this coverage as the new baseline.
+   * @returns whether coverage fell below the baseline for as many seeds.
    */
   tell(
     print: (line: string) => void,
@@ -70,7 +70,7 @@ export class Coverage {
       return false;
     }
     const fallen = rows.filter(([folder, share]) => hasFallen(share, kept.shares[folder]));
-    // Fewer seeds, or others, say nothing.
+    // A run with fewer or different seeds is not comparable.
     if (first !== 1 || seeds < kept.seeds || fallen.length === 0) return false;
     print(`seeds reach less than they did, in: ${fallen.map(([folder]) => folder).join(', ')}`);
     return true;

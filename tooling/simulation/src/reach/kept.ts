@@ -1,25 +1,25 @@
 import type { Share } from './report.ts';
 
-/** What seeds had reached when it was last looked at: committed, so that it does not fall unnoticed. */
+/** The coverage baseline. It is committed, so that coverage cannot fall unnoticed. */
 export interface Kept {
-  /** How many seeds, from 1 on. */
+  /** The number of seeds, starting at 1. */
   readonly seeds: number;
-  /** Of each folder, the share of branches that were entered or have a reason, in percent. */
+  /** For each folder, the percentage of branches that were covered or have a reason. */
   readonly shares: Readonly<Record<string, number>>;
 }
 
 /**
- * Any change of the product makes other runs of the seeds, and these miss other branches of those that one in a hundred
- * enters: so much may be missing, in percent of a folder and in branches.
+ * Any product change alters what the seeds do, and so which rarely covered branches they miss. This is the tolerated
+ * drop, in percent of a folder and in branches.
  */
 const NOISE = { percent: 1, branches: 2 } as const;
 
-/** In percent, with one digit: what was entered or has a reason. */
+/** Returns the percentage of branches that were covered or have a reason, to one decimal. */
 export function percentOf({ all, entered, reasoned }: Share): number {
   return percent(entered + reasoned, all);
 }
 
-/** In percent, with one digit: what was entered, whatever is said of the rest. */
+/** Returns the percentage of branches that were covered, ignoring reasons, to one decimal. */
 export function enteredOf({ all, entered }: Share): number {
   return percent(entered, all);
 }
@@ -28,7 +28,7 @@ function percent(some: number, all: number): number {
   return all === 0 ? 100 : Math.floor((some * 1000) / all) / 10;
 }
 
-/** True if it is less than was kept, and not by chance. */
+/** Returns true if coverage is below the baseline by more than noise. */
 export function hasFallen(share: Share, kept: number | undefined): boolean {
   if (kept === undefined) return false;
   const noise = Math.max(NOISE.percent, (NOISE.branches * 100) / share.all);

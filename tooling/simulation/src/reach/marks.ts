@@ -1,15 +1,15 @@
 import { type Insertion, withInsertions } from '../insertions.ts';
 import type { Branch } from './branches.ts';
 
-/** Where marked sources say what they have entered since they were last asked, in any thread: by file. */
+/** The global, one per thread, through which instrumented sources report newly covered branches by file. */
 const MARKS = '__smaltiMarks';
 
-/** The branches that were entered, by file, as places in its list of them. */
+/** The covered branches by file, as indexes into the file's list of branches. */
 export type Marks = Readonly<Record<string, readonly number[]>>;
 
 /**
- * The source, no line longer or shorter, as it marks each branch that it enters. Each has a variable of its own: nothing is quicker
- * to set, and what is marked runs for hours.
+ * Instruments a source to mark each branch it enters, preserving line numbers. Each branch has its own variable, which is the
+ * fastest thing to set; that matters because instrumented code runs for hours.
  */
 export function marked(path: string, source: string, branches: readonly Branch[]): string {
   if (branches.length === 0) return source;
@@ -38,7 +38,7 @@ function insertionOf({ start, end, kind }: Branch, i: number): Insertion {
   }
 }
 
-/** What this thread has entered since it was last asked. */
+/** Returns the branches that this thread has covered since the previous call. */
 export function takeMarks(): Marks {
   const files =
     (globalThis as { readonly [MARKS]?: Readonly<Record<string, () => readonly number[]>> })[MARKS] ?? {};

@@ -1,15 +1,15 @@
 import type { Marks } from './marks.ts';
 import type { Source } from './sources.ts';
 
-/** Lines of a file, from and to. */
+/** A range of lines in a file. */
 export type Lines = readonly [from: number, to: number];
 
-/** Which branches of the product seeds have entered. */
+/** Accumulates the product branches that seeds have covered. */
 export class Reach {
   readonly sources: readonly Source[];
-  /** The last seed that entered what no other had. */
+  /** The last seed that covered a new branch. */
   newestSeed: number | string | null = null;
-  /** How many did. */
+  /** The number of seeds that covered a new branch. */
   newcomers = 0;
   seeds = 0;
   readonly #entered: ReadonlyMap<Source, boolean[]>;
@@ -20,9 +20,9 @@ export class Reach {
   }
 
   /**
-   * Counts a run.
+   * Adds a run.
    *
-   * @returns of each file the lines in functions whose beginning it entered.
+   * @returns for each file, the lines within functions whose start the run reached.
    */
   add(seed: number | string, marks: Marks): Readonly<Record<string, readonly Lines[]>> {
     const lines: Record<string, readonly Lines[]> = {};
@@ -45,13 +45,13 @@ export class Reach {
     return lines;
   }
 
-  /** Of each branch of a source, whether any seed entered it. */
+  /** Returns, for each branch of a source, whether any seed covered it. */
   of(source: Source): readonly boolean[] {
     return this.#entered.get(source) ?? [];
   }
 }
 
-/** Lines that only end something are as empty as empty ones. */
+/** Lines with only closing punctuation count as blank. */
 const ENDS = /^[\s)\]};,]*$/;
 
 function linesOf({ text, branches }: Source, entered: ReadonlySet<number>): readonly Lines[] {

@@ -1,19 +1,20 @@
 import type { Branch } from './branches.ts';
 
-/** Why seeds do not enter a branch. */
+/** The reason why seeds do not cover a branch. */
 export interface Reason {
   readonly why: string;
-  /** A run could enter it, and hardly ever does. No run enters the others. */
+  /** True if a run can cover the branch but rarely does. Otherwise the branch is unreachable. */
   readonly isSeldom: boolean;
-  /** How the branch begins: what it says, alone or after the names of the functions around it. */
+  /** The start of the branch's text, optionally preceded by the names of its enclosing functions. */
   readonly branch: string;
 }
 
-/** How a reason begins for branches that a run could enter. */
+/** The prefix of reasons for reachable branches. */
 const SELDOM = 'Seldom: ';
 
 /**
- * Reads reasons: a line says why, and those under it, each indented, how the branches begin that it is said of.
+ * Parses reasons. An unindented line gives a reason, and the indented lines below it give the start of each branch that
+ * it applies to.
  *
  * @throws Error if a branch has no reason.
  */

@@ -3,30 +3,30 @@ import type { Reach } from './reach.ts';
 import { isOf, type Reason } from './reasons.ts';
 import type { Source } from './sources.ts';
 
-/** Branches of a folder, in numbers. */
+/** The branch counts of a folder. */
 export interface Share {
   readonly all: number;
   readonly entered: number;
-  /** Not entered, for a reason. */
+  /** Branches that were not covered but have a reason. */
   readonly reasoned: number;
-  /** Of these, how many no run can enter. */
+  /** How many of those are unreachable. */
   readonly unreachable: number;
 }
 
 const NOTHING: Share = { all: 0, entered: 0, reasoned: 0, unreachable: 0 };
 
-/** A branch that no seed has entered, though some have entered what stands around it. */
+/** A branch that no seed covered, although some covered the enclosing code. */
 export interface Missed {
   readonly source: Source;
   readonly branch: Branch;
 }
 
-/** What seeds have reached, and what they have not. */
+/** The branch coverage report. */
 export interface Report {
   readonly shares: ReadonlyMap<string, Share>;
-  /** Those for which there is no reason. What is in one of them is missed with it, and not named. */
+  /** The missed branches that have no reason. Branches nested in them are not listed. */
   readonly missed: readonly Missed[];
-  /** Reasons whose branches are gone, or are entered though no run can. */
+  /** Reasons whose branches no longer exist, or were covered although declared unreachable. */
   readonly outdated: readonly Reason[];
 }
 
@@ -36,7 +36,7 @@ export function reportOf(reach: Reach, reasons: readonly Reason[]): Report {
   const used = new Set<Reason>();
   for (const source of reach.sources) {
     const entered = reach.of(source);
-    /** Of each branch, the reasons for it or for what is around it. */
+    /** For each branch, the reasons that apply to it or to an enclosing branch. */
     const excuses: (readonly Reason[])[] = [];
     for (const [i, branch] of source.branches.entries()) {
       const { parent } = branch;

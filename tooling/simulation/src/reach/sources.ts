@@ -7,7 +7,10 @@ import { marked } from './marks.ts';
 
 const ROOT = join(import.meta.dirname, '../../../..');
 
-/** What seeds are to reach: consensus, logs, checkpoints, client sessions and the ways to catch up. `*` is each. */
+/**
+ * The code that seeds should cover: consensus, logs, checkpoints, client sessions and sync strategies. `*` means each
+ * subfolder.
+ */
 const MEASURED = [
   'packages/raft/src/*',
   'packages/core/src/client-session',
@@ -22,11 +25,11 @@ const MEASURED = [
   'packages/sync-kit/src',
 ];
 
-/** A source whose branches are looked at. */
+/** A source whose branch coverage is measured. */
 export interface Source {
-  /** From the root of the repository. */
+  /** The path relative to the repository root. */
   readonly path: string;
-  /** With which others its share is given. */
+  /** The folder under which its coverage is reported. */
   readonly folder: string;
   readonly url: string;
   readonly text: string;
@@ -51,10 +54,7 @@ export function measuredSources(): readonly Source[] {
   });
 }
 
-/**
- * From now on packages whose branches are looked at are loaded from their sources, which mark what they enter: see `marks.ts`.
- * Nothing of these packages may have been imported before.
- */
+/** Loads the measured packages from instrumented sources from now on: see `marks.ts`. None of their modules may be imported yet. */
 export function loadMarked(sources: readonly Source[]): void {
   const packages = new Set(sources.map(({ url }) => url.slice(0, url.indexOf('/src/'))));
   const byUrl = new Map(sources.map((source) => [source.url, source]));
@@ -69,7 +69,7 @@ export function loadMarked(sources: readonly Source[]): void {
       const loaded = next(url, context);
       const source = byUrl.get(url);
       if (source === undefined || loaded.source == null) return loaded;
-      // Whoever has changed it before has left all branches where they were.
+      // Earlier load hooks preserve the positions of all branches.
       const text =
         typeof loaded.source === 'string' ? loaded.source : new TextDecoder().decode(loaded.source);
       return { ...loaded, source: marked(source.path, text, source.branches) };

@@ -3,13 +3,13 @@ import type { Outcome } from './run-plan.ts';
 /** How many lines of a timeline are printed before the violation. */
 const LINES = 60;
 
-/** A timeline for people. */
+/** Formats the timeline for display. */
 export function timelineOf({ timeline }: Outcome, most = LINES): readonly string[] {
   const lines = timeline.slice(-most).map(({ at, what }) => `${at.toFixed(1).padStart(10)} ms  ${what}`);
   return timeline.length > most ? [`           ... ${timeline.length - most} lines before`, ...lines] : lines;
 }
 
-/** A failure, and how to see it again. */
+/** Formats a failure with instructions for reproducing it. */
 export function failureLines(outcome: Outcome, commit: string): readonly string[] {
   const { plan, violation } = outcome;
   if (violation === null) return [];

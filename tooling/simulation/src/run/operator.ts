@@ -6,35 +6,35 @@ import type { Place } from '../observe/skips.ts';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 
-/** Looks at the nodes so often, in milliseconds: seldom, unless a machine has failed. */
+/** The polling intervals in milliseconds. The operator polls slowly unless a machine has failed. */
 const LOOK_MS = 50;
 const REST_MS = 250;
 const TIMEOUT_MS = 2_000;
-/** Between the starts of two nodes, at most, in milliseconds: drawn for a run. */
+/** The candidates for a run's maximum pause between two node restarts, in milliseconds. */
 const PAUSES = [100, 500, 2_000] as const;
-/** Of what else may be done, so much is done at each look; all of it in the end. */
+/** The probability of each optional action per poll. At the end of a run they are always taken. */
 const MENDS = 0.002;
 const SKIPS = 0.2;
-/** Checkpoints are asked for, between the command and what skips it. */
+/** The probability of requesting a checkpoint between the command and its skip. */
 const TAKES = 0.3;
-/** Skips that are asked for where they should be refused: of those that are asked for. */
+/** The fraction of skip requests that are deliberately invalid. */
 const WRONG = 0.1;
-/** Others are started with what can apply it, right before the skip is asked for. */
+/** The probability of restarting other nodes with a fixed program just before requesting the skip. */
 const RASH = 0.5;
 
 /**
- * Somebody who looks after the nodes whose machines have failed: has commands skipped that no replica can apply, starts
- * nodes again, and gives them a program that can apply them; what was applied once by whoever is no member any more is not
- * skipped, as nobody but operators can know of that.
+ * Simulates an operator who handles machine failures: skips commands that no replica can apply, restarts nodes, and
+ * deploys fixed programs. A command that a former member has applied is never skipped, since only an operator can know
+ * about that.
  */
 export class Operator {
   readonly counts = { skipped: 0, refused: 0 };
-  /** Everything that helps is done at once. */
+  /** If true, every useful action is taken immediately. */
   thorough = false;
   readonly #world: World;
   readonly #random: SimRandom;
   readonly #pauseMs: number;
-  /** No node is started again before. */
+  /** No node is restarted before this time. */
   #resting = 0;
 
   constructor(world: World) {
@@ -43,7 +43,7 @@ export class Operator {
     this.#pauseMs = this.#random.pick(PAUSES);
   }
 
-  /** Nobody waits for an operator. */
+  /** True if no node needs the operator. */
   get isDone(): boolean {
     return this.#world.members.every(({ live }) => {
       const status = live?.status();
@@ -59,7 +59,7 @@ export class Operator {
     look();
   }
 
-  /** @returns whether there is something to be done. */
+  /** @returns whether there is work left. */
   #act(): boolean {
     let failed: Place | null = null;
     const waiting: { readonly member: Member; readonly leads: boolean }[] = [];
@@ -71,7 +71,7 @@ export class Operator {
       if (needsStart(status)) waiting.push({ member, leads: role === 'leader' });
       else if (machineFailure === null) continue;
       else if (this.#isToBeMended(machineFailure.at)) this.#mend(member);
-      // Others may have failed before it, and wait for it to be started again.
+      // Other nodes may have failed before the leader, and be waiting for its restart.
       else if (failed === null || role === 'leader') failed = machineFailure.at;
     }
     this.#startOne(waiting);
@@ -80,7 +80,7 @@ export class Operator {
     return busy.length > 0;
   }
 
-  /** One after the other, whoever leads first; in the end all at once. */
+  /** Restarts nodes one at a time, the leader first. At the end of a run it restarts all at once. */
   #startOne(waiting: readonly { readonly member: Member; readonly leads: boolean }[]): void {
     const { now } = this.#world.sim;
     const [first, ...others] = waiting.toSorted((a, b) => Number(b.leads) - Number(a.leads));
@@ -97,7 +97,7 @@ export class Operator {
   #isToBeMended(at: Place): boolean {
     const { truth, settings } = this.#world;
     if (settings.poison?.mends === true && this.#random.chance(MENDS)) return true;
-    // Somebody has applied it: in the end that is the only way.
+    // A node has applied the command, so deploying a fixed program is ultimately the only remedy.
     return truth.skips.appliersOf(at).size > 0 && this.#happens(MENDS);
   }
 
@@ -118,7 +118,10 @@ export class Operator {
     return this.#world.members.find(({ live }) => live?.status().role === 'leader');
   }
 
-  /** True if a member, or what one was before, may have told a client what became of it, and is not asked. */
+  /**
+   * Returns true if a member or earlier incarnation that the skip does not consult may have given a client the
+   * command's result.
+   */
   #wasAppliedElsewhere(at: Place): boolean {
     const { truth } = this.#world;
     const members = new Set(
@@ -153,7 +156,7 @@ export class Operator {
     );
   }
 
-  /** Of those that have not failed, whoever is gone for good will not, nor will what a node was before it lost its disk. */
+  /** Removes members that have not failed and never will: permanently lost nodes, and incarnations whose disk is gone. */
   #removeLost(leader: Member, named: readonly string[]): void {
     const { truth } = this.#world;
     const members = truth.inForce.flatMap(({ configuration }) => membersOf(configuration));
@@ -168,12 +171,12 @@ export class Operator {
   }
 }
 
-/** A machine applies no more; those that are members no more are left alone. */
+/** Returns true if a member's machine has stopped applying. Removed nodes are ignored. */
 function needsCare({ machineFailure, trouble }: GroupStatus): boolean {
   return machineFailure !== null && trouble?.includes('was removed') !== true;
 }
 
-/** What it failed at is skipped, or it has applied what is. */
+/** Returns true if the node needs a restart: the command it failed on was skipped, or it applied a skipped command. */
 function needsStart({ trouble }: GroupStatus): boolean {
   return trouble?.includes('start this node again') === true;
 }

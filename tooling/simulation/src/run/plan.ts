@@ -26,26 +26,26 @@ export interface PlannedFault {
   readonly at: number;
   readonly fault: string;
   readonly particulars: Particulars;
-  /** Milliseconds until it is undone; 0 if there is nothing to be undone. */
+  /** Milliseconds until the fault is undone; 0 if there is nothing to undo. */
   readonly forMs: number;
 }
 
-/** All that a run is decided by: drawn from a seed, printable, and smaller ones can be tried. */
+/** Everything that determines a run. A plan is sampled from a seed, and can be printed and shrunk. */
 export interface Plan {
   readonly settings: Settings;
   readonly workloads: readonly string[];
   readonly faults: readonly PlannedFault[];
-  /** For how long faults may happen, in milliseconds. */
+  /** The period during which faults may occur, in milliseconds. */
   readonly lengthMs: number;
 }
 
-/** How runs are drawn. */
+/** The options for sampling a plan. */
 export interface PlanOptions {
   readonly nodes?: number;
   readonly lengthMs?: number;
 }
 
-/** Nodes that may join. */
+/** The number of nodes that may join later. */
 const OTHERS = 3;
 
 function drawCheckpoints(random: SimRandom, nodes: number): CheckpointSettings {
@@ -62,16 +62,16 @@ function drawCheckpoints(random: SimRandom, nodes: number): CheckpointSettings {
   };
 }
 
-/** Of so many runs one has nodes that keep no checkpoints, and all of their logs. */
+/** The fraction of runs whose nodes make no checkpoints and keep their whole logs. */
 const WITHOUT_CHECKPOINTS = 1 / 12;
 
-/** Of so many runs one has a node that would rather not lead. */
+/** The fraction of runs with a node that prefers not to lead. */
 const RELUCTANT = 1 / 4;
 
-/** Of so many runs one has nodes that are upgraded, one after the other, while the run goes on. */
+/** The fraction of runs with a rolling upgrade. */
 const UPGRADES = 1 / 4;
 
-/** Each founder is started again with the new code at some time, besides whatever else happens to it. */
+/** Plans one restart of each initial member with the new program, in addition to its other faults. */
 function drawUpgrade(random: SimRandom, nodes: number, lengthMs: number): readonly PlannedFault[] {
   if (!random.chance(UPGRADES)) return [];
   const targets = random.shuffle(idsOf({ nodes, others: 0 }));
@@ -84,7 +84,7 @@ function drawUpgrade(random: SimRandom, nodes: number, lengthMs: number): readon
   }));
 }
 
-/** Of so many runs one has a majority that stays slow, or a line that does. */
+/** The fraction of runs with a persistently slow majority or link. */
 const SLOW = 1 / 4;
 
 function drawLasting(random: SimRandom, nodes: readonly string[], lengthMs: number): readonly PlannedFault[] {
@@ -118,11 +118,11 @@ function withSlowLeader(plan: Plan): Plan {
   };
 }
 
-/** Of so many runs one has each of those that take several things in a row, a few times. */
+/** The fraction of runs that include each staged fault, and how many times it occurs. */
 const IS_STAGED = 1 / 2;
 const STAGED_TIMES = 3;
 
-/** Each by a chance of its own, so that runs without it stay what they are. */
+/** Each staged fault has its own random source, so that runs without it are unaffected. */
 function drawStaged(seed: number | string, nodes: readonly string[], lengthMs: number): PlannedFault[] {
   return STAGED.flatMap((fault) => {
     const random = new SimRandom(`${fault.name} ${seed}`);
@@ -135,14 +135,14 @@ function drawStaged(seed: number | string, nodes: readonly string[], lengthMs: n
   });
 }
 
-/** Of so many runs one has one of those that need disks which nothing else has spoilt, so many times. */
+/** The fraction of runs with one of the faults that need undamaged disks, and how many times it occurs. */
 const IS_SOLITARY = 1 / 4;
 const SOLITARY_TIMES = 3;
 
-/** Of so many runs one has lines that are full again and again while somebody catches up. */
+/** The fraction of runs whose links are repeatedly saturated while a node catches up. */
 const CROWDED = 1 / 4;
 
-/** The fault so many times, at any time of each part of the run. */
+/** Divides the run into equal periods and plans the fault once in each, at a random time. */
 function drawOften(
   random: SimRandom,
   { name: fault, draw: particularsOf, lasts = [0, 0] }: Fault,
@@ -157,7 +157,7 @@ function drawOften(
   }));
 }
 
-/** Of so many runs one has commands at which machines fail; of so many of those, one in which one node's alone does. */
+/** The fraction of runs with poison commands, and the fraction of those in which only one node fails on them. */
 const POISONED = 1 / 4;
 const ALONE = 1 / 5;
 
@@ -173,12 +173,12 @@ function drawHabits(random: SimRandom): Habits {
   return { alarms: random.chance(0.5), batches: random.chance(0.5) };
 }
 
-/** How clusters are founded, and how often each way is drawn. */
+/** The bootstrap modes, repeated according to their weights. */
 const FOUNDING = ['first', 'first', 'first', 'all', 'all', 'nobody', 'nobody', 'alone'] as const;
 
 /**
- * What may happen where n1 is started as if it were to found a cluster by itself. If no member can reach it when its disk is
- * gone, it does, and nobody could know better.
+ * The faults allowed when n1 is configured to bootstrap alone. If it lost its disk while no member could reach it, it would
+ * bootstrap a second cluster, and nothing could prevent that.
  */
 const WITHIN_REACH: ReadonlySet<string> = new Set([
   'slow disk',
@@ -191,26 +191,26 @@ const WITHIN_REACH: ReadonlySet<string> = new Set([
   'unmounted volume',
 ]);
 
-/** Of so many runs one ends with another cluster that is founded with what one node has left. */
+/** The fraction of runs that end by recovering a new cluster from one surviving node. */
 const SUCCEEDED = 1 / 4;
 
-/** Of so many runs one has another group on the same nodes. */
+/** The fraction of runs with a second group on the same nodes. */
 const QUIET = 1 / 6;
-/** Of so many runs one has nodes that say what cannot be, so many times. */
+/** The fraction of runs in which nodes send impossible messages, and how many times that occurs. */
 const CONFUSED = 1 / 6;
 const CONFUSED_TIMES = 4;
 
-/** Of so many runs one has ways to catch up that others have written, which do wrong so many times. */
+/** The fraction of runs with third-party sync strategies, and how many times they misbehave. */
 const PLUGINS = 1 / 8;
 const UNRULY_TIMES = 10;
 const WRONG_TIMES = 2;
-/** All ways may fail at once: then they are tried again soon, as runs are short. */
+/** All strategies may fail at once. Retry them soon, because runs are short. */
 const SHORT_PAUSES = { 'raft/bounds:MAX_PAUSE_MS': 500 };
-/** Of so many of those, one has nodes that soon give up a session which only says that it gets ahead. */
+/** The fraction of those runs whose nodes soon abandon a session that only claims to make progress. */
 const IMPATIENT = 1 / 4;
 const LITTLE_CREDIT = { 'raft/sync-host:DEFAULT_STALL_MS': 4_000, 'raft/bounds:CREDIT_FACTOR': 1 };
 
-/** What may happen where disks are needed: none is lost for good, or spoilt. */
+/** The faults allowed when all disks are needed: none of them destroys or corrupts a disk. */
 const BEARABLE: ReadonlySet<string> = new Set([
   'slow network',
   'slow peer',
@@ -235,7 +235,7 @@ const BEARABLE: ReadonlySet<string> = new Set([
   'crash at an install',
 ]);
 
-/** Draws a run: which faults are on, how often anything goes wrong, and what clients do (swarm testing). */
+/** Samples a plan: which faults are enabled, how often they occur, and what clients do (swarm testing). */
 export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: PlanOptions = {}): Plan {
   const random = new SimRandom(`plan ${seed}`);
   const upgrade = drawUpgrade(new SimRandom(`upgrade ${seed}`), nodes, lengthMs);
@@ -248,7 +248,7 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
   const crowd = new SimRandom(`crowded ${seed}`);
   const crowded = crowd.chance(CROWDED) && !isAlone ? drawOften(crowd, crowdedLines, 4, run) : [];
   const limits = drawLimits(new SimRandom(`limits ${seed}`));
-  // Copies come after their client was forgotten only if somebody has not heard of the first, and waits.
+  // A duplicate arrives after its session expired only if a node missed the first response and is still waiting.
   const forgets = forgetsClients(limits) && !isAlone;
   const unheard = forgets ? drawOften(new SimRandom(`unheard ${seed}`), unheardAnswers, 8, run) : [];
   const isQuiet = !isAlone && new SimRandom(`quiet ${seed}`).chance(QUIET);
@@ -269,7 +269,7 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
   const reluctance = new SimRandom(`reluctant ${seed}`);
   const reluctant = reluctance.chance(RELUCTANT) ? { reluctant: reluctance.pick(founders) } : {};
   const staged = isAlone || isSpared ? [] : drawStaged(seed, idsOf({ nodes, others: OTHERS }), lengthMs);
-  // With few entries in its leader's memory, whoever lags needs those who are to be of little help.
+  // With a small leader window, a lagging node has to sync from the lying peers.
   const isSurrounded = staged.some(({ fault }) => fault === surrounded.name);
   const hasToCatchUp = crowded.length > 0 || isSurrounded;
   const isSlow = lasting.some(({ fault }) => fault === 'slow majority');
@@ -279,7 +279,7 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     founding,
     others: OTHERS,
     ...reluctant,
-    // Only leaders make voters of those that join.
+    // Only automatic membership changes promote joining nodes to voters.
     autopilot: random.chance(0.8) || isAlone,
     delay: [0.2, random.pick([1, 5, 5, 20])],
     bytesPerMs: random.pick([2_000, 20_000, 200_000]),
@@ -290,9 +290,9 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     ]),
     windowBytes: Math.min(random.pick([1, 4_000, 64_000, 1_000_000]), hasToCatchUp ? 4_000 : 1_000_000),
     maxAppendBytes: random.pick([400, 4_000, 64_000]),
-    // Disks are slower than clients only if each write is synced by itself.
+    // Disks are slower than clients only if each write gets its own fsync.
     maxBatchBytes: random.chance(0.25) || isSlow ? 1 : 8 * 1024 * 1024,
-    // Clocks are trusted in few runs: in them, what else keeps reads fresh has less to do.
+    // Few runs use leader leases, because they leave less work for the other mechanisms that keep reads fresh.
     leases: new SimRandom(`leases ${seed}`).chance(0.25),
     sessionBytes: new SimRandom(`session bytes ${seed}`).pick([64, 64, 256, 16 * 1024]) * 1024,
     timeoutMs: forgets ? 6_000 : 1_500,
@@ -333,12 +333,13 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     onlyIf === undefined ? random.chance(0.6) || always : onlyIf(settings),
   )
     .map(({ name }) => name)
-    // Whom the group has removed is not looked for any more; the other group has nobody who joins; and operators lose disks.
+    // Omit membership changes here: peers stop dialling removed nodes, the second group has no joiners, and operators wipe
+    // disks.
     .filter((name) => !(isAlone || isSpared) || name !== 'members');
   return withSlowLeader({ settings, workloads, faults: faults.sort((a, b) => a.at - b.at), lengthMs });
 }
 
-/** The one within whose share of all weights the number falls. */
+/** Picks the fault whose interval of the cumulative weights contains the number. */
 function pick(faults: readonly Fault[], at: number): Fault | undefined {
   let left = at;
   return faults.find(({ weight = 1 }) => {

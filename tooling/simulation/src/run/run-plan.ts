@@ -18,7 +18,7 @@ import { Operator } from './operator.ts';
 import type { Plan, PlannedFault } from './plan.ts';
 import { SessionWatch } from './session-watch.ts';
 
-/** What happened in a run, in numbers. */
+/** The statistics of a run. */
 export interface Counts {
   readonly virtualMs: number;
   readonly events: number;
@@ -31,7 +31,7 @@ export interface Counts {
   readonly acknowledged: number;
   readonly refused: number;
   readonly unknown: number;
-  /** Changes of the members: entries that say who counts, wishes of the workload, and those that were fulfilled. */
+  /** Membership changes: configuration entries, the workload's requests, and the requests that succeeded. */
   readonly configurations: number;
   readonly wishes: number;
   readonly fulfilled: number;
@@ -47,53 +47,53 @@ export interface Counts {
   /** 1 if nodes were upgraded, and if the new version came into force. */
   readonly upgraded: number;
   readonly raised: number;
-  /** 1 if machines were given what they fail at; members that did, commands that were skipped, and refusals to. */
+  /** 1 if the run had poison commands; then the counts of machine failures, skipped commands and refused skips. */
   readonly poisoned: number;
   readonly failures: number;
   readonly skipped: number;
   readonly unskipped: number;
-  /** Copies of commands that came after their client session was forgotten. */
+  /** Duplicate commands that arrived after their client session had expired. */
   readonly lateCopies: number;
-  /** Messages for which there was no room in their lane. */
+  /** Messages rejected because their lane was full. */
   readonly withoutRoom: number;
   readonly faults: Readonly<Record<string, number>>;
 }
 
-/** A run that is over. */
+/** A finished run. */
 export interface Outcome {
   readonly plan: Plan;
   readonly violation: Violation | null;
   readonly counts: Counts;
   readonly timeline: readonly { readonly at: number; readonly what: string }[];
-  /** Of every event. Equal plans have equal ones, on every machine. */
+  /** A digest of all events. Equal plans have equal digests on every machine. */
   readonly digest: string;
 }
 
 const READY_MS = 30_000;
-/** Until nothing is under way any more, once all have everything. */
+/** The time for in-flight work to drain once all nodes have caught up. */
 const REST_MS = 500;
 const LOOK_MS = 100;
-/** Heartbeats and answers to them may wait at any time. */
+/** Heartbeats and their responses may be queued at any time. */
 const HEARTBEATS_BYTES = 4_096;
-/** Many times what any run takes. */
+/** Many times more than any run needs. */
 const MAX_EVENTS = 5_000_000;
 /** Ten election timeouts. */
 const LIVELY_MS = 10 * TIMING.electionMaxMs;
-/** Until an operator has dealt with what machines fail at; and for so long poison may still be on its way. */
+/** The time allowed for the operator to resolve machine failures, and how long a poison command may still be in flight. */
 const OPERATED_MS = 40_000;
 const POISON_MS = 3_000;
-/** Promises are given their turns after so many events, and after each one while a process starts. */
+/** Promises get to settle after this many events, and after every event while a process starts. */
 const TURNS_EVERY = 32;
-/** For the history of one key: hardly any needs a tenth of it, and to give up is to have found nothing. */
+/** The search budget for one key's history. Few need a tenth of it, and a search that gives up reports no violation. */
 const SEARCH_STEPS = 20_000_000;
 
 /**
- * Runs a plan, from the birth of a cluster to its rest after the last fault.
+ * Runs a plan, from bootstrap until the cluster is quiescent after the last fault.
  *
- * @param invariants what has to hold at every step. Default: all there are.
+ * @param invariants the invariants to check at every step. Default: all.
  */
 export async function runPlan(plan: Plan, invariants: readonly WatchMaker[] = INVARIANTS): Promise<Outcome> {
-  // Errors are results here, hundreds of thousands of them; where they were made is of no interest.
+  // Errors are ordinary results here, hundreds of thousands of them, and their stack traces are not needed.
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   try {
@@ -105,12 +105,12 @@ export async function runPlan(plan: Plan, invariants: readonly WatchMaker[] = IN
   }
 }
 
-/** It is a member no more, and knows. */
+/** Returns true if the node knows that it was removed. */
 function isRemoved({ trouble }: GroupStatus): boolean {
   return trouble?.includes('removed') === true;
 }
 
-/** Of equal states: equal ones, whatever the order. */
+/** Formats a state so that equal states give equal strings, regardless of order. */
 function textOf(values: readonly [string, string][]): string {
   return JSON.stringify(values.toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }
@@ -122,11 +122,11 @@ class Run {
   readonly #sessions: SessionWatch;
   readonly #operator: Operator;
   readonly #faults: Record<string, number> = {};
-  /** What ends the faults that go on. */
+  /** The undo functions of the active faults. */
   readonly #open = new Set<() => void>();
-  /** When the cluster was ready: until then nothing happens. */
+  /** When the cluster became ready. Nothing is injected before then. */
   #began = 0;
-  /** What all machines had in the end. */
+  /** The final state of all machines. */
   #values = '';
 
   constructor(plan: Plan, invariants: readonly WatchMaker[]) {
@@ -150,7 +150,7 @@ class Run {
       await this.#recover();
     }
     this.#judge();
-    // Nobody can tell what a damaged disk lacks, and its node may not have looked.
+    // Skip nodes with damaged disks: what they lack is unknown, and they may not have noticed.
     const heir = this.#expected.find(
       ({ id }) => !truth.mirror(id).damaged && !truth.checkpoints.rotten.has(id),
     );
@@ -159,7 +159,7 @@ class Run {
     return this.#outcome();
   }
 
-  /** Nothing keeps a node from closing any more, one after the other until none is left. */
+  /** Closes all nodes one at a time. No fault is left that could block them. */
   async #close(): Promise<void> {
     const { truth } = this.#world;
     const closing = truth.violation === null ? this.#expected : [];
@@ -173,7 +173,7 @@ class Run {
     await this.#until('every node has closed', LIVELY_MS, isOver);
   }
 
-  /** What one node has is all that is left: another cluster begins with it, and lacks nothing. */
+  /** Recovers a new cluster from one surviving node, and checks that no data is missing. */
   async #succeed(heir: Member): Promise<void> {
     const { truth } = this.#world;
     let isOver = truth.violation !== null;
@@ -189,7 +189,7 @@ class Run {
     await this.#until('another cluster is founded with what is left', READY_MS, () => isOver);
   }
 
-  /** One step after the other, until that holds or something is wrong. */
+  /** Steps the simulation until the condition holds or a violation occurs. */
   async #drive(holds: () => boolean): Promise<void> {
     const { sim, truth } = this.#world;
     for (let i = 0; truth.violation === null && !holds(); i++) {
@@ -199,7 +199,7 @@ class Run {
     }
   }
 
-  /** What is thrown out of an event would be the end of a real process. */
+  /** An exception that escapes an event would crash a real process. */
   #step(): boolean {
     try {
       return this.#world.sim.step();
@@ -210,7 +210,7 @@ class Run {
     }
   }
 
-  /** A violation if it does not hold in time. */
+  /** Waits for a condition, and reports a violation on timeout. */
   async #until(what: string, limitMs: number, holds: () => boolean): Promise<boolean> {
     const { sim, truth } = this.#world;
     const end = sim.now + limitMs;
@@ -245,7 +245,7 @@ class Run {
       this.#world.truth.stands(member.id, status, this.#world.soundness, member.readiness?.ready ?? null);
       const { checkpoints, id } = member;
       if (checkpoints !== null) this.#world.truth.looked(id, (part) => checkpoints.has(part));
-      // Last, as it starts the node again.
+      // This comes last because it restarts the node.
       if (status.trouble?.includes('not counted')) this.#world.rejoinIfRemoved(member);
     }
     sim.schedule(LOOK_MS, 'look', () => this.#look());
@@ -269,7 +269,7 @@ class Run {
     if (forMs > 0) sim.schedule(forMs, `end of ${fault}`, end);
   }
 
-  /** The faults stop: a leader and an accepted write, then the same everywhere. */
+  /** Stops the faults, then waits for a leader, an accepted write, and equal states on all nodes. */
   async #recover(): Promise<void> {
     const { sim, truth } = this.#world;
     if (truth.violation !== null) return;
@@ -289,7 +289,7 @@ class Run {
       return;
     const known = 'every member has applied the same, and the others were told';
     if (!(await this.#until(known, limitMs, () => this.#isAtRest()))) return;
-    // Now that nothing is in its way, a copy has to be told.
+    // With all faults healed, a duplicate of a node must be rejected.
     for (const member of this.#expected.slice(0, 1)) this.#world.copy(member);
     const alone = (): boolean => this.#world.copies.every(({ over }) => over);
     if (!(await this.#until('every copy of a directory that is in use has stopped', LIVELY_MS, alone)))
@@ -311,8 +311,8 @@ class Run {
   }
 
   /**
-   * No checkpoint is cut, none is fetched, and nothing waits on any line: what was sent to a node that has moved does until
-   * its silence has been noticed.
+   * Returns true if no checkpoint is being created or fetched and no link has queued data. Data for a node that has moved
+   * stays queued until the connection times out.
    */
   #isIdle(): boolean {
     return this.#expected.every(({ live, queued }) => {
@@ -322,12 +322,12 @@ class Run {
     });
   }
 
-  /** What is bounded or lent has been given back, a moment later, and what everybody holds can be read. */
+  /** Checks, after a short delay, that all bounded and leased resources are released and all stored data is readable. */
   async #rest(): Promise<void> {
     const { sim, truth } = this.#world;
     const end = sim.now + REST_MS;
     await this.#drive(() => sim.now > end);
-    // The policy may have changed the members meanwhile, for which somebody may catch up.
+    // An automatic membership change may have started another catch-up in the meantime.
     await this.#until('nobody is busy once more', LIVELY_MS, () => this.#isIdle());
     let open = 0;
     for (const { id, live, checkpoints } of this.#expected) {
@@ -345,7 +345,7 @@ class Run {
     await this.#until('every part is read', READY_MS, () => open === 0);
   }
 
-  /** Once nobody has to look after machines. What is applied then may be the next thing at which they fail. */
+  /** Checks liveness once machine failures are resolved. The commands applied after that may cause the next failure. */
   async #isLively(healed: number): Promise<boolean> {
     const { sim } = this.#world;
     for (;;) {
@@ -368,16 +368,16 @@ class Run {
     return this.#until('an operator has dealt with what machines fail at', OPERATED_MS, done);
   }
 
-  /** One that is open may have to be given up first; the next one is cut, slowly, and so may be one more. */
+  /** An open checkpoint may have to be abandoned first. Then the next one, and possibly one more, is created slowly. */
   get #agreeMs(): number {
     return 2 * (this.#plan.settings.checkpoints?.abandonMs ?? 0) + LIVELY_MS;
   }
 
-  /** Writes go on until there is a checkpoint that is younger than that, and nobody has a state that was changed. */
+  /** Returns true once a checkpoint newer than `since` is agreed and no node has a corrupt state. Writes continue until then. */
   #haveAgreed(since: number): boolean {
     const { checkpoints } = this.#world.truth;
     if (this.#plan.settings.checkpoints === undefined) return true;
-    // A status costs much, and this is asked after every event.
+    // Computing a status is expensive, and this runs after every event.
     const { flipped } = checkpoints;
     const isRight = () => flipped.length === 0 || !this.#expected.some(({ id }) => flipped.includes(id));
     if (checkpoints.agreedAt > since && isRight()) return true;
@@ -385,7 +385,7 @@ class Run {
     return false;
   }
 
-  /** A member that is gone for good says nothing of what it knows: then nothing is raised. */
+  /** A permanently lost member never reports its supported version, so the version is then not raised. */
   #isRaised(): boolean {
     const here = new Set(this.#expected.map(({ id }) => this.#world.truth.mirror(id).key));
     if (
@@ -399,7 +399,7 @@ class Run {
     return versions.every(({ inForce }) => inForce >= known);
   }
 
-  /** A client of each member gets its write accepted: whatever became of what was asked there before. */
+  /** Returns true once each member has accepted a client's write, whatever happened to its earlier requests. */
   #haveWritten(since: number): boolean {
     const { acknowledgedOn, open } = this.#clients;
     const lacking = this.#expected.filter(({ id }) => (acknowledgedOn.get(id) ?? 0) <= since);
@@ -407,19 +407,19 @@ class Run {
     return lacking.length === 0 && open === 0;
   }
 
-  /** Nodes that have to be members in the end, or to know that they are none any more. */
+  /** The nodes that must end up as members, or know that they were removed. */
   get #present(): readonly Member[] {
     return this.#world.members.filter(({ lost, asleep }) => !lost && !asleep);
   }
 
-  /** Those that have to be alike. */
+  /** The nodes that must have equal states. */
   get #expected(): readonly Member[] {
     return this.#present.filter(({ live }) => live !== null && !isRemoved(live.status()));
   }
 
   /**
-   * Everybody has applied the same, and is named by it, at its address; nobody is missing but those whose disks cannot be believed, and
-   * those that were told that they were removed.
+   * Returns true if all nodes have applied the same entries and are in the resulting configuration at their current addresses. Only
+   * nodes with untrustworthy disks and nodes that know of their removal may be missing.
    */
   #isAtRest(): boolean {
     const { truth } = this.#world;
@@ -441,7 +441,7 @@ class Run {
     return ends.size === 1;
   }
 
-  /** Nothing waits anywhere, and whoever serves others has room for as much as ever. */
+  /** Returns true if no queue holds anything and every sync provider has its full capacity. */
   #isEmpty(): boolean {
     return this.#expected.every(({ id, live }) => {
       const { commands, commandBytes, reads } = live?.status().pending ?? {};
@@ -450,7 +450,7 @@ class Run {
     });
   }
 
-  /** What can only be said at the end. */
+  /** Runs the checks that are possible only at the end of a run. */
   #judge(): void {
     const { truth } = this.#world;
     if (truth.violation !== null) return;

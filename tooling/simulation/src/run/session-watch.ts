@@ -2,13 +2,13 @@ import type { SyncStatus } from '@smalti/raft';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 
-/** The deadline of a session without progress, and a look or two, in milliseconds. */
+/** The deadline of a session without progress, plus a poll or two, in milliseconds. */
 const DEADLINE_MS = 30_000 + 500;
 
-/** Counts catch-up sessions, and sees that none outlives its deadline without progress, or holds too much. */
+/** Counts sync sessions, and checks that none outlives its deadline without progress or buffers too much. */
 export class SessionWatch {
   readonly #world: World;
-  /** Of each process, what it counted last. */
+  /** The last totals of each process. */
   readonly #totals = new Map<string, SyncStatus['totals']>();
   readonly #progress = new Map<string, { readonly seen: string; readonly since: number }>();
 
@@ -16,7 +16,7 @@ export class SessionWatch {
     this.#world = world;
   }
 
-  /** @param sync what the status of the node says; null if it has none. */
+  /** @param sync the sync part of the node's status, or null if it has none. */
   look({ id, sim }: Member, sync: SyncStatus | null): void {
     const { truth } = this.#world;
     const { now } = truth;

@@ -2,15 +2,15 @@ import { type Shrunk, shrink } from '@smalti/simulator';
 import type { Plan, PlannedFault } from './plan.ts';
 import { type Outcome, runPlan } from './run-plan.ts';
 
-/** A smaller plan that fails in the same way, and what its run was. */
+/** A smaller plan that fails in the same way, with its outcome. */
 export interface ShrunkPlan {
   readonly outcome: Outcome;
   readonly shrunk: Shrunk<PlannedFault>;
 }
 
 /**
- * Looks for the fewest faults with which a plan still violates the same invariant: the run is cut right after the
- * violation, then faults are left out and made shorter.
+ * Finds the fewest faults with which a plan still violates the same invariant. It ends the run just after the
+ * violation, then removes and shortens faults.
  */
 export async function shrinkPlan(
   { plan, violation }: Outcome,

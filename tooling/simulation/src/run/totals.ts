@@ -1,7 +1,7 @@
 import { FAULTS, STAGED } from '../faults/catalogue.ts';
 import type { Counts, Outcome } from './run-plan.ts';
 
-/** What the runs of a command came to. */
+/** The totals over all runs of a command. */
 export class Totals {
   seeds = 0;
   readonly counts: Record<Exclude<keyof Counts, 'faults'>, number> = {
@@ -48,7 +48,7 @@ export class Totals {
       this.counts[name] += counts[name];
   }
 
-  /** What never happened, though it should have, given enough seeds. */
+  /** The events that never occurred, although enough seeds should produce them. */
   get missing(): readonly string[] {
     const {
       elections,
@@ -80,7 +80,7 @@ export class Totals {
     return Object.entries(all).flatMap(([name, count]) => (count === 0 ? [name] : []));
   }
 
-  /** @param cpuMs that the runs took. */
+  /** @param cpuMs the CPU time of the runs. */
   lines(cpuMs: number): readonly string[] {
     const { virtualMs, calls, acknowledged, refused, unknown, events } = this.counts;
     const { elections, sessions, sessionEntries, truncations, crashes } = this.counts;

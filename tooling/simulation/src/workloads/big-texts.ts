@@ -1,6 +1,6 @@
 import type { Workload } from './workload.ts';
 
-/** Texts that are longer than a part of a checkpoint, and than what is sent at once. */
+/** Writes values that are larger than a checkpoint chunk and than one append message. */
 export const bigTexts: Workload = {
   name: 'big texts',
   everyMs: [1_000, 6_000],

@@ -2,7 +2,7 @@ import type { Workload } from './workload.ts';
 
 const AGES_MS = [0, 50, 200, 400, 1_000, 5_000];
 
-/** Reads that say how old their answer may be. */
+/** Reads with a maximum age. */
 export const boundedReads: Workload = {
   name: 'bounded reads',
   everyMs: [30, 150],

@@ -1,6 +1,6 @@
 import type { Workload } from './workload.ts';
 
-/** Runs of writes that are applied as one. */
+/** Writes batches that are applied atomically. */
 export const bulk: Workload = {
   name: 'bulk',
   everyMs: [300, 1_500],

@@ -1,6 +1,6 @@
 import type { Workload } from './workload.ts';
 
-/** Many clients at one moment, through all nodes. */
+/** Many clients send requests at once, through all nodes. */
 export const bursts: Workload = {
   name: 'bursts',
   always: true,

@@ -25,7 +25,7 @@ import { trickle } from './trickle.ts';
 import { weakReads } from './weak-reads.ts';
 import type { Workload } from './workload.ts';
 
-/** Everything that clients and operators do. `bursts` brings most of the load. */
+/** All client and operator workloads. `bursts` generates most of the load. */
 export const WORKLOADS: readonly Workload[] = [
   bursts,
   trickle,

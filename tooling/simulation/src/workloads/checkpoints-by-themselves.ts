@@ -31,16 +31,16 @@ import { exchangeMessages } from '../parts/cutting/messages.ts';
 import { type ReadCheckpoint, Shelf } from '../parts/cutting/shelf.ts';
 import type { Workload } from './workload.ts';
 
-/** Of so many runs one has such a program. */
+/** The fraction of runs with this workload. */
 const SHARE = 1 / 8;
 
 const SMALL: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 };
 const LARGE: CheckpointFormat = { version: 1, minBytes: 1024, targetBytes: 64 * 1024, maxBytes: 128 * 1024 };
-/** Of so many states one has a value that is longer than most programs have any. */
+/** The fraction of states that have an unusually large value. */
 const LONG = 1 / 16;
 const LONG_ITEMS: readonly SnapshotItem[] = [{ key: new Uint8Array(1), value: new Uint8Array(300_000) }];
 
-/** A small program without a group keeps its state as checkpoints: copies them, reads them, and gets bad ones. */
+/** A program without a group stores its state as checkpoints. It copies them, reads them, and receives invalid ones. */
 export const checkpointsByThemselves: Workload = {
   name: 'checkpoints by themselves',
   onlyIf: ({ seed }) => new SimRandom(`checkpoints by themselves ${seed}`).chance(SHARE),
@@ -76,14 +76,14 @@ function drawItems(random: SimRandom, most: number): SnapshotItem[] {
   }));
 }
 
-/** What a state becomes: the same, but for what has changed and what is gone. */
+/** Returns a later version of a state, with some items changed or removed. */
 function later(items: readonly SnapshotItem[], random: SimRandom): SnapshotItem[] {
   return items
     .filter(() => random.chance(0.95))
     .map((item) => (random.chance(0.05) ? { ...item, value: random.bytes(20) } : item));
 }
 
-/** Two states are cut, and the second is fetched where the first is at hand: it is what it was. */
+/** Chunks two states, fetches the second into a store that has the first, and checks that it is intact. */
 function keep(random: SimRandom): void {
   const isLong = random.chance(LONG);
   const machine = isLong ? LONG_ITEMS : drawItems(random, 50);
@@ -92,7 +92,7 @@ function keep(random: SimRandom): void {
     ['machine', machine],
   ]);
   const after: Sections = new Map([...before].map(([name, items]) => [name, later(items, random)]));
-  // Whoever cuts, on whatever platform, in whatever steps, gets the same.
+  // Chunking gives the same result on any platform and with any step size.
   const from = new Shelf(random.chance(0.2) && !isLong ? simHasher : nodeHasher);
   const to = new Shelf(nodeHasher);
   const header = headerOf(random, isLong ? LARGE : SMALL);
@@ -106,7 +106,7 @@ function keep(random: SimRandom): void {
   if (cutInto(new Shelf(nodeHasher), header, after) !== cut) throw new Error('equal states have other names');
 }
 
-/** Everything on a shelf now: whole checkpoints, so that what is below each of their parts is there, too. */
+/** Returns a test for the chunks now on a shelf. It holds only complete checkpoints, so their subtrees are present too. */
 function whatIsBelow(shelf: Shelf): (name: PartName) => boolean {
   const names = new Set(shelf.names);
   return (name) => names.has(name);
@@ -133,7 +133,7 @@ function judge(
   if (root.anchor.index !== anchor.index || root.time !== time) throw new Error('the root is another one');
 }
 
-/** What a program with a bug has cut is named by whoever reads it, and mostly by whoever fetches it. */
+/** A reader must identify the invalid chunk of a buggy program's checkpoint, and a fetcher usually must too. */
 function refuseCounterfeit(random: SimRandom): void {
   const what = random.pick(Object.keys(COUNTERFEITS));
   const shelf = new Shelf(nodeHasher);
@@ -157,7 +157,7 @@ function refuseCounterfeit(random: SimRandom): void {
     throw new Error('a root is read that is not there');
 }
 
-/** What programs write of checkpoints. */
+/** Checks the checkpoint encodings against corrupted bytes. */
 function refuseChanged(random: SimRandom): void {
   const { format, ...header } = headerOf(random);
   const top = new Shelf(nodeHasher).put(random.bytes(8));
@@ -169,7 +169,7 @@ function refuseChanged(random: SimRandom): void {
   readChanged({ encode: encodeRoot, decode: decodeRoot }, { ...header, format, sections }, random);
 }
 
-/** What no checkpoint can be is refused before anything comes of it. */
+/** Checks that impossible checkpoints are rejected before they have any effect. */
 function refuseImpossible(random: SimRandom): void {
   for (const [what, ask] of Object.entries(impossible(headerOf(random)))) {
     try {
@@ -182,7 +182,7 @@ function refuseImpossible(random: SimRandom): void {
   }
 }
 
-/** It is served to others, over a line of the program's own. */
+/** Serves a checkpoint to others over the program's own transport. */
 function serve(random: SimRandom): void {
   exchangeMessages(new Shelf(nodeHasher).put(random.bytes(8)), random);
 }

@@ -6,14 +6,14 @@ import { MIXED_UP, mixUp, tellOfLaterReleases } from '../world/mix-ups.ts';
 import type { World } from '../world/world.ts';
 import type { Workload } from './workload.ts';
 
-/** Of so many runs one has somebody who does that. */
+/** The fraction of runs with this workload. */
 const SHARE = 1 / 8;
-/** Of so many copies one has a log that a later release has written. */
+/** The fraction of copies whose log was written by a later release. */
 const OF_LATER = 1 / 6;
 
 /**
- * Somebody starts a copy of a node's directory, by itself, in which another checkpoint has taken the place of its own: of another
- * machine, cluster or release, or of a program with a bug. It is refused by its code, and never believed.
+ * Starts an isolated copy of a node's directory whose checkpoint was replaced by one from another machine, cluster, release or
+ * buggy program. The node must reject it with the right error code and never load it.
  */
 export const checkpointsMixedUp: Workload = {
   name: 'checkpoints mixed up',
@@ -43,8 +43,8 @@ function isWhole({ truth }: World, { id, live, excused, sim: { disk } }: Member)
 }
 
 /**
- * @param what of {@link MIXED_UP}; null: its log goes on with what a later release says of checkpoints, which is passed over.
- * @throws Error if it does anything else than it should.
+ * @param what a key of {@link MIXED_UP}, or null to append a later release's checkpoint records, which must be ignored.
+ * @throws Error if the node behaves differently than expected.
  */
 export async function tryCopy(world: World, member: Member, what: string | null): Promise<void> {
   const copy = new DirectoryCopy(world, member);
@@ -67,7 +67,7 @@ export async function tryCopy(world: World, member: Member, what: string | null)
   }
 }
 
-/** What is not whole is passed over, if there is anything else to begin with. */
+/** An incomplete checkpoint is skipped if there is another to start from. */
 function judge(error: SmaltiError | null, code: SmaltiError['code'] | null): void {
   const found = error?.code ?? null;
   if (found === code || (code === null && found === 'STORAGE_CORRUPT')) return;

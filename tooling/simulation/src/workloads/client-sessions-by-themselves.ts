@@ -21,12 +21,12 @@ import { SimRandom } from '@smalti/simulator';
 import { changed } from '../parts/changed-bytes.ts';
 import type { Workload } from './workload.ts';
 
-/** Of so many runs one has such a program. */
+/** The fraction of runs with this workload. */
 const SHARE = 1 / 8;
 const SESSIONS = 5;
 const STEPS = 60;
 
-/** A program with a log of its own lets commands count once by the table of client sessions, and keeps it as items. */
+/** A program with its own log deduplicates commands with the client session table, and stores that table as items. */
 export const clientSessionsByThemselves: Workload = {
   name: 'client sessions by themselves',
   onlyIf: ({ seed }) => new SimRandom(`client sessions by themselves ${seed}`).chance(SHARE),
@@ -45,15 +45,15 @@ export const clientSessionsByThemselves: Workload = {
 
 type Results = readonly (Uint8Array | RejectCommand)[];
 
-/** What became of commands, as the program remembers it beside its table. */
+/** The program's own model of command outcomes, kept beside the session table. */
 class CountedOnce {
   readonly #random: SimRandom;
   #table = new SessionTable();
-  /** The same, and was written and read all the time. */
+  /** A second table that is repeatedly serialized and restored, and must stay equal to the first. */
   #read = new SessionTable();
   #index = 0;
   #stamp = 1_000_000;
-  /** Replies by where their session began, and their number. */
+  /** Replies by the session's start position and the sequence number. */
   readonly #replies = new Map<string, Uint8Array>();
 
   constructor(random: SimRandom) {
@@ -80,7 +80,7 @@ class CountedOnce {
     if (this.#table.get(key) !== undefined) throw new Error('a session that was closed is there');
   }
 
-  /** The next of its client, a copy of one before, or one too early. */
+  /** Sends a client's next command, a duplicate of an earlier one, or one that is out of order. */
   #command(): void {
     const { key, next } = this.#client();
     const random = this.#random;
@@ -139,7 +139,7 @@ function areSame(one: readonly SnapshotItem[], other: readonly SnapshotItem[]): 
   );
 }
 
-/** Items that no table gives are no table; and those that were changed are refused, or are another one. */
+/** Checks that invalid items are rejected, and that corrupted ones are rejected or decode to a different table. */
 function refuseTables(items: readonly SnapshotItem[], random: SimRandom): void {
   const [head, ...sessions] = items;
   const [session] = sessions;
@@ -177,7 +177,7 @@ function tableOrNull(items: readonly SnapshotItem[]): SessionTable | null {
   }
 }
 
-/** Results come back as they were, also refusals and empty ones; and of bytes that were changed nothing is made up. */
+/** Checks that results round-trip, including refusals and empty ones, and that corrupted bytes are not misread. */
 function readResults(random: SimRandom): void {
   const results: Results = Array.from({ length: 1 + random.below(3) }, () =>
     random.chance(0.3) ? new RejectCommand('full', 'there is no room') : random.bytes(random.below(4)),

@@ -7,13 +7,13 @@ import type { World } from '../world/world.ts';
 import { Keys } from './keys.ts';
 import type { KvAsked } from './kv-history.ts';
 
-/** How much longer its client waits for a node that does not even say that. */
+/** How much longer a client waits for a node that does not even report a timeout. */
 const PATIENCE_MS = 500;
 const SWEEP_MS = 250;
-/** The share of clients that want to know what became of a call whose end was unknown. */
+/** The fraction of clients that look up the outcome of a call whose result was unknown. */
 const ASKING = 0.7;
 
-/** A call whose answer is waited for. */
+/** A pending call. */
 interface Call {
   readonly node: string;
   readonly process: object;
@@ -24,52 +24,52 @@ interface Call {
 
 type Write = { readonly op: KvCommand['op'] };
 
-/** What a call of some commands gives. */
+/** The result of a call with one or more commands. */
 export type Results = Pick<ExecutedMany<KvResult>, 'results' | 'first' | 'term'> & {
-  /** Who answered, if it was not the one that was asked first. */
+  /** The node that answered, if it was not the one asked first. */
   readonly by?: Member;
 };
 
-/** Makes a call in a way of its own. */
+/** A custom way of submitting commands. */
 export type Send = (
   commands: readonly KvCommand[],
   options: CallOptions,
   group: Group<KvCommand, string, KvResult>,
 ) => Promise<Results>;
 
-/** What is sent. */
+/** Describes the commands to send. */
 export interface Sending {
   readonly member?: Member | null;
-  /** Default 1. */
+  /** The number of commands. Default 1. */
   readonly count?: number;
-  /** Of the first command; the others set. Default `set`. */
+  /** The operation of the first command; the others are `set`. Default `set`. */
   readonly op?: Write['op'];
-  /** Characters of each text, beyond what tells it from others. Default 0. */
+  /** Extra characters in each value, beyond those that make it unique. Default 0. */
   readonly size?: number;
-  /** What the first command is, if it is none of texts. */
+  /** The first command, if it is not a plain string operation. */
   readonly first?: Pick<KvCommand, 'op' | 'key' | 'value'>;
 }
 
-/** Clients of a cluster: any number of calls at once, all of which end up in one history. */
+/** The clients of a cluster. They make any number of concurrent calls, all recorded in one history. */
 export class Clients {
   readonly history: HistoryRecorder<KvAsked, KvResult>;
   readonly random: SimRandom;
   readonly world: World;
-  /** Calls that were made, and how they ended. */
+  /** The counts of calls by outcome. */
   readonly counts = { calls: 0, ok: 0, refused: 0, asked: 0, unknown: 0, reads: 0, weak: 0 };
-  /** Changes of the members that were asked for, and how that ended. */
+  /** The counts of membership changes requested and made. */
   readonly changes = { asked: 0, made: 0 };
-  /** When a write was acknowledged last. */
+  /** When a write was last acknowledged. */
   acknowledgedAt = Number.NEGATIVE_INFINITY;
-  /** The same by node. */
+  /** When each node last acknowledged a write. */
   readonly acknowledgedOn = new Map<string, number>();
   stopped = false;
-  /** False: none of them sends what machines fail at. */
+  /** If false, no client sends poison commands. */
   poisons = true;
   /** How long a call waits for its answer, in milliseconds. */
   readonly timeoutMs: number;
   readonly #calls = new Set<Call>();
-  /** What was last seen of a key, by anybody. */
+  /** The value that any client last saw for each key. */
   readonly #seen = new Map<string, string | null>();
   readonly keys: Keys;
   #ids = 0;
@@ -88,13 +88,13 @@ export class Clients {
     return this.#calls.size;
   }
 
-  /** A node that takes calls, or none. */
+  /** Picks a node that accepts calls, or returns null. */
   node(): Member | null {
     const live = this.world.members.filter((member) => member.live !== null && !member.removed);
     return live.length === 0 ? null : this.random.pick(live);
   }
 
-  /** Writes something. */
+  /** Sends one write. */
   write(key = this.keys.draw(), op: Write['op'] = this.#writeOp(), member = this.node()): void {
     const group = member?.live;
     if (!group || member === null) return;
@@ -112,12 +112,12 @@ export class Clients {
     );
   }
 
-  /** Writes several things at once, of which all or none are applied. */
+  /** Sends an atomic batch of writes. */
   writeMany(count: number, member = this.node(), op: Write['op'] = 'set'): void {
     this.send((commands, options, group) => group.executeMany(commands, options), { member, count, op });
   }
 
-  /** Writes something by a call that others do not make. */
+  /** Sends writes through a custom call. */
   send(how: Send, sending: Sending = {}): void {
     const { member = this.node(), count = 1, op = 'set', size = 0, first } = sending;
     const group = member?.live;
@@ -139,7 +139,7 @@ export class Clients {
     );
   }
 
-  /** What became of a call whose end was unknown, on whichever node. */
+  /** Looks up, on any node, the outcome of a call whose result was unknown. */
   #ask(id: CommandId, commands: readonly KvCommand[], handles: readonly OperationHandle<KvResult>[]): void {
     const member = this.node();
     const group = member?.live;
@@ -153,7 +153,8 @@ export class Clients {
     group.outcome(id, { timeoutMs: this.timeoutMs }).then(
       (outcome) => {
         if (!this.#end(call, member)) return;
-        // The guide for operators says so: what others skip may be told as applied, and what follows from it.
+        // As the operations guide documents, such a node may report a skipped command, and its consequences, as
+        // applied.
         if (this.world.truth.skips.heldBy(member.id) !== null) forget();
         else if (outcome.applied) {
           const first = outcome.at.index - commands.length + 1;
@@ -171,7 +172,7 @@ export class Clients {
     );
   }
 
-  /** Reads what is there now. */
+  /** Makes a linearizable read. */
   read(key = this.keys.drawToRead(), member = this.node(), signal?: AbortSignal): void {
     const group = member?.live;
     if (!group || member === null) return;
@@ -196,12 +197,12 @@ export class Clients {
     );
   }
 
-  /** Reads what the node has. */
+  /** Makes a stale read of the node's local state. */
   readWeakly(key = this.keys.drawToRead(), member = this.node()): void {
     this.#look(key, member, 'weak', Number.POSITIVE_INFINITY);
   }
 
-  /** Reads what may be so old. */
+  /** Makes a read with a maximum age. */
   readBounded(maxAgeMs: number, key = this.keys.drawToRead(), member = this.node()): void {
     this.#look(key, member, { maxAgeMs }, maxAgeMs);
   }
@@ -219,7 +220,7 @@ export class Clients {
       (_, answer) => {
         if (answer === null || !process.alive) return;
         const { result, at } = answer;
-        // Whatever it says, it was to be no older than that when it was asked.
+        // Whatever age it reports, the answer must not have been older than `maxAgeMs` at the time of the request.
         const age = Math.min(answer.ageMs ?? Number.POSITIVE_INFINITY, maxAgeMs + (sim.now - asked));
         truth.weakly(member.id, key, result.value, at.index, age);
       },
@@ -264,7 +265,7 @@ export class Clients {
     return call;
   }
 
-  /** An answer came. False if nobody waits for it any more. */
+  /** Settles a call on its response. Returns false if no client is waiting for it any more. */
   #end(call: Call, member: Member): boolean {
     if (call.settled || member.sim.process !== call.process || !member.sim.running) return false;
     call.settled = true;

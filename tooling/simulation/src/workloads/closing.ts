@@ -1,6 +1,6 @@
 import type { Workload } from './workload.ts';
 
-/** An operator stops a node in order, and starts it again. */
+/** An operator shuts a node down gracefully and restarts it. */
 export const closing: Workload = {
   name: 'closing',
   everyMs: [2_000, 10_000],

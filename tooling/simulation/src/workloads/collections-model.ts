@@ -1,13 +1,13 @@
 import type { KvCommand, KvResult, KvStep } from '@smalti/collections';
 import { StreamsModel } from './streams-model.ts';
 
-/** A member with what is kept of it, and when it expires. */
+/** A member's value or score, and its expiry time. */
 interface Entry {
   readonly kept: string | number;
   readonly until: number;
 }
 
-/** What is at a key: a list has elements, and all others have members. */
+/** The contents of a key: elements for a list, and members for all other types. */
 interface Held {
   until: number;
   readonly members: Map<string, Entry>;
@@ -16,13 +16,13 @@ interface Held {
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** Collections as plain JavaScript has them, for the changes that clients make, one after the other as the log has them. */
+/** A plain JavaScript model of the collections, to which the clients' commands are applied in log order. */
 export class CollectionsModel {
   readonly #keys = new Map<string, Held>();
   readonly #streams = new StreamsModel();
   readonly #strings = new Map<string, string>();
 
-  /** Carries out a change with a look at what is there then. @returns what is wrong with the result, or null. */
+  /** Applies a command and compares the resulting contents. @returns a description of the mismatch, or null. */
   judge(command: KvCommand, result: KvResult, time: number): string | null {
     if (command.op !== 'transaction' || result.kind !== 'results') return `${command.op} gave ${result.kind}`;
     const [change, look] = command.steps;
@@ -47,7 +47,7 @@ export class CollectionsModel {
     return found === expected ? null : `${change.op} left ${found} from ${keys[0]} on, and not ${expected}`;
   }
 
-  /** What has expired is gone, and so is a collection that has nothing left. */
+  /** Removes expired members, and the collection itself if it is then empty. */
   #expire(key: string, time: number): void {
     const held = this.#keys.get(key);
     if (held === undefined) return;
@@ -78,7 +78,7 @@ function follow(held: Held, change: KvCommand, result: KvResult | undefined, tim
       for (const member of change.members) members.delete(member);
       return;
     case 'spop':
-      // Chance is the machine's own.
+      // The machine chooses the random members, so take them from its result.
       for (const member of result?.kind === 'values' ? result.values : []) members.delete(member ?? '');
       return;
     case 'zpop': {
@@ -121,7 +121,7 @@ function byScore(members: Held['members']): readonly (readonly [string, Entry])[
   });
 }
 
-/** As {@link textOf} has it. */
+/** Formats the model's contents in the same way as {@link textOf}. */
 function shown(held: Held | undefined): string {
   if (held === undefined) return '';
   const members = byScore(held.members).map(([member, { kept }]) =>
@@ -130,7 +130,7 @@ function shown(held: Held | undefined): string {
   return [...members, ...held.elements].join();
 }
 
-/** All that is in a collection. Equal scores are equal texts. */
+/** Formats a collection's whole contents. Equal scores give equal strings. */
 function textOf(result: KvResult): string {
   if (result.kind === 'values') return result.values.join();
   if (result.kind !== 'scored') return result.kind;

@@ -2,17 +2,17 @@ import { type KvPlainCommand, type KvStep, kvCommands } from '@smalti/collection
 import { SimRandom } from '@smalti/simulator';
 import type { Workload } from './workload.ts';
 
-/** Of so many runs one has them. */
+/** The fraction of runs with this workload. */
 const SHARE = 1 / 3;
-/** Keys of each type, and members of what is at one: many of them are kept otherwise than few. */
+/** The keys per type and the members per key. Large collections are stored differently from small ones. */
 const KEYS = 2;
 const MEMBERS = 200;
 const MANY = 90;
 const EXPIRY_MS = [100, 1_000, 10_000] as const;
-/** Both zeros are equal, and have bytes of their own. */
+/** The two zeros are equal but have different encodings. */
 const SCORES = [-0, 0, 0.5, 1, 2, Number.NEGATIVE_INFINITY] as const;
 
-/** A type of collections, or strings: how all of one is seen, and how one is changed. */
+/** A collection type, or strings: how to read all of one, and how to modify it. */
 interface Kind {
   readonly look: (key: string) => KvStep;
   readonly changes: readonly ((key: string, random: SimRandom) => KvPlainCommand)[];
@@ -22,7 +22,7 @@ const ALL = { by: 'rank', from: 0, to: -1 } as const;
 const WHEN = { nx: false, xx: false, gt: false, lt: false };
 
 const KINDS: Readonly<Record<string, Kind>> = {
-  // Each member is a key of its own: so many fill several blocks.
+  // Each member is a separate key, and there are enough to fill several blocks.
   strings: {
     look: (key) => ({ op: 'mget', keys: Array.from({ length: MEMBERS }, (_, i) => `${key} member ${i}`) }),
     changes: [
@@ -49,7 +49,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
         const values = some(random).map(() => text(random));
         return { op: 'push', key, side: random.pick(['left', 'right']), when: 'always', values };
       },
-      // Again and again at one place, so that the elements around it have to make room.
+      // Inserts repeatedly at one position, so that the neighbouring elements have to move.
       (key, random) => ({ op: 'linsert', key, where: 'before', pivot: 'pivot', value: text(random) }),
       (key, random) => ({ op: 'linsert', key, where: 'after', pivot: text(random), value: 'pivot' }),
       (key, random) => {
@@ -94,13 +94,13 @@ const KINDS: Readonly<Record<string, Kind>> = {
   },
 };
 
-/** What is done to a collection of whatever type, now and then. */
+/** Occasional operations that apply to every type. */
 const RARE: Kind['changes'] = [
   (key) => ({ op: 'del', keys: [key] }),
   (key, random) => ({ op: 'expire', key, in: random.pick(EXPIRY_MS), when: 'always' }),
 ];
 
-/** Strings, hashes, lists, sets, sorted sets and streams of the product's own machine. Each change shows all that is there then. */
+/** Modifies strings, hashes, lists, sets, sorted sets and streams in the product's machine. Each command returns the full contents. */
 export const collections: Workload = {
   name: 'collections',
   onlyIf: ({ seed }) => new SimRandom(`collections ${seed}`).chance(SHARE),
@@ -130,7 +130,7 @@ function append(
   return { op: 'xadd', key, generate: 'auto', id: 0n, create: true, trim, fields };
 }
 
-/** Different members, one or many. */
+/** Picks one or many distinct members. */
 function some(random: SimRandom): string[] {
   const [first, count] = [random.below(MEMBERS), random.pick([1, 1, 2, MANY])];
   return Array.from({ length: count }, (_, i) => `member ${(first + i) % MEMBERS}`);

@@ -1,6 +1,6 @@
 import type { Workload } from './workload.ts';
 
-/** Several clients want one key at once. */
+/** Several clients contend for one key. */
 export const contention: Workload = {
   name: 'contention',
   everyMs: [150, 450],

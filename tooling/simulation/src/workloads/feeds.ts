@@ -1,7 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 import type { Workload } from './workload.ts';
 
-/** Commands that are given a place in the log, and nobody waits for what becomes of them. */
+/** Appends commands to the log without waiting for their results. */
 export const feeds: Workload = {
   name: 'feeds',
   everyMs: [500, 3_000],

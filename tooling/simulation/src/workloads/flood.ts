@@ -1,6 +1,6 @@
 import type { Workload } from './workload.ts';
 
-/** So much at once that whoever is away for a moment lacks more than a leader keeps in memory. */
+/** Writes so much at once that a briefly absent node falls behind the leader's in-memory window. */
 export const flood: Workload = {
   name: 'flood',
   everyMs: [2_000, 8_000],

@@ -1,14 +1,14 @@
 import type { Clients } from './clients.ts';
 
-/** What a caller gives with a call that it may give up. */
+/** The options with which a caller can cancel a call. */
 interface Patience {
   readonly signal?: AbortSignal;
 }
 
-/** Of those that give up, so many have before they ask. */
+/** The fraction of cancelling callers that cancel before they call. */
 const AT_ONCE = 0.1;
 
-/** Of so many callers each gives up within so many milliseconds, whether it has its answer or not. */
+/** Makes a `share` of callers cancel within `withinMs`, whether or not they have a response. */
 export function givingUp({ random, world }: Clients, share: number, withinMs: number): Patience {
   if (!random.chance(share)) return {};
   const controller = new AbortController();

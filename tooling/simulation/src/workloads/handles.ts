@@ -1,7 +1,7 @@
 import type { Results } from './clients.ts';
 import type { Workload } from './workload.ts';
 
-/** Clients that come, write a few things one after the other without waiting for answers, and go. */
+/** Short-lived clients that pipeline a few writes and then leave. */
 export const handles: Workload = {
   name: 'handles',
   everyMs: [100, 900],

@@ -1,10 +1,10 @@
 import { givingUp } from './giving-up.ts';
 import type { Workload } from './workload.ts';
 
-/** How long some wait for anything, in milliseconds. */
+/** How long impatient clients wait, in milliseconds. */
 const PATIENCE_MS = 60;
 
-/** Clients that give up before they have an answer, or before they ask. */
+/** Clients that cancel before they get a response, or before they call. */
 export const impatience: Workload = {
   name: 'impatience',
   everyMs: [100, 800],

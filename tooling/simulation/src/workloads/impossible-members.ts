@@ -4,20 +4,20 @@ import { SimRandom } from '@smalti/simulator';
 import type { Clients } from './clients.ts';
 import type { Workload } from './workload.ts';
 
-/** Of so many runs one has operators who ask for it. */
+/** The fraction of runs with this workload. */
 const SHARE = 1 / 3;
-/** So short that the members which are named are still those that there are. */
+/** Short enough that the members named in a request are still current. */
 const TIMEOUT_MS = 50;
 /** More nodes than a group may have. */
 const TOO_MANY = 257;
 
-/** Changes that cannot be, and the reason for which they are refused. */
+/** Invalid membership changes, and the expected reason for their refusal. */
 interface Mistake {
   readonly reason: string;
   readonly changes: (clients: Clients, members: readonly string[]) => readonly MemberChange[];
 }
 
-/** Adds a node that is nowhere. */
+/** Adds a node that does not exist. */
 function addNobody(i: number): MemberChange {
   const incarnation = toIncarnation(i.toString(16).padStart(32, '0'));
   return {
@@ -42,7 +42,7 @@ const MISTAKES: readonly Mistake[] = [
   { reason: 'too-many', changes: () => Array.from({ length: TOO_MANY }, (_, i) => addNobody(1 + i)) },
 ];
 
-/** Operators ask for members that cannot be: the leader refuses that, and says why. */
+/** Operators request invalid membership changes. The leader must refuse each with the right reason. */
 export const impossibleMembers: Workload = {
   name: 'impossible members',
   onlyIf: ({ seed }) => new SimRandom(`impossible members ${seed}`).chance(SHARE),
@@ -61,7 +61,7 @@ export const impossibleMembers: Workload = {
       () => wrong('it was done'),
       (error: unknown) => {
         const isRefusal = error instanceof SmaltiError && error.code === 'MEMBERSHIP_REFUSED';
-        // Whom it names may have been removed just now.
+        // A member named in the request may have just been removed.
         const fits = isRefusal && [reason, 'not-a-member'].includes(String(error.details.reason));
         if (isRefusal && !fits) wrong(`refused as ${error.details.reason}`);
       },

@@ -1,20 +1,20 @@
 import type { SimRandom } from '@smalti/simulator';
 
-/** Keys that are used all the time, and how many are, for a while, beside them. */
+/** The numbers of permanent keys and of temporary keys. */
 const LASTING = 8;
 const PASSING = 12;
 const PASSING_MS = 4_000;
 
 /**
- * Which keys clients use. Half of the calls go to keys that last. A key on which the outcome of a write is not known is
- * only read from then on: each such write makes it harder to say whether what was seen can be right, and there are
- * enough of them with one key as with many.
+ * Chooses the keys that clients use. Half of the calls go to permanent keys. After a write with an unknown outcome, its
+ * key is only read. Each such write makes the linearizability check more expensive, and spreading them over many keys
+ * tests just as many.
  */
 export class Keys {
   readonly #random: SimRandom;
   readonly #now: () => number;
   readonly #used = new Set<string>();
-  /** How often each key was given up for another. */
+  /** How many times each key was retired and replaced. */
   readonly #generations = new Map<string, number>();
   readonly #retired: string[] = [];
 
@@ -28,7 +28,7 @@ export class Keys {
     return [...this.#used];
   }
 
-  /** One to write or to read. */
+  /** Picks a key to write or read. */
   draw(): string {
     const name = this.#random.chance(0.5) ? this.#lasting() : this.#passing();
     const key = `${name}.${this.#generationOf(name)}`;
@@ -36,14 +36,14 @@ export class Keys {
     return key;
   }
 
-  /** One to read. */
+  /** Picks a key to read, which may be a retired one. */
   drawToRead(): string {
     return this.#retired.length > 0 && this.#random.chance(0.15)
       ? this.#random.pick(this.#retired)
       : this.draw();
   }
 
-  /** Nobody knows what became of a write of this key. */
+  /** Retires a key after a write with an unknown outcome. */
   retire(key: string): void {
     const [name = '', generation] = key.split('.');
     if (Number(generation) !== this.#generationOf(name)) return;

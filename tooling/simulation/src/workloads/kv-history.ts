@@ -1,19 +1,19 @@
 import type { Operation, SequentialModel } from '@smalti/simulator';
 import { type KvCommand, type KvResult, valueAfter } from '../world/kv-machine.ts';
 
-/** What a client asks: a write, or what is there. */
+/** A client's request: a write or a read. */
 export type KvAsked =
   | Pick<KvCommand, 'op' | 'key' | 'value' | 'expected'>
   | { readonly op: 'get'; readonly key: string };
 
-/** One key: what is there. */
+/** The value of one key. */
 interface Register {
   readonly value: string | null;
 }
 
 /**
- * Texts by key, as one client after the other would find them. Every write tells what was there before, so that a history
- * leaves little open about the order of its writes.
+ * The sequential model of the key-value store. Every write returns the previous value, so a history leaves little
+ * ambiguity about the order of writes.
  */
 export const kvHistoryModel: SequentialModel<Register, KvAsked, KvResult> = {
   initial: { value: null },
@@ -33,9 +33,9 @@ export const kvHistoryModel: SequentialModel<Register, KvAsked, KvResult> = {
 };
 
 /**
- * A history without those writes of unknown outcome whose effect nobody has seen. Every written text is one of a kind and
- * stays visible until the next write, which tells what was there before it: so whatever order explains the rest explains
- * it without them as well. Deletions leave no trace by which they could be told, and stay.
+ * Removes from a history the writes of unknown outcome whose effect no client saw. Every written value is unique and
+ * stays visible until the next write, which returns it. So any order that explains the other operations also explains
+ * them without these writes. Deletions are not identifiable and are kept.
  */
 export function withoutUnseen(
   history: readonly Operation<KvAsked, KvResult>[],
@@ -47,7 +47,7 @@ export function withoutUnseen(
     }
   }
   return history.filter(({ input, output }) => {
-    // What the log makes of it is judged where it is applied.
+    // Keyspace commands are checked when they are applied.
     if (input.op === 'keyspace') return false;
     if (output !== undefined || input.op === 'get' || input.op === 'delete') return true;
     return seen.has(`${input.key} ${input.value}`);

@@ -3,10 +3,10 @@ import { drawErrand } from '../parts/catalogue.ts';
 import { LoneProgram } from '../parts/lone-program.ts';
 import type { Workload } from './workload.ts';
 
-/** Of so many runs one has them. */
+/** The fraction of runs with this workload. */
 const SHARE = 1 / 3;
 
-/** Programs beside the cluster that use a part of the product by itself, each on a machine and in a time of its own. */
+/** Programs outside the cluster that use one product component on its own, each with its own machine and clock. */
 export const lonePrograms: Workload = {
   name: 'lone programs',
   onlyIf: ({ seed }) => new SimRandom(`lone programs ${seed}`).chance(SHARE),

@@ -3,15 +3,14 @@ import type { Clients } from './clients.ts';
 import { givingUp } from './giving-up.ts';
 import type { Workload } from './workload.ts';
 
-/** How long a wish is pursued, in milliseconds. */
+/** The timeout of a membership request, in milliseconds. */
 const TIMEOUT_MS = 3_000;
-/** How much longer it may still be fulfilled. */
+/** How much longer the request may still take effect. */
 const AFTERWARDS_MS = 4_000;
 
 /**
- * Operators change who counts, through any node, several at a time: nodes join, are made voters and learners, are removed,
- * come back as new ones, and hand leadership over. All that is never asked for is to give up what others could not bear
- * to lose.
+ * Operators make concurrent membership changes through any node: join, promote, demote, remove, rejoin as a new
+ * incarnation, and transfer leadership. They never request a change that exceeds the group's fault tolerance.
  */
 export const members: Workload = {
   name: 'members',
@@ -21,14 +20,14 @@ export const members: Workload = {
     const { random } = clients;
     const act = random.pick(ACTS);
     act(clients);
-    // Several wishes at once are refused, or wait for each other.
+    // Concurrent requests are refused or wait for each other.
     if (random.chance(0.2)) random.pick(ACTS)(clients);
   },
 };
 
 type Act = (clients: Clients) => void;
 
-/** A node that was not there before. */
+/** Starts a new node. */
 const join: Act = ({ world, random }) => {
   const sleepers = world.members.filter(({ asleep }) => asleep);
   if (sleepers.length === 0) return;
@@ -38,7 +37,7 @@ const join: Act = ({ world, random }) => {
   world.boot(member);
 };
 
-/** A node that was removed comes back with nothing, as another. */
+/** A removed node returns with an empty disk, as a new incarnation. */
 const recycle: Act = ({ world, random }) => {
   const removed = world.members.filter((member) => member.removed && !member.lost && member.live !== null);
   if (removed.length === 0) return;
@@ -48,7 +47,7 @@ const recycle: Act = ({ world, random }) => {
   world.wipe(member);
 };
 
-/** A node loses its disk: what it needs is not in the logs of the others any more. */
+/** A node loses its disk, and the entries it needs have been compacted on its peers. */
 const loseDisk: Act = ({ world, random }) => {
   const running = world.members.filter((member) => member.live !== null && !member.lost && !member.heldDown);
   if (running.length === 0) return;
@@ -58,7 +57,7 @@ const loseDisk: Act = ({ world, random }) => {
   world.wipe(member);
 };
 
-/** Whoever has joined lately dies, and comes back. */
+/** A recently joined node crashes and restarts. */
 const killJoiner: Act = ({ world, random }) => {
   const joiners = world.members.filter((each) => !each.founder && each.live !== null && !each.heldDown);
   if (joiners.length === 0) return;
@@ -87,7 +86,7 @@ const remove: Act = (clients) => {
   if (all.length > 0) ask(clients, [{ type: 'remove', node: random.pick(all) }]);
 };
 
-/** One voter takes another's place, or several go and come at once. */
+/** Replaces one voter, or several at once. */
 const replace: Act = (clients) => {
   const { world, random } = clients;
   const learners = random.shuffle(world.learners.filter((id) => !world.member(id).observer));
@@ -102,7 +101,7 @@ const replace: Act = (clients) => {
   if (changes.length > 0) ask(clients, changes);
 };
 
-/** The leader is removed, and does not hand over first. */
+/** Removes the leader without transferring leadership first. */
 const removeLeader: Act = (clients) => {
   const { world } = clients;
   const { leader, voters } = world;
@@ -141,7 +140,7 @@ const ACTS: readonly Act[] = [
   transfer,
 ];
 
-/** Fewer voters than three bear nothing: that is asked for now and then. */
+/** Fewer than three voters tolerate no failure, so that is requested only occasionally. */
 const FEW = 3;
 
 function ask(clients: Clients, changes: readonly MemberChange[], force = false): void {
@@ -157,7 +156,7 @@ function ask(clients: Clients, changes: readonly MemberChange[], force = false):
   const over = world.budget.leave(leavers);
   clients.changes.asked += 1;
   world.tell(`wished: ${changes.map(said).join(', ')}${force ? ', by force' : ''}`);
-  // Also when nobody waits for it any more, it may still be done.
+  // The change may still take effect after the request has timed out.
   world.sim.schedule(TIMEOUT_MS + AFTERWARDS_MS, 'a wish is over', over);
   group.members.change(changes, { timeoutMs: TIMEOUT_MS, force, ...givingUp(clients, 0.1, TIMEOUT_MS) }).then(
     () => {

@@ -2,7 +2,7 @@ import type { Workload } from './workload.ts';
 
 const LIMIT = 1_000_000;
 
-/** Nodes tell how much memory they use. Now and then one has none left. */
+/** Nodes report their memory use, and occasionally one is out of memory. */
 export const memory: Workload = {
   name: 'memory',
   everyMs: [50, 400],
@@ -10,7 +10,7 @@ export const memory: Workload = {
     const member = random.pick(world.members);
     const used = Math.round(LIMIT * random.pick([0.1, 0.5, 0.91, 1, 1.2]));
     member.live?.memory.report({ used, limit: LIMIT });
-    // Whoever is full for longer does not vote any more.
+    // A node that stays out of memory for longer stops being a voter.
     world.sim.schedule(200, 'memory is free again', () => {
       member.live?.memory.report({ used: LIMIT / 4, limit: LIMIT });
     });

@@ -11,13 +11,13 @@ type Look = (
   options: { readonly timeoutMs: number; readonly signal?: AbortSignal },
 ) => Promise<unknown>;
 
-/** How many things somebody waits for, of a stream. */
+/** How many items a client waits for from a stream. */
 const SOME = 4;
 
-/** The share of those that lose interest. */
+/** The fraction of clients that cancel. */
 const GIVING_UP = 0.2;
 
-/** Programs that watch a group: they wait for what is to happen, hear what does, and change nothing. */
+/** Read-only programs that observe a group by waiting for conditions and listening to events. */
 export const onlookers: Workload = {
   name: 'onlookers',
   everyMs: [50, 500],

@@ -1,9 +1,9 @@
 import type { Workload } from './workload.ts';
 
-/** The share of poison that is sent while machines have failed: it is met when what came before it is dealt with. */
+/** The rate of further poison commands while machines have failed. They are reached once the earlier failure is resolved. */
 const MORE = 0.1;
 
-/** A command at which programs fail, sometimes as the first of several that are applied together, or before a marker. */
+/** Sends a poison command, sometimes as the first of a batch or just before a checkpoint marker. */
 export const poison: Workload = {
   name: 'poison',
   onlyIf: ({ poison }) => poison !== undefined,

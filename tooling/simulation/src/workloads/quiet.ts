@@ -1,6 +1,6 @@
 import type { Workload } from './workload.ts';
 
-/** Somebody writes to the other group on the same nodes, now and then. */
+/** Occasionally writes to the second group on the same nodes. */
 export const quiet: Workload = {
   name: 'quiet group',
   onlyIf: ({ quiet = false }) => quiet,

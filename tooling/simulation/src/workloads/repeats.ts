@@ -2,7 +2,7 @@ import { type ClientSessionId, SmaltiError } from '@smalti/core';
 import type { Clients, Results, Send } from './clients.ts';
 import type { Workload } from './workload.ts';
 
-/** A session whose numbers its caller gives. */
+/** A client session whose caller assigns the sequence numbers. */
 interface Session {
   readonly id: ClientSessionId;
   last: number;
@@ -12,8 +12,8 @@ interface Session {
 const sessions = new WeakMap<Clients, Session[]>();
 
 /**
- * Callers that number their commands themselves, and ask for the same one through several nodes, at once or one after the
- * other: it counts once, and all give the same.
+ * Callers assign their own sequence numbers and send the same command through several nodes, concurrently or in turn. It
+ * must be applied once, and all nodes must return the same result.
  */
 export const repeats: Workload = {
   name: 'repeats',
@@ -70,7 +70,7 @@ function repeated(clients: Clients, session: Session, known: Session[]): Send {
     const [result] = given;
     session.isBusy = false;
     if (result !== undefined) return result;
-    // Nobody knows which number is next.
+    // The next sequence number is now unknown.
     known.splice(known.indexOf(session), 1);
     const errors = ends.flatMap((end) => (end.status === 'rejected' ? [end.reason as SmaltiError] : []));
     throw (

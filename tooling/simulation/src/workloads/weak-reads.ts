@@ -1,6 +1,6 @@
 import type { Workload } from './workload.ts';
 
-/** Reads of whatever a node has. */
+/** Stale reads of a node's local state. */
 export const weakReads: Workload = {
   name: 'weak reads',
   everyMs: [50, 250],

@@ -1,20 +1,20 @@
 import type { Settings } from '../world/settings.ts';
 import type { Clients } from './clients.ts';
 
-/** Something that clients do. One file each. */
+/** A kind of client activity. Each has its own file. */
 export interface Workload {
   readonly name: string;
-  /** It is in every run. Default false. */
+  /** If true, every run has this workload. Default false. */
   readonly always?: boolean;
-  /** Default: it is drawn. */
+  /** Selects the runs that have this workload. By default they are chosen at random. */
   readonly onlyIf?: (settings: Settings) => boolean;
-  /** One occurrence. */
+  /** Performs one occurrence. */
   readonly act: (clients: Clients) => void;
   /** Milliseconds between two occurrences. */
   readonly everyMs: readonly [min: number, max: number];
 }
 
-/** Lets it happen over and over, until the clients stop. */
+/** Repeats a workload until the clients stop. */
 export function keepUp(clients: Clients, { name, act, everyMs }: Workload): void {
   const { sim } = clients.world;
   const again = (): void => {

@@ -1,15 +1,15 @@
 import type { Medium, SimNetwork } from '@smalti/simulator';
 
-/** Where a node is after it has moved so many times; before, its name is its address. */
+/** Returns a node's address after this many moves. Before the first move, its id is its address. */
 export function addressAfter(id: string, moves: number): string {
   return moves === 0 ? id : `${id}.${moves}`;
 }
 
 /**
- * The network of the machines, for nodes that reach each other by addresses: what happens between two machines happens to
- * whatever is there now.
+ * Adapts the network of machines for nodes that dial by address. A fault between two machines affects whichever addresses
+ * they currently have.
  *
- * @param addressOf where the node of a machine is.
+ * @param addressOf returns the current address of a machine's node.
  */
 export function byAddress(network: SimNetwork, addressOf: (id: string) => string): Medium {
   const machineAt = (address: string): string => {

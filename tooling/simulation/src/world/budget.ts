@@ -3,33 +3,32 @@ import { electorates } from '../observe/configurations.ts';
 import type { Truth } from '../observe/truth.ts';
 
 /**
- * How many disks a group may lose for good. A disk that is wiped comes back as a directory that does not count, and one
- * that rots is not believed any more: with more than a minority of the voters gone, nothing can be expected of anybody.
- * When the log has another directory in the place of one that is gone, the group is whole again. Learners count as well:
- * they may be voters in a moment.
+ * Limits how many disks a group may lose permanently. A wiped disk returns as an incarnation that counts for no quorum,
+ * and a corrupt one is no longer trusted, so no guarantee holds once more than a minority of voters is lost. The budget
+ * is restored when the log replaces a lost incarnation. Learners count too, because they may soon be voters.
  *
- * A torn sector cannot be told from a rotten one: until that node knows that it lacks nothing, its disk is one that may
- * have been lost, too. As long as none was, any number of them may be torn: all nodes together can lead.
+ * A torn sector looks like a corrupt one, so its disk counts as possibly lost until the node knows that it lacks
+ * nothing. While no disk is lost, any number may be torn, because all nodes together can still elect a leader.
  */
 export class Budget {
   readonly #spent = new Set<MemberKey>();
   readonly #torn = new Set<MemberKey>();
   readonly #rotten = new Set<MemberKey>();
-  /** Nodes that are about to vote no more, and how many have asked for it. */
+  /** The nodes that are about to stop voting, with the number of pending requests for each. */
   readonly #leaving = new Map<string, number>();
   readonly #truth: Truth;
   readonly #autopilot: boolean;
 
-  /** @param autopilot leaders change the members by themselves. */
+  /** @param autopilot whether leaders make membership changes automatically. */
   constructor(truth: Truth, autopilot: boolean) {
     this.#truth = truth;
     this.#autopilot = autopilot;
   }
 
-  /** True if the disk of that node may be lost now; it then counts as lost. */
+  /** Returns true if the node's disk may be lost now, and then counts it as lost. */
   spend(node: string): boolean {
     const { key } = this.#truth.mirror(node);
-    // What has not been opened yet has promised nothing.
+    // A directory that was never opened has made no promises.
     if (key === null || this.#spent.has(key)) return true;
     if (!this.#fits(key)) return false;
     this.#spent.add(key);
@@ -42,19 +41,22 @@ export class Budget {
     return key === null || this.#spentMembers() === 0 || this.#fits(key);
   }
 
-  /** It was, or that node is in doubt for whatever else. */
+  /** Records that the log was torn, or that the node is in doubt for another reason. */
   tear(node: string): void {
     const { key } = this.#truth.mirror(node);
     if (key !== null) this.#torn.add(key);
   }
 
-  /** That node is beyond doubt. */
+  /** Records that the node is no longer in doubt. */
   sure(node: string): void {
     const { key } = this.#truth.mirror(node);
     if (key !== null) this.#torn.delete(key);
   }
 
-  /** True if a part of that node's checkpoints may rot: most others have to have theirs. It then counts as rotten. */
+  /**
+   * Returns true if the node's checkpoints may be corrupted, and then counts them as corrupt. Most other nodes must
+   * have intact ones.
+   */
   rot(node: string): boolean {
     const { key } = this.#truth.mirror(node);
     if (key === null || !this.#fits(key, [], this.#rotten)) return false;
@@ -63,18 +65,18 @@ export class Budget {
     return true;
   }
 
-  /** True if that node's state may be changed: most others have to be right. */
+  /** Returns true if the node's state may be corrupted. Most other nodes must have correct states. */
   mayFlip(node: string): boolean {
     const { key } = this.#truth.mirror(node);
     return key !== null && this.#fits(key);
   }
 
-  /** True if these may stop voting: nothing is lost that the others could not bear. */
+  /** Returns true if these nodes may stop voting without the remaining voters exceeding their fault tolerance. */
   mayLeave(nodes: readonly string[]): boolean {
     return this.#fits(null, nodes);
   }
 
-  /** They are about to. @returns what to call when it is known whether they did. */
+  /** Records that these nodes are about to stop voting. @returns a function to call once the outcome is known. */
   leave(nodes: readonly string[]): () => void {
     for (const node of nodes) this.#leaving.set(node, (this.#leaving.get(node) ?? 0) + 1);
     return () => {
@@ -96,7 +98,7 @@ export class Budget {
     const leaves = (node: string): boolean => leavers.includes(node) || (this.#leaving.get(node) ?? 0) > 0;
     return this.#truth.inForce.every(({ configuration }) =>
       electorates(configuration).every((list) => {
-        // Whoever is about to leave may stay as well: what is lost counts, and what is whole does not.
+        // A leaving voter may also stay, so assume the worst: lost ones stay and healthy ones leave.
         const staying = list.map(keyOf).filter((voter) => gone.has(voter) || !leaves(memberId(voter)));
         const counted = new Set([...staying, ...configuration.learners.map(keyOf)]);
         const least = staying.length - (this.#isEvenedOut(list.length, staying.length) ? 1 : 0);
@@ -105,12 +107,12 @@ export class Budget {
     );
   }
 
-  /** Those whose states are not right: they say nothing that counts of checkpoints. */
+  /** The members with corrupt states, whose checkpoint reports do not count. */
   get #changed(): readonly MemberKey[] {
     return this.#truth.checkpoints.flipped.flatMap((node) => this.#truth.mirror(node).key ?? []);
   }
 
-  /** Leaders that change the members by themselves give one voter up when there is an even number of them, but for two. */
+  /** Automatic membership changes demote one voter when their number is even, unless it is two. */
   #isEvenedOut(from: number, to: number): boolean {
     const even = from - (from % 2);
     return this.#autopilot && even >= 4 && even >= to;

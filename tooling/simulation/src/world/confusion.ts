@@ -8,7 +8,7 @@ type Leading = Of<'append'> | Of<'catch-up'>;
 const further = (index: Index, by: number): Index => (index + by) as Index;
 const later = (term: Term, by: number): Term => (term + by) as Term;
 
-/** An entry is left out. */
+/** Omits one entry. */
 function withGap<Message extends Leading>(message: Message): Message | null {
   const entries = readFrames(message.entries);
   return entries.length < 2 ? null : { ...message, entries: joinFrames(entries.slice(1)) };
@@ -19,7 +19,7 @@ const OF_APPENDS: readonly ((message: Of<'append'>) => Of<'append'> | null)[] = 
   (message) => ({ ...message, prev: { ...message.prev, term: later(message.term, 1) } }),
 ];
 
-/** Each says something of the committed entries that cannot be, or contradicts itself. */
+/** Each variant makes an impossible or self-contradictory claim about the committed entries. */
 const OF_CATCH_UPS: readonly ((message: Of<'catch-up'>) => Of<'catch-up'> | null)[] = [
   withGap,
   (message) => ({ ...message, ticket: 0 }),
@@ -36,7 +36,7 @@ const OF_CATCH_UPS: readonly ((message: Of<'catch-up'>) => Of<'catch-up'> | null
   }),
   (message) => {
     const through = further(message.rows.at(-1)?.first ?? message.position.index, -1);
-    // Nothing at all would stand for no end.
+    // Zero would mean that there is no end.
     return through === 0 ? null : { ...message, through };
   },
   ({ anchor, ...message }) =>
@@ -45,13 +45,13 @@ const OF_CATCH_UPS: readonly ((message: Of<'catch-up'>) => Of<'catch-up'> | null
       anchor: { ...anchor, at: { ...anchor.at, index: further(message.leaderCommit, 1) } },
     },
   ({ anchor, ...message }) => {
-    // Of what comes before its table nobody could tell.
+    // An error before the start of the message's term table would be undetectable.
     if (anchor === null || anchor.at.index < message.since.index) return null;
     return { ...message, anchor: { ...anchor, at: { ...anchor.at, term: later(anchor.at.term, 1) } } };
   },
 ];
 
-/** What no way to catch up of any node can read. */
+/** Sync messages that no strategy on any node can decode. */
 const OF_WAYS: readonly ((message: Of<'sync'>) => Of<'sync'>)[] = [
   (message) => ({ ...message, strategy: 'another-way' }),
   (message) => ({ ...message, strategy: 'no name at all' }),
@@ -59,17 +59,17 @@ const OF_WAYS: readonly ((message: Of<'sync'>) => Of<'sync'>)[] = [
   (message) => ({ ...message, bytes: Uint8Array.of(255, 255, 255) }),
 ];
 
-/** Far beyond all terms that there will be. */
+/** Far higher than any real term. */
 const ABSURD = 2 ** 45;
 
 /**
- * A node with a bug: before some of what it says it says something that cannot be. Whoever hears that has to refuse it, and to go on
- * as if nothing had been said.
+ * Simulates a buggy node, which sends an impossible message before some of its real ones. The receiver must reject that message and
+ * be unaffected by it.
  */
 export class Confusion {
-  /** Of messages. */
+  /** The fraction of messages affected. */
   share = 0;
-  /** What was said that cannot be. */
+  /** The number of impossible messages sent. */
   told = 0;
   readonly #random: SimRandom;
 
@@ -77,11 +77,11 @@ export class Confusion {
     this.#random = random;
   }
 
-  /** What is said before that message. */
+  /** Returns the impossible messages to send before this one. */
   before(bytes: Uint8Array): readonly Uint8Array[] {
     if (this.share === 0 || !this.#random.chance(this.share)) return [];
     const { cluster, body } = decodeMessage(bytes);
-    // They are few, and there is much to be wrong about.
+    // Catch-up messages are rare and have many fields to get wrong, so send every variant.
     const all = body.type === 'catch-up' ? OF_CATCH_UPS.map((say) => say(body)) : [this.#wrong(body)];
     const wrong = all.filter((message) => message !== null);
     this.told += wrong.length;

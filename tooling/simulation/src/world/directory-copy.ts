@@ -18,14 +18,14 @@ import { CountingKv } from './programs.ts';
 import { TIMING } from './settings.ts';
 import type { World } from './world.ts';
 
-/** What stands in a state that nobody has agreed on. */
+/** The content of a forged state that the group never agreed on. */
 export const FORGED = 'forged';
 
-/** How often it is looked at what a copy does that has started, and for how long at the most. */
+/** The polling interval for a started copy, and the maximum number of polls. */
 const LOOK_MS = 100;
 const LOOKS = 50;
 
-/** What a copy has of its group, open. */
+/** The group's open stores in a copy. */
 export interface CopiedStores {
   readonly log: GroupLog;
   readonly checkpoints: SnapshotStore;
@@ -37,7 +37,7 @@ export function settled<T = void>(submit: (done: StoreCallback<T>) => void): Pro
   });
 }
 
-/** A copy of the directory of a node on a machine of its own, which reaches nobody. */
+/** A copy of a node's directory on a separate machine that can reach no peer. */
 export class DirectoryCopy {
   readonly #world: World;
   readonly #of: Member;
@@ -46,7 +46,7 @@ export class DirectoryCopy {
   #stores: Stores | null = null;
   #log: GroupLog | null = null;
   #group: Group<KvCommand, string, KvResult> | null = null;
-  /** It has taken in a state that nobody has agreed on. */
+  /** True if the copy has loaded a forged state. */
   believesForgery = false;
 
   constructor(world: World, of: Member) {
@@ -57,13 +57,13 @@ export class DirectoryCopy {
     this.#process = new SimProcess(world.sim, name, 1, sim.wall);
     const { clock, scheduler } = this.#process;
     const random = new SimRandom(`${name} of ${world.settings.seed}`);
-    // Whatever is wrong with the node's own machine.
+    // The copy's disk is healthy, whatever faults the node's own disk has.
     const sound = { capacity: Number.POSITIVE_INFINITY, latency: () => 0.1 };
     const disk = sim.disk.clone(world.sim, { name: `${name}:`, ...sound }).forProcess(this.#process);
     this.#ports = { clock, scheduler, random, hasher: nodeHasher, disk };
   }
 
-  /** Opens what is there, to be changed. */
+  /** Opens the copied stores for modification. */
   async open(): Promise<CopiedStores> {
     const { settings, means } = this.#world;
     const stores = await settled<Stores>((done) =>
@@ -76,7 +76,7 @@ export class DirectoryCopy {
     return { log: this.#log, checkpoints: stores.checkpoints as SnapshotStore };
   }
 
-  /** Starts the node. @returns why it does not, or null. */
+  /** Starts the node. @returns the startup error, or null. */
   async start(): Promise<SmaltiError | null> {
     const { log: store, checkpoints } = this.#stores as Stores;
     const { place, sync } = this.#world.means;
@@ -102,7 +102,7 @@ export class DirectoryCopy {
     return null;
   }
 
-  /** Waits until it has applied that entry. @returns false if it does not. */
+  /** Waits until the node has applied `index`. @returns false if it does not. */
   async applies(index: number): Promise<boolean> {
     for (let i = 0; i < LOOKS; i++) {
       if ((this.#group?.status().applied.index ?? 0) >= index) return true;

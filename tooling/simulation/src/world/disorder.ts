@@ -1,15 +1,12 @@
 import type { SimRandom } from '@smalti/simulator';
 import { isHardy } from './observed-transport.ts';
 
-/** What lets something happen later in a node's process. */
+/** Schedules a callback in a node's process. */
 export type Later = (node: string, delayMs: number, run: () => void) => void;
 
-/**
- * Lets what engines say arrive twice, or after what was sent later. A bond promises better; the rules of consensus do
- * not need it.
- */
+/** Duplicates and reorders Raft messages. A bond guarantees order, but consensus must not depend on that. */
 export class Disorder {
-  /** The shares of messages. */
+  /** The fractions of messages that are duplicated and delayed. */
   duplicates = 0;
   late = 0;
   readonly counts = { duplicated: 0, reordered: 0 };

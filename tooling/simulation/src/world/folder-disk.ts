@@ -1,6 +1,6 @@
 import { type Disk, type DiskCallback, DiskError, type DiskFile } from '@smalti/core';
 
-/** A folder of a disk, as a disk by itself: what happens to the one happens to both. */
+/** Presents a folder of a disk as a disk. Faults of the underlying disk affect it too. */
 export function folderDisk(disk: Disk, folder: string): Disk {
   const within = (path: string): string => (path === '' ? folder : `${folder}/${path}`);
   return {
@@ -16,7 +16,7 @@ export function folderDisk(disk: Disk, folder: string): Disk {
   };
 }
 
-/** The file, by the name that it has in its folder. */
+/** Wraps a file so that its path is relative to the folder. */
 function named(file: DiskFile, path: string): DiskFile {
   return {
     path,
@@ -31,7 +31,7 @@ function named(file: DiskFile, path: string): DiskFile {
   };
 }
 
-/** Makes a folder, durably, if it is not there. */
+/** Durably creates a folder if it does not exist. */
 export function makeFolder(disk: Disk, folder: string, done: DiskCallback): void {
   disk.makeDirectory(folder, (error) => {
     if (error instanceof DiskError && error.code !== 'exists') done(error);

@@ -1,6 +1,6 @@
 import type { AnyStateMachine, SyncProvider, SyncProviderContext } from '@smalti/core';
 
-/** The one that sessions never draw. */
+/** A nonce that sessions never generate. */
 const NONCE = Number.MAX_SAFE_INTEGER;
 /** More than any provider holds at a time. */
 const MAX_HELD_BYTES = 1024 * 1024 * 1024;
@@ -8,7 +8,7 @@ const MAX_HELD_BYTES = 1024 * 1024 * 1024;
 type Context = SyncProviderContext<AnyStateMachine, unknown>;
 type Provider = SyncProvider<AnyStateMachine, unknown>;
 
-/** What is looked at of a message, of whatever way to catch up. */
+/** The fields that are inspected in a message of any sync strategy. */
 interface Said {
   readonly type?: string;
   readonly nonce?: number;
@@ -16,16 +16,16 @@ interface Said {
 }
 
 /**
- * Asks every provider of a node for as much as it serves at a time, as a session of a peer would: one that has not got back
- * what it held for others has no room for that.
+ * Requests the maximum concurrent load from each of a node's providers, as a peer's sync session would. A provider that
+ * leaked capacity cannot serve it.
  */
 export class Guest {
-  /** By the names of the ways. */
+  /** The providers by strategy name. */
   readonly #hosts = new Map<string, { readonly provider: Provider; readonly context: () => Context }>();
-  /** What was not answered yet. */
+  /** The unanswered requests. */
   readonly #asked = new Set<string>();
 
-  /** A process of the node has begun to serve. */
+  /** Registers a provider that a process of the node has started. */
   meet(way: string, provider: Provider, context: () => Context): void {
     this.#hosts.set(way, { provider, context });
   }
@@ -72,7 +72,7 @@ export class Guest {
     }
   }
 
-  /** True if the provider says that to the guest, and to nobody else. */
+  /** Returns true if the provider's message is addressed to the guest alone. */
   hears(said: Said): boolean {
     const { nonce, type } = said.message ?? said;
     if (nonce !== NONCE) return false;

@@ -1,6 +1,6 @@
 import type { World } from './world.ts';
 
-/** Everything works again, and everybody comes back who can. */
+/** Undoes all faults and restarts every node that can run. */
 export function heal(world: World): void {
   const { sim, settings, traps, disorder, members, ids, liars, latency } = world;
   const { network } = sim;
@@ -24,7 +24,8 @@ export function heal(world: World): void {
     if (world.plugins !== null) world.plugins.of(member.id).mood = null;
     if (member.sim.process.paused) member.sim.resume();
     for (const other of ids) if (other !== member.id) network.setDirection(member.id, other, {});
-    // A store whose disk failed is final: the device is mended, and whoever looks at the node does as it says.
+    // A store does not recover from a disk failure. The disk is repaired, and the operator restarts the node as its
+    // status advises.
     if (member.live?.status().trouble?.includes('start the node again')) world.kill(member);
     world.tellWhereOthersAre(member);
     world.boot(member);

@@ -10,25 +10,25 @@ import {
 } from '@smalti/core';
 import { KvSnapshot, NO_TRAIL, noValues, type Trail, trailAfter } from './kv-snapshot.ts';
 
-/** What clients write. Every command has an id of its own, so that it can be told where it came to be. */
+/** A client's write. Each command has a unique id, so that it can be traced to its log position. */
 export interface KvCommand {
   readonly id: number;
   /**
-   * `poison` sets as `set` does, where the program can: others fail at it. It is the first of its run. The machine refuses
-   * `refuse`. `keyspace` has a command of the product's own machine as its value.
+   * `poison` acts like `set` in programs that support it and makes the others fail; it is the first command of its batch.
+   * The machine rejects `refuse`. The value of `keyspace` is a command for the product's own state machine.
    */
   readonly op: 'set' | 'append' | 'cas' | 'delete' | 'poison' | 'refuse' | 'keyspace';
   readonly key: string;
   readonly value: string;
-  /** For `cas`: what has to be there. */
+  /** The value that `cas` expects. */
   readonly expected: string | null;
-  /** How many commands of the same run come after it: the state of its entry has them too. */
+  /** The number of later commands in the same batch. The state at this entry includes them too. */
   readonly more: number;
 }
 
 /**
- * What a command or a query gives: what was there before, and what is there afterwards. For `keyspace` the first is group time and what
- * the product's machine gives.
+ * The result of a command or query: the value before and after. For `keyspace`, `before` holds the group time and the result from the
+ * product's machine.
  */
 export interface KvResult {
   readonly before: string | null;
@@ -39,10 +39,10 @@ export function isSameResult(a: KvResult, b: KvResult): boolean {
   return a.before === b.before && a.value === b.value;
 }
 
-/** Names the machine, in the identity of the group. */
+/** The machine's signature, which is part of the group id. */
 export const KV_SIGNATURE = 'smalti.test/kv/1';
 
-/** So little that strings wait beside blocks, and that blocks are copied all the same. */
+/** Small enough that some strings wait outside blocks, and that blocks still get copied. */
 const SPARE_HEAP_BYTES = 8 * 1024;
 
 const OPS = ['set', 'append', 'cas', 'delete', 'poison', 'refuse', 'keyspace'] as const;
@@ -65,7 +65,7 @@ const commands: Codec<KvCommand> = {
     const [key, value, expected] = [reader.text(64), reader.text(1 << 20), reader.text(1 << 20)];
     const more = reader.varint();
     reader.end();
-    // What cannot be read stops nobody.
+    // Reject a malformed keyspace command while decoding, so that it cannot stop a node.
     if (op === 'keyspace') kvCommands.decode(Buffer.from(value, 'latin1'));
     return { id, op, key, value, expected: head < 16 ? null : expected, more };
   },
@@ -91,7 +91,7 @@ const queries: Codec<string> = {
   decode: (bytes) => new ByteReader(bytes).text(64),
 };
 
-/** What a command makes of what is there. */
+/** Computes the value that a command leaves, given the previous value. */
 export function valueAfter(
   before: string | null,
   command: Pick<KvCommand, 'op' | 'value' | 'expected'>,
@@ -104,43 +104,43 @@ export function valueAfter(
   return before === expected ? value : before;
 }
 
-/** Where a command is applied, and by which version of the machine. */
+/** The position at which a command is applied, and the machine version that applies it. */
 export interface AppliedAt {
   readonly index: number;
   readonly term: number;
   readonly version: number;
 }
 
-/** Told of each command at the moment it is applied. */
+/** Called as each command is applied. */
 export type ApplyListener = (at: AppliedAt, command: KvCommand, result: KvResult) => void;
 
-/** Told of a command at which the machine fails, when half of its change is made. */
+/** Called when the machine fails on a command, halfway through applying it. */
 export type FailListener = (at: AppliedAt, command: KvCommand) => void;
 
-/** How a program is with poison. */
+/** How a program handles poison commands. */
 export interface Weakness {
-  /** Ids of poison that it can apply: up to this one. */
+  /** The highest id of a poison command that the program can apply. */
   readonly able: number;
   readonly fails: FailListener;
 }
 
-/** What a program does that nothing of the state depends on. */
+/** Optional behaviours of a program that do not affect the state. */
 export interface Habits {
-  /** It wants to be told that time has passed. */
+  /** The machine sets deadlines, to be notified when time passes. */
   readonly alarms: boolean;
-  /** It applies runs of commands at once. */
+  /** The machine applies commands in batches. */
   readonly batches: boolean;
 }
 
 const NO_HABITS: Habits = { alarms: false, batches: false };
-/** Of so many commands one sets an alarm, so many milliseconds later at most. */
+/** One command in `ALARMING` sets an alarm, at most `ALARM_MS` ahead. */
 const ALARMING = 16;
 const ALARM_MS = 500;
 
-/** Told of each state that takes the place of what was there. */
+/** Called whenever a restored state replaces the current one. */
 export type RestoreListener = (values: Iterable<[string, string]>, trail: Trail) => void;
 
-/** Texts by key, and what has led to them. */
+/** The simulation's state machine: a string key-value store plus a digest of its history. */
 export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResult> {
   readonly descriptor = {
     name: 'seeds-kv',
@@ -154,7 +154,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
   readonly queries = queries;
   #values = noValues();
   #trail = NO_TRAIL;
-  /** Strings, maps, lists, sets and sorted sets as the product has them. */
+  /** The product's own strings, maps, lists, sets and sorted sets. */
   readonly #keyspace = new Keyspace();
   readonly #applied: ApplyListener;
   readonly #restored: RestoreListener;
@@ -166,7 +166,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
   /** Group time of the next alarm. */
   #due: number | null = null;
 
-  /** @param weakness null: it can apply everything. */
+  /** @param weakness null if the program can apply every command. */
   constructor(
     applied: ApplyListener,
     restored: RestoreListener,
@@ -262,7 +262,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
     return this.#trail.last;
   }
 
-  /** Bits of the state turn over, which no client sees: from now on this replica is not like the others. */
+  /** Flips bits of the state that no client sees, so that this replica diverges from the others. */
   flip(bits: number): void {
     this.#trail = { ...this.#trail, sum: (this.#trail.sum ^ bits) >>> 0 };
   }

@@ -2,18 +2,18 @@ import { createRequire } from 'node:module';
 import { KvMachine as Keyspace } from '@smalti/collections';
 import { ByteReader, ByteWriter, DecodeError, type Snapshot, type SnapshotItem } from '@smalti/core';
 
-// The library is CommonJS with an export named `default`, which loaders import in different ways; all require alike.
+// The library is CommonJS with an export named `default`. Loaders import that differently, but `require` is consistent.
 const { default: BTree } = createRequire(import.meta.url)('sorted-btree') as typeof import('sorted-btree');
 
-/** Texts by key, in the order of the keys. `clone()` takes O(1): copies share what none of them has changed. */
+/** String values in key order. `clone()` is O(1), because copies share unchanged nodes. */
 export type Values = InstanceType<typeof BTree<string, string>>;
 
-/** No texts yet. Keys are ASCII, so that the order of texts is that of their bytes. */
+/** Creates an empty tree. Keys are ASCII, so string order equals byte order. */
 export function noValues(): Values {
   return new BTree<string, string>(undefined, (a, b) => (a < b ? -1 : a === b ? 0 : 1));
 }
 
-/** What has led to a state: replicas that have applied the same commands in the same order have the same. */
+/** A digest of a state's history. It is equal on replicas that applied the same commands in the same order. */
 export interface Trail {
   /** Index of the last command. */
   readonly last: number;
@@ -34,24 +34,24 @@ const KEYSPACE = 2;
 
 const emptyKeyspace = new Keyspace();
 
-/** Bytes that each item is longer than it would have to be, so that a state of a few hundred keys has many parts. */
+/** Padding bytes per item, so that a state of a few hundred keys has many chunks. */
 const PADDING = 96;
 
 const toBytes = new TextEncoder();
 const toText = new TextDecoder();
 
-/** The state of the seeds' machine, held still. */
+/** A point-in-time snapshot of the simulation's state machine. */
 export class KvSnapshot implements Snapshot {
   values: Values;
-  /** Null as long as nothing was appended. */
+  /** Null until something is appended. */
   trail: Trail | null;
-  /** Of the product's own machine. */
+  /** The snapshot of the product's own machine. */
   readonly keyspace: Snapshot;
-  /** Where the last range ended, and how to go on from there. */
+  /** Where the last range ended, and the iterator that continues from there. */
   #walk: { at: number; readonly rest: Iterator<[string, string]> } | null = null;
   #last: string | null = null;
 
-  /** @param values belong to the snapshot from now on. */
+  /** @param values the snapshot takes ownership of them. */
   constructor(
     values: Values = noValues(),
     trail: Trail | null = null,
@@ -134,7 +134,7 @@ function named(kind: number, name: Uint8Array): Uint8Array {
 
 function itemOf(key: string, text: string): SnapshotItem {
   const name = toBytes.encode(key);
-  // Of every key its own, so that no two items have the same bytes.
+  // The padding is derived from the key, so that no two items have the same bytes.
   const padding = new Uint8Array(PADDING);
   for (let i = 0; i < PADDING; i++) padding[i] = (name[i % name.length] ?? 0) ^ i;
   return {

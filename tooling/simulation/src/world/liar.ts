@@ -16,7 +16,7 @@ import type { EntryRun, LogReplayMessage } from '@smalti/log-replay';
 import { Guest } from './guest.ts';
 import { type PartsAnswer, partLies } from './part-lies.ts';
 
-/** A message of whatever strategy, and what is looked at of those about leases. */
+/** A message of any strategy, with the fields inspected in lease messages. */
 export interface Heard {
   readonly type?: string;
   readonly nonce?: number;
@@ -25,21 +25,21 @@ export interface Heard {
   readonly release?: boolean;
 }
 
-/** What a peer says it has of checkpoints. */
+/** The checkpoints that a peer offers. */
 interface Offer {
   readonly type: 'offer';
   readonly nonce: number;
   readonly checkpoints: readonly { readonly at: Cursor }[];
 }
 
-/** Messages of the strategies that are known here: of entries, of parts, and of entries that belong to parts. */
+/** The messages of the strategies known here: entries, chunks, and the entries that accompany chunks. */
 type Said =
   | LogReplayMessage
   | PartsAnswer
   | Offer
   | { readonly type: 'entries'; readonly message: LogReplayMessage };
 
-/** What is looked at of what peers ask for. */
+/** The fields that are inspected in a peer's request. */
 interface Asked {
   readonly type?: string;
   readonly message?: unknown;
@@ -47,10 +47,10 @@ interface Asked {
   readonly maxBytes?: number;
 }
 
-/** So many entries more than were asked for, and so many times the bytes. */
+/** An oversized response has this many extra entries, and this many times the requested bytes. */
 const MORE = 50;
 
-/** How a provider may be wrong. */
+/** The ways in which a provider can lie. */
 export const LIES = [
   'damaged',
   'empty',
@@ -72,22 +72,22 @@ export type Lie =
   | 'never pruned'
   | 'too much';
 
-/** A provider that answers as its strategy does, until it is told to lie. */
+/** A sync provider that behaves normally until `lie` is set. */
 export class Liar {
   lie: Lie | null = null;
-  /** How many answers were lies. */
+  /** The number of false responses sent. */
   told = 0;
-  /** It has told one for which it may be blamed. What is of another session is nobody's fault, and is passed over. */
+  /** True once it has told a lie for which it may be blamed. Messages for another session are ignored without blame. */
   isToBlame = false;
-  /** Told what peers ask of the provider. */
+  /** Called with each request that the provider receives. */
   heard: (message: Heard, sender: PeerId) => void = () => {};
-  /** Makes phantoms. Only where that lie is told. */
+  /** Builds phantom entries. Set only where that lie is used. */
   framer: Framer | null = null;
   readonly guest = new Guest();
   #earlierRuns: EntryRun[] = [];
   #earlierParts: PartsAnswer[] = [];
 
-  /** The strategy, with this provider in the place of its own. */
+  /** Wraps a strategy so that its provider can lie. */
   of<Machine extends AnyStateMachine, Message>(
     strategy: StateSync<Machine, Message>,
   ): StateSync<Machine, Message> {
@@ -121,7 +121,7 @@ export class Liar {
     });
   }
 
-  /** Answers go through here. */
+  /** Wraps the context to intercept responses. */
   #context(context: object): object {
     return new Proxy(context, {
       get: (target, name) => {
@@ -140,7 +140,7 @@ export class Liar {
     });
   }
 
-  /** Whoever gives too much does so as if it had been asked for it. */
+  /** Produces oversized responses by enlarging the request before the provider sees it. */
   #misheard<Message>(message: Message): Message {
     const { type, message: inner, last, maxBytes = 0 } = message as Asked;
     if (this.lie !== 'too much') return message;
@@ -162,17 +162,17 @@ export class Liar {
     return tampered;
   }
 
-  /** Null if it is the truth. */
+  /** Returns the false messages to send instead, or null to send the real one. */
   #sayInstead(message: Said): readonly Said[] | null {
     const { lie } = this;
-    // What it is asked for then it does not have, and says so.
+    // The provider then lacks the requested entries, and reports that.
     if (lie === 'never pruned') return message.type === 'available' ? [{ ...message, first: 1 }] : null;
     if (lie === 'boastful') {
       if (message.type === 'available') return [{ ...message, last: message.last + 1_000_000 }];
       if (message.type === 'offer') return [boasted(message)];
       return null;
     }
-    // The nonces of sessions are drawn: hardly any is another's neighbour.
+    // Session nonces are random, so an adjacent number almost never belongs to another session.
     if (lie === 'old session' && (message.type === 'available' || message.type === 'offer'))
       return [{ ...message, nonce: Math.max(1, message.nonce - 1) }, message];
     if (lie === 'other request' && (message.type === 'run' || message.type === 'parts'))
@@ -228,7 +228,7 @@ export class Liar {
     }
   }
 
-  /** Whole entries of this cluster, with checksums that hold, that a deposed leader might have written. */
+  /** Builds well-formed entries of this cluster, with valid checksums, that a deposed leader might have written. */
   #phantomsOf(entries: readonly Entry[]): readonly Entry[] {
     const { framer } = this;
     if (framer === null) throw new Error('nobody can make phantoms without a framer');
@@ -239,7 +239,7 @@ export class Liar {
   }
 }
 
-/** It has what nobody has yet. */
+/** Offers checkpoints that no node has yet. */
 function boasted(offer: Offer): Offer {
   const checkpoints = offer.checkpoints.map((each) => ({
     ...each,

@@ -20,7 +20,7 @@ import { CountingKv } from './programs.ts';
 import { TIMING } from './settings.ts';
 import type { World } from './world.ts';
 
-/** What a copy of a node takes part with, as the node itself does. */
+/** What a copy of a node needs to join the group, the same as for the node itself. */
 export interface Means {
   readonly hub: Hub;
   readonly place: Place;
@@ -28,11 +28,11 @@ export interface Means {
 }
 
 /**
- * The directory of a node was copied while it runs, and somebody starts the copy elsewhere, under the same name. Its
- * peers go on with the node, and the copy has to stop as soon as one of them tells it so.
+ * A copy of a running node's directory, started elsewhere under the same id. The peers stay with the original, and the
+ * copy must stop as soon as one of them rejects it.
  *
- * It ends, and nothing is said of it, when the node does, or when it gets to a peer that has lost the node: what comes of
- * that no peer can prevent by what it sees.
+ * The scenario ends without a check if the original stops, or if the copy reaches a peer that has lost its connection to
+ * the original. No peer could detect the duplicate in those cases.
  */
 export class LiveCopy {
   readonly #world: World;
@@ -41,7 +41,7 @@ export class LiveCopy {
   readonly #address: string;
   readonly #process: SimProcess;
   readonly #end: () => void;
-  /** It has said that it stops, and why. */
+  /** True once the copy has logged that it is stopping, with the reason. */
   #stops = false;
   #over = false;
 
@@ -95,7 +95,7 @@ export class LiveCopy {
     });
   }
 
-  /** It takes part in nothing any more. */
+  /** True once the copy no longer participates. */
   get over(): boolean {
     return this.#over;
   }
@@ -106,7 +106,7 @@ export class LiveCopy {
     this.#end();
   }
 
-  /** A node that stops says why, at once. */
+  /** A node that stops logs the reason immediately. */
   get #logger(): Platform['logger'] {
     return {
       ...silentLogger,
@@ -150,7 +150,7 @@ export class LiveCopy {
     };
   }
 
-  /** True if that peer has a bond with the node itself. */
+  /** Returns true if the peer has a bond with the original node. */
   #knowsBetter(peer: string): boolean {
     const { bonds = [] } = this.#world.member(peer).group?.status() ?? {};
     return bonds.some(

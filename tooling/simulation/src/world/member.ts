@@ -7,7 +7,7 @@ import type { ObservedSnapshots } from './observed-snapshots.ts';
 import type { Readiness } from './readiness.ts';
 import type { Mistake } from './ways/mistakes.ts';
 
-/** What runs on a node: nothing, a process that is opening its store, one that takes part, or one that ends in order. */
+/** The state of a node's process: not running, opening its store, participating, or shutting down gracefully. */
 export type Condition = 'down' | 'starting' | 'up' | 'closing';
 
 /** One node of the cluster. */
@@ -19,34 +19,34 @@ export class Member {
   machine: KvMachine | null = null;
   node: SmaltiNode | null = null;
   checkpoints: ObservedSnapshots | null = null;
-  /** Null while it does not run, and of those that are not asked: it takes time. */
+  /** Null while the node is down, and on nodes whose readiness is not tracked, because tracking is slow. */
   readiness: Readiness | null = null;
-  /** Bytes that wait on its bonds. */
+  /** Returns the bytes queued on the node's bonds. */
   queued: () => number = () => 0;
-  /** Why it stopped, or would not start. */
+  /** The error with which the node stopped or failed to start. */
   fault: SmaltiError | null = null;
-  /** Something was done to its disk since its process began, which explains that it stops. */
+  /** A fault hit the disk since this process started, so the node is allowed to stop. */
   excused = false;
-  /** Its disk was full while this process lived: it may have ended for lack of room, and for nothing else. */
+  /** The disk was full during this process's life, so it may have exited for lack of space, but for no other reason. */
   wasFull = false;
-  /** It does not come back: its disk is lost, or damaged beyond what may be believed. */
+  /** The node will not return, because its disk is lost or too damaged to trust. */
   lost = false;
-  /** No sync of its disk completes. */
+  /** No fsync on the node's disk completes. */
   hangs = false;
-  /** Restarts are for others to ask for. */
+  /** The node is not restarted automatically. */
   heldDown = false;
-  /** Nobody has started it yet: it joins later. */
+  /** The node has not been started yet, and joins later. */
   asleep = false;
-  /** It founds the cluster, with the others that do. The rest, and whoever has lost its disk, joins it. */
+  /** The node is an initial member. Other nodes, and any that lost its disk, join the existing cluster. */
   founder = true;
   readonly observer: boolean;
-  /** It was told that it is a member no more. */
+  /** The node has learned that it was removed. */
   removed = false;
-  /** What is wrong with the program that it is started with; null from the next start on. */
+  /** A configuration mistake for the next start only. */
   mistake: Mistake | null = null;
-  /** How often it was started at another address. */
+  /** How many times the node has moved to a new address. */
   moves = 0;
-  /** Where the others were when it was started, if it was told. */
+  /** The peer addresses that the node was given at startup, if any. */
   told: readonly string[] = [];
 
   constructor(id: string, sim: SimNode, observer: boolean) {
@@ -55,12 +55,12 @@ export class Member {
     this.observer = observer;
   }
 
-  /** Where others reach it. */
+  /** The address at which peers reach the node. */
   get address(): string {
     return addressAfter(this.id, this.moves);
   }
 
-  /** The group, if a process runs that takes part. */
+  /** The group, if the node is running and participating. */
   get live(): Group<KvCommand, string, KvResult> | null {
     return this.condition === 'up' && !this.sim.process.paused ? this.group : null;
   }

@@ -30,29 +30,29 @@ import { KvSnapshot, noValues } from './kv-snapshot.ts';
 
 type Parts = Map<PartName, Uint8Array>;
 
-/** A checkpoint that does not belong where it is. */
+/** A checkpoint that was placed in a directory where it does not belong. */
 interface MixedUp {
-  /** What a node says that is to begin with it; null if it passes it over, as it does what is damaged. */
+  /** The error of a node that starts from it; null if the node skips it like a corrupt checkpoint. */
   readonly code: SmaltiError['code'] | null;
-  /** What is there instead, and the parts of it that are new. */
+  /** Builds the replacement root and adds its new chunks. */
   readonly instead: (own: CheckpointRoot, parts: Parts) => CheckpointRoot;
-  /** Where it is said to be, if that is not where the node's own is; null if it cannot be there. */
+  /** The position it claims, if different from the node's own checkpoint; null if that position is impossible. */
   readonly place?: (log: GroupLog) => Cursor | null;
 }
 
 const ONLY = new Uint8Array(0);
 
-/** The log begins after it. */
+/** Returns a position before the start of the log. */
 function beforeLog({ base }: GroupLog): Cursor | null {
   return base.index < 2 ? null : cursor(1, base.index - 1);
 }
 
-/** It was fetched, and the process ended before its log began there. */
+/** Returns a position after the log, as if the process had crashed between fetching the checkpoint and resetting the log. */
 function afterLog({ last, hardState }: GroupLog): Cursor {
   return cursor(hardState.term + 1, last.index + 1);
 }
 
-/** The same with other items in one of its sections. */
+/** Returns the same checkpoint with different items in one section. */
 function withItems(
   own: CheckpointRoot,
   parts: Parts,
@@ -66,7 +66,7 @@ function withItems(
   return { ...own, sections };
 }
 
-/** A state that nobody has agreed on. */
+/** Builds a state that the group never agreed on. */
 function forged(own: CheckpointRoot, parts: Parts): CheckpointRoot {
   const values = noValues();
   values.set(FORGED, FORGED);
@@ -74,7 +74,7 @@ function forged(own: CheckpointRoot, parts: Parts): CheckpointRoot {
   return withItems(own, parts, StateSection.machine, state.items(0, state.length));
 }
 
-/** Another cluster, founded with the same state. */
+/** Builds the checkpoint of another cluster that was bootstrapped from the same state. */
 function foundedAnew(own: CheckpointRoot, parts: Parts): CheckpointRoot {
   const member = { id: toPeerId('n9'), incarnation: toIncarnation('9'.repeat(32)), address: 'n9' } as const;
   const founder = {
@@ -84,11 +84,11 @@ function foundedAnew(own: CheckpointRoot, parts: Parts): CheckpointRoot {
   } as const;
   const { manifest, parts: others } = foundFrom(own, founder, nodeHasher);
   for (const [name, bytes] of others) parts.set(name, bytes);
-  // As if its log had gone on as well.
+  // Pretend that the other cluster's log has reached the same position.
   return { ...openRoot(manifest.root, others.get(manifest.root) ?? ONLY, nodeHasher), anchor: own.anchor };
 }
 
-/** An entry that says nothing of who counts. */
+/** Builds an entry that contains no configuration. */
 function emptyFrame({ cluster, time }: CheckpointRoot): Uint8Array {
   const draft = { kind: EntryKind.empty, payload: ONLY };
   return new Framer(cluster, nodeHasher).seal([draft], toIndex(1), toTerm(1), time)[0]?.frame ?? ONLY;
@@ -162,7 +162,7 @@ export const MIXED_UP: Readonly<Record<string, MixedUp>> = {
   },
 };
 
-/** Puts it in the place of the newest checkpoint. @returns false if there is none, or it cannot be where it should. */
+/** Replaces the newest checkpoint. @returns false if there is none, or the required position is impossible. */
 export async function mixUp(
   { log, checkpoints }: CopiedStores,
   { instead, place }: MixedUp,
@@ -184,7 +184,7 @@ export async function mixUp(
   await settled((done) => checkpoints.put(parts, done));
   await settled((done) => checkpoints.commit(manifest, done));
   lease.release();
-  // Whatever else is there may be begun with.
+  // Sometimes leave the other checkpoints in place, so that the node can start from one of them.
   if (place !== beforeLog && random.chance(0.5)) return true;
   for (const other of manifests) {
     if (other.anchor.index !== anchor.index) await settled((done) => checkpoints.drop(other.anchor, done));
@@ -192,7 +192,7 @@ export async function mixUp(
   return true;
 }
 
-/** The log goes on with what no program says of checkpoints today, and with the outcome of one that there is not. @returns its end. */
+/** Appends checkpoint records unknown to this release, and the outcome of a nonexistent checkpoint. @returns the end of the log. */
 export async function tellOfLaterReleases({ log, checkpoints }: CopiedStores): Promise<number> {
   const newest = checkpoints.manifests().findLast(({ agreed }) => agreed);
   const { index, term } = log.last;

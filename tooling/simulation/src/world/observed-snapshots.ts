@@ -2,13 +2,13 @@ import type { Clock, SnapshotLease, SnapshotStore } from '@smalti/core';
 import type { Truth } from '../observe/truth.ts';
 import type { Traps } from './traps.ts';
 
-/** A store of checkpoints that knows what is taken of it. */
+/** A checkpoint store that tracks its leases. */
 export interface ObservedSnapshots extends SnapshotStore {
-  /** How many leases were neither given back nor have ended. */
+  /** The number of leases that are neither released nor expired. */
   readonly leases: number;
 }
 
-/** The checkpoints of a node, with what becomes of them while the process lives told to `truth`. */
+/** Wraps a node's checkpoint store and reports its changes to `truth` while the process lives. */
 export function observedSnapshots(
   store: SnapshotStore,
   node: string,
@@ -18,7 +18,7 @@ export function observedSnapshots(
   clock: Pick<Clock, 'now'>,
 ): ObservedSnapshots {
   truth.checkpoints.opened(node, store.manifests());
-  /** By lease, when it ends. */
+  /** The expiry time of each lease. */
   const leases = new Map<SnapshotLease, number>();
   return {
     get leases() {
@@ -34,7 +34,7 @@ export function observedSnapshots(
       store.put(parts, done);
     },
     commit: (manifest, done) => {
-      // What was not cut here comes from others.
+      // A checkpoint that was not created here came from a peer.
       const { agreed, anchor, root } = manifest;
       const installs = agreed && !store.manifests().some((known) => known.anchor.index === anchor.index);
       if (installs && alive()) traps.fetched(node, root);

@@ -3,7 +3,7 @@ import type { LogNow } from '../observe/mirror.ts';
 import type { Truth } from '../observe/truth.ts';
 import type { Traps } from './traps.ts';
 
-/** The store of a node, with everything that is written to it while the process lives told to `truth`: of one group. */
+/** Wraps a node's log store and reports one group's writes to `truth` while the process lives. */
 export function observedStore(
   store: LogStore,
   node: string,
@@ -77,7 +77,7 @@ function observedLog(
     prunePrefix: (through, done) => {
       if (alive()) truth.prunes(node, through);
       log.prunePrefix(through, (error) => {
-        // A log without room refuses this, too, and begins where it began.
+        // A full log rejects this operation too, and keeps its previous base.
         if (error !== null) truth.mirror(node).base = log.base;
         done(error);
       });

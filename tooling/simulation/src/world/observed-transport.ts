@@ -10,14 +10,14 @@ export interface TransportWatch {
   readonly of: GroupId;
   readonly truth: Truth;
   alive(): boolean;
-  /** Before a message leaves: true if the process ends here. */
+  /** Called before a message is sent. Returns true if the process crashes here. */
   leaving(): boolean;
   readonly disorder: Disorder;
-  /** Of the node. */
+  /** The node's source of impossible messages. */
   readonly confusion: Confusion;
 }
 
-/** What engines say to each other: made to bear any order, and any number of arrivals. */
+/** The Raft messages, which are designed to tolerate reordering and duplication. */
 const HARDY: ReadonlySet<GroupMessage['type']> = new Set<GroupMessage['type']>([
   'append',
   'append-reply',
@@ -29,12 +29,12 @@ const HARDY: ReadonlySet<GroupMessage['type']> = new Set<GroupMessage['type']>([
   'vote-reply',
 ]);
 
-/** A transport, and how many bytes wait on its bonds. */
+/** A transport that exposes the bytes queued on its bonds. */
 export interface ObservedTransport extends Transport {
   readonly queued: number;
 }
 
-/** The transport of a node, with everything that leaves it told to `truth`. */
+/** Wraps a node's transport and reports every outgoing message to `truth`. */
 export function observedTransport(
   transport: Transport,
   node: string,

@@ -18,20 +18,20 @@ import { boundsOf, type Settings } from './settings.ts';
 /** The folder of the checkpoints on the disk of each node, beside its log. */
 const FOLDER = 'checkpoints';
 
-/** What a process opens before it takes part. */
+/** The stores that a process opens before it joins the group. */
 export interface Stores {
   readonly group: GroupId;
   readonly log: LogStore;
-  /** Null if none are made. */
+  /** Null if checkpoints are disabled. */
   readonly checkpoints: SnapshotStore | null;
 }
 
-/** Of the group. */
+/** Identifies the group. */
 export interface Place {
   readonly network: NetworkId;
   readonly key: Uint8Array;
   readonly strategies: readonly string[];
-  /** Told of what stores of checkpoints count. */
+  /** Receives the metrics of the checkpoint stores. */
   readonly meter: Meter;
 }
 
@@ -54,7 +54,7 @@ export function openStores(node: string, ports: Ports, settings: Settings, place
       done(null, { group, log, checkpoints: null });
       return;
     }
-    // A folder that cannot be made cannot be opened either, and then it is said why.
+    // If the folder cannot be created, opening it fails too and reports the reason.
     makeFolder(ports.disk, FOLDER, () => {
       const given = {
         ...ports,
@@ -71,5 +71,5 @@ export function openStores(node: string, ports: Ports, settings: Settings, place
   });
 }
 
-/** So that a run has many, and collects. */
+/** Small packs, so that a run has many and triggers garbage collection. */
 const SMALL_PACKS = { packBytes: 64 * 1024, batchBytes: 4096, collectAfterMs: 200 };

@@ -1,6 +1,6 @@
 import type { Lie } from './liar.ts';
 
-/** An answer with parts of a checkpoint, as snapshot sync gives it. */
+/** A snapshot sync response that carries checkpoint chunks. */
 export interface PartsAnswer {
   readonly type: 'parts';
   readonly nonce: number;
@@ -8,7 +8,7 @@ export interface PartsAnswer {
   readonly parts: readonly Uint8Array[];
 }
 
-/** What is said in the place of parts that were asked for; null if there is nothing to lie with yet. */
+/** Returns false responses to a chunk request, or null if there is no material for the lie yet. */
 export function partLies(
   lie: Lie,
   message: PartsAnswer,
@@ -36,7 +36,7 @@ export function partLies(
     case 'stale':
       return before === undefined ? null : [{ ...before, nonce, id }];
     case 'wrong term before':
-      // Whole parts, and others than were asked for.
+      // Valid chunks, but not the requested ones.
       return before === undefined ? null : [{ ...message, parts: [...before.parts, ...parts] }];
     case 'old session': {
       const old = earlier.filter((answer) => answer.nonce !== nonce).map((answer) => ({ ...answer, id }));

@@ -13,17 +13,17 @@ import {
 import { KvSnapshot } from './kv-snapshot.ts';
 import type { Settings } from './settings.ts';
 
-/** The first byte of the key of the item that version 2 adds: after all others. */
+/** The first key byte of the item that version 2 adds. It sorts after all others. */
 const TOUCHES = 3;
 
-/** Who is told what of a machine. */
+/** The callbacks that observe a machine. */
 export interface MachineListeners {
   readonly applied: ApplyListener;
   readonly restored: RestoreListener;
   readonly fails: FailListener;
 }
 
-/** The new code: from version 2 on commands are counted, and the count is an item more. */
+/** The upgraded machine. From version 2 on it counts commands and stores the count as an extra item. */
 export class CountingKv extends KvMachine {
   readonly version = 2;
   readonly #atOnce: boolean;
@@ -31,8 +31,8 @@ export class CountingKv extends KvMachine {
   #touches = 0;
 
   /**
-   * @param atOnce a bug: it counts before version 2 is in force.
-   * @param inForce called when the first command is counted because it is.
+   * @param atOnce a deliberate bug: counts before version 2 is in force.
+   * @param inForce called when the first command is counted under version 2.
    */
   constructor(
     { applied, restored }: Pick<MachineListeners, 'applied' | 'restored'>,
@@ -101,20 +101,20 @@ class CountedSnapshot extends KvSnapshot {
 }
 
 /**
- * Which code a node is started with: founders begin with the old one, and have the new one from their second start on. What
- * can apply poison is given to nodes one by one; it is of no use for what is poison later.
+ * Selects the program that a node starts with. Initial members run the old one first, and the new one from their second
+ * start. Fixes for poison commands are rolled out node by node, and do not cover later poison commands.
  */
 export class Programs {
   readonly #upgrades: Settings['upgrades'];
-  /** By node: which poison its program can apply, by the ids of commands, if it is not all. */
+  /** The highest poison command id that each node's program can apply. Nodes that can apply all are absent. */
   readonly #able: Map<string, number>;
   readonly #habits: Habits | undefined;
   readonly #tell: (what: string) => void;
   readonly #started = new Set<string>();
   readonly #old = new Set<string>();
-  /** The new version was in force at some node. */
+  /** True once the new version has been in force on any node. */
   raised = false;
-  /** The id of the newest poison. */
+  /** The id of the newest poison command. */
   poison = 0;
 
   constructor(
@@ -127,26 +127,26 @@ export class Programs {
     this.#tell = tell;
   }
 
-  /** From its next start on, that node has a program that can apply all poison there is by now. */
+  /** From its next start, the node can apply all poison commands issued so far. */
   mend(id: string): void {
     if (!this.#able.has(id)) return;
     this.#able.set(id, this.poison);
     this.#tell(`${id} is given a program that can apply poison`);
   }
 
-  /** From its next start on, that node has the old program again, though there is a newer one; or not any more. */
+  /** Sets whether the node is downgraded to the old program from its next start. */
   giveOld(id: string, isOld: boolean): void {
     if (isOld) this.#old.add(id);
     else this.#old.delete(id);
     this.#tell(`${id} is given the ${isOld ? 'old' : 'new'} program`);
   }
 
-  /** True if that node lacks what the others know: it has to say so, and is excused. */
+  /** Returns true if the node is downgraded. It must report that, and is allowed to stop. */
   isOld(id: string): boolean {
     return this.#old.has(id);
   }
 
-  /** The machine of a process that begins. */
+  /** Creates the state machine for a starting process. */
   begin(id: string, founder: boolean, { applied, restored, fails }: MachineListeners): KvMachine {
     const able = this.#able.get(id);
     const weakness = able === undefined ? null : { able, fails };

@@ -8,23 +8,23 @@ import type { World } from './world.ts';
 
 type Quiet = Group<KvCommand, string, KvResult>;
 
-/** Of the group; the other one has another. */
+/** The quiet group's key, which differs from the main group's. */
 export const QUIET_KEY = new TextEncoder().encode('the key of the quiet group');
 
 const KEY = 'quiet';
 const TIMEOUT_MS = 1_500;
 
 /**
- * Another group on the nodes that found the cluster, in which little happens. It needs old segments of the log that both
- * share, so that the store has to write its entries again, and everything that a node has once serves two groups. One text
- * has all that was ever written, so that it can be told what is missing, or there twice.
+ * A second, mostly idle group on the initial members. Its entries pin old segments of the shared log, which forces the
+ * store to rewrite them, and every per-node component has to serve two groups. All writes go to one string, so that lost
+ * and duplicated writes are visible.
  */
 export class QuietGroup {
   readonly #world: World;
   readonly #groups = new Map<string, Quiet>();
-  /** By number, what clients were told: whether it was applied. */
+  /** Whether each write was reported to its client as applied, by write number. */
   readonly #told = new Map<number, boolean>();
-  /** Nodes that have shown the text, in the end. */
+  /** The nodes that have returned the string at the end of the run. */
   readonly #seen = new Set<string>();
   #asked = 0;
   #last = 0;
@@ -34,7 +34,7 @@ export class QuietGroup {
     world.onEnd(({ id }) => this.#groups.delete(id));
   }
 
-  /** The node takes part in it as well. */
+  /** Joins the node to the quiet group. */
   async join(member: Member, node: SmaltiNode, founders: readonly string[]): Promise<void> {
     const { process } = member.sim;
     const group = await node.join({
@@ -52,7 +52,7 @@ export class QuietGroup {
     if (member.sim.process === process && process.alive) this.#groups.set(member.id, group);
   }
 
-  /** Writes a little through some node. */
+  /** Makes a small write through a random node. */
   write(): void {
     const group = this.#groups.get(this.#world.random.pick(this.#world.members).id);
     if (group === undefined) return;
@@ -67,7 +67,7 @@ export class QuietGroup {
     );
   }
 
-  /** To be asked again and again when everything has healed: true when all nodes have shown what there is. */
+  /** Polled after the cluster has healed. True once all nodes have returned their state. */
   get isWhole(): boolean {
     const { now } = this.#world.sim;
     const left = [...this.#groups].filter(([id]) => !this.#seen.has(id));

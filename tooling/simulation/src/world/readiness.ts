@@ -2,13 +2,13 @@ import type { Group } from '@smalti/raft';
 import type { KvCommand, KvResult } from './kv-machine.ts';
 
 /**
- * Whether a node passes for ready: what `/readyz` of a node of the reference cluster answers, which follows the same promises.
- * Ends by itself when the group closes, and with its process.
+ * Tracks whether a node is ready, using the same promises as `/readyz` in the reference cluster. It stops when the group
+ * closes or the process ends.
  */
 export class Readiness {
   ready = false;
 
-  /** @param cameOnline is called each time that the node does. */
+  /** @param cameOnline called each time the node comes online. */
   constructor(group: Group<KvCommand, string, KvResult>, cameOnline: () => void) {
     void this.#follow(group, cameOnline);
   }

@@ -6,26 +6,26 @@ import type { ChunksOptions } from '@smalti/storage-chunks';
 import type { DrawnLimits } from '../limits/limit.ts';
 import type { Habits } from './kv-machine.ts';
 
-/** Times of consensus in every run, in milliseconds. */
+/** The Raft timing of every run, in milliseconds. */
 export const TIMING = { heartbeatMs: 100, electionMinMs: 500, electionMaxMs: 1_000 } as const;
 
-/** What users can bound, and what it is in this run. */
+/** The user-configurable limits and their values in this run. */
 export interface Bounds {
-  /** Bytes that may wait in each lane of a link. */
+  /** The maximum bytes queued in each lane of a link. */
   readonly queueBytes: Readonly<Record<Lane, number>>;
-  /** Bytes of a segment of each node's log: few, so that a run has many. */
+  /** The size of a log segment. It is small, so that a run has many segments. */
   readonly segmentBytes: number;
-  /** Of the group on each node. `maxInflightBytes` is what is kept, too, of what a leader sends to one that catches up. */
+  /** The group's limits on each node. `maxInflightBytes` also bounds what a node buffers from the leader while catching up. */
   readonly group: Partial<Limits> & Pick<Limits, 'maxInflightBytes'>;
-  /** Of stores of checkpoints. */
+  /** The options of the checkpoint stores. */
   readonly chunks: ChunksOptions;
-  /** Of catching up by parts of a checkpoint. */
+  /** The options of snapshot sync. */
   readonly parts: SnapshotSyncOptions;
-  /** Of catching up by entries. */
+  /** The options of log replay. */
   readonly entries: LogReplayOptions;
 }
 
-/** What they are where a run has drawn nothing else. */
+/** The default limits, used unless a run samples others. */
 export const BOUNDS: Bounds = {
   queueBytes: { control: 4 * 1024 * 1024, bulk: 256 * 1024 },
   segmentBytes: 64 * 1024,
@@ -36,107 +36,107 @@ export const BOUNDS: Bounds = {
 };
 
 /**
- * Entries by which a leader ever is ahead of what is committed: one forward goes beyond its bound, with all that clients of a follower
- * have waiting after ten seconds without a leader.
+ * The maximum number of entries by which a leader is ahead of the commit index. One forwarded batch can exceed the leader's limit,
+ * with everything that a follower's clients have queued during ten seconds without a leader.
  */
 export const MAX_AHEAD = 1_200;
 
-/** Times after which leaders change the members by themselves, in milliseconds: short, as runs are. */
+/** The delays before automatic membership changes, in milliseconds. They are short because runs are short. */
 export const AUTOPILOT = { promoteAfterMs: 400, replaceAfterMs: 5_000, forgetAfterMs: 8_000 } as const;
 
-/** How a cluster makes its checkpoints: far more often than anybody would, as runs are short. */
+/** The checkpoint settings. Checkpoints are far more frequent than in production, because runs are short. */
 export interface CheckpointSettings {
   readonly everyEntries: number;
   readonly everyMs: number;
   readonly keepBytes: number;
   readonly abandonMs: number;
-  /** Of parts so small that a state has some dozens. */
+  /** A format with chunks so small that a state has a few dozen. */
   readonly format: CheckpointFormat;
-  /** Bytes of state that each node cuts in a second, node by node. */
+  /** The bytes of state that each node chunks per second. */
   readonly cutBytesPerSecond: readonly number[];
-  /** Nodes whose packs of parts are small. */
+  /** The nodes that use small pack files. */
   readonly smallPacks: readonly string[];
-  /** Which way a session follows is chosen by cost; otherwise the ways are tried in turn. */
+  /** If true, the sync strategy is chosen by cost; otherwise strategies are tried in order. */
   readonly auto: boolean;
 }
 
-/** Commands at which machines fail, and what an operator does about them. */
+/** The settings for poison commands, on which state machines fail, and for the operator's response. */
 export interface PoisonSettings {
-  /** Nodes whose programs fail at them, until they are given others. */
+  /** The nodes whose programs fail on poison commands until they are replaced. */
   readonly nodes: readonly string[];
-  /** Now and then nodes are given one that can apply them; otherwise only if nothing else helps. */
+  /** If true, nodes occasionally get a fixed program; otherwise only as a last resort. */
   readonly mends: boolean;
 }
 
 /**
- * Who is told to found the cluster, at every start: `first` tells n1 alone, `all` everybody, `nobody` leaves it to those with
- * equal peers. `alone` is n1 by itself, which names nobody, and the others join it.
+ * Which nodes get the bootstrap flag at every start. `first`: only n1. `all`: every node. `nobody`: none, so nodes with
+ * identical peers bootstrap automatically. `alone`: n1 with no peers, and the others join it.
  */
 export type FoundingFlags = 'first' | 'all' | 'nobody' | 'alone';
 
-/** Ways to catch up that others have written, beside the product's. */
+/** The settings for third-party sync strategies, which run alongside the built-in ones. */
 export interface PluginSettings {
-  /** They are tried before the product's. */
+  /** If true, they are tried before the built-in strategies. */
   readonly first: boolean;
-  /** Where one way is made of all of them: whether it asks what each costs. */
+  /** When all strategies are composed into one, whether it chooses by cost or by order. */
   readonly choose: 'cheapest' | 'first';
 }
 
-/** How one cluster is set up: drawn from the seed. */
+/** The setup of one cluster, sampled from the seed. */
 export interface Settings {
   readonly seed: number | string;
-  /** Those that found it. */
+  /** The number of initial members. */
   readonly nodes: number;
   /** Default `first`. */
   readonly founding?: FoundingFlags;
-  /** Those that may join it later; the last of them observes. */
+  /** The number of nodes that may join later. The last of them is an observer. */
   readonly others: number;
-  /** One of those that found it, which would rather not lead. Default: nobody. */
+  /** An initial member that prefers not to lead. Default: none. */
   readonly reluctant?: string;
-  /** Leaders change the members by themselves. */
+  /** Whether leaders make membership changes automatically. */
   readonly autopilot: boolean;
-  /** Milliseconds that a message takes. */
+  /** The range of message delays, in milliseconds. */
   readonly delay: readonly [min: number, max: number];
   readonly bytesPerMs: number;
-  /** Milliseconds that a sync takes. */
+  /** The range of fsync latencies, in milliseconds. */
   readonly syncMs: readonly [min: number, max: number];
-  /** Bytes of entries that a leader keeps in memory: with few, whoever lags has to catch up by a session. */
+  /** The bytes of entries that a leader keeps in memory. A small window forces lagging nodes into a sync session. */
   readonly windowBytes: number;
   readonly maxAppendBytes: number;
-  /** Bytes that a session holds of what it has fetched. Default: as many as sessions hold by default. */
+  /** The bytes of fetched data that a sync session may buffer. Defaults to the product's default. */
   readonly sessionBytes?: number;
   /** How long clients wait for an answer, in milliseconds. Default 1,500. */
   readonly timeoutMs?: number;
   /** Default: {@link BOUNDS}. */
   readonly bounds?: Partial<Bounds>;
-  /** Constants of the product that are others in this run, on all nodes. Default: none. */
+  /** Overrides of product constants for this run, on all nodes. Default: none. */
   readonly limits?: DrawnLimits;
-  /** Bytes that a store writes at a time, at least one write: with few, each write is synced by itself. */
+  /** The maximum size of a store's write batch, which holds at least one write. If it is small, each write gets its own fsync. */
   readonly maxBatchBytes: number;
-  /** Leaders answer strong reads by leases. Default: no. */
+  /** Whether leaders use leases for linearizable reads. Default false. */
   readonly leases?: boolean;
-  /** Default: none are made. */
+  /** Default: no checkpoints. */
   readonly checkpoints?: CheckpointSettings;
-  /** Nodes that are started again have newer code of the machine; with `atOnce` it has a bug. Default: they have not. */
+  /** Restarted nodes run a newer state machine, which has a bug if `atOnce` is set. Default: no upgrades. */
   readonly upgrades?: { readonly atOnce: boolean };
-  /** In the end all nodes but one are gone for good, and another cluster is founded with what that one has. Default false. */
+  /** At the end, all nodes but one are lost and a new cluster is recovered from the survivor. Default false. */
   readonly succeeds?: boolean;
-  /** The same nodes have another group, in which little happens. No disk may be lost for good. Default false. */
+  /** The nodes also run a second, mostly idle group. No disk may then be lost permanently. Default false. */
   readonly quiet?: boolean;
-  /** Default: all ways to catch up are the product's. */
+  /** Default: only the built-in sync strategies. */
   readonly plugins?: PluginSettings;
-  /** Of the machine. Default: none. */
+  /** The state machine's optional behaviours. Default: none. */
   readonly habits?: Habits;
-  /** Default: no command is poison. */
+  /** Default: no poison commands. */
   readonly poison?: PoisonSettings;
 }
 
-/** What users can bound, in such a run. */
+/** Returns the user-configurable limits of a run. */
 export function boundsOf({ bounds }: Pick<Settings, 'bounds'>): Bounds {
   return { ...BOUNDS, ...bounds };
 }
 
-/** Every node that there is or may be: n1, n2, ... */
+/** Returns the ids of all current and potential nodes: n1, n2, ... */
 export function idsOf({ nodes, others }: Pick<Settings, 'nodes' | 'others'>): readonly string[] {
   return Array.from({ length: nodes + others }, (_, i) => `n${i + 1}`);
 }

@@ -1,21 +1,21 @@
 import type { Member } from './member.ts';
 import type { World } from './world.ts';
 
-/** A moment that has not come. */
+/** A time that is never reached. */
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** Where all ways to catch up have failed, the pause until they are tried again is as long as they have failed, at most. */
+/** After all sync strategies have failed, the backoff is at most as long as they have been failing. */
 const PAUSE_MS = 6_000;
 
 /**
- * Since when nothing is wrong with machines, their disks and the lines between them: what invariants expect of a node
- * depends on that. Looked at now and then; what ends in between, without the end of a process or of a connection, is short.
+ * Tracks since when machines, disks and links have been healthy, which determines what invariants expect of a node. It
+ * samples periodically. A fault that ends between samples without ending a process or connection is too short to matter.
  */
 export class Soundness {
   readonly #world: World;
   readonly #nodes = new Map<string, { readonly process: object; readonly since: number }>();
   readonly #lines = new Map<string, number>();
-  /** When its ways to catch up did wrong last. */
+  /** When each node's sync strategies last misbehaved. */
   readonly #unruly = new Map<string, number>();
 
   constructor(world: World) {
@@ -41,7 +41,7 @@ export class Soundness {
     }
   }
 
-  /** Since when that process has run on a machine and a disk that work; infinity if it does not. */
+  /** Returns since when the node's process has run on a healthy machine and disk, or infinity if it does not. */
   ofNode(node: string): number {
     return this.#nodes.get(node)?.since ?? NEVER;
   }
@@ -51,12 +51,12 @@ export class Soundness {
     return this.#lines.get(lineOf(a, b)) ?? NEVER;
   }
 
-  /** Since when the line between two nodes has been as it should, and both of them; infinity if something is wrong. */
+  /** Returns since when both nodes and their link have been healthy, or infinity if one is not. */
   between(a: string, b: string): number {
     return Math.max(this.ofLine(a, b), this.ofNode(a), this.ofNode(b));
   }
 
-  /** True if nobody lies to those who catch up. */
+  /** True if no sync provider is lying. */
   get isHonest(): boolean {
     return (
       [...this.#world.liars.values()].every(({ lie }) => lie === null) && !this.#world.plugins?.serveBadly

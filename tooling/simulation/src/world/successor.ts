@@ -18,7 +18,7 @@ import { CountingKv } from './programs.ts';
 import { TIMING } from './settings.ts';
 import type { World } from './world.ts';
 
-/** What a node has of its group, open. */
+/** A node's open stores for its group. */
 interface Opened extends GroupStores {
   readonly ports: SimPorts;
   readonly group: GroupId;
@@ -32,9 +32,10 @@ function settled<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T>
 }
 
 /**
- * All other nodes are gone for good: an operator founds another cluster with what one has, on a disk of its own.
+ * Simulates disaster recovery: all other nodes are lost, and an operator creates a new cluster from one survivor, on a
+ * new disk.
  *
- * @returns what the machine of the new cluster has then.
+ * @returns the contents of the new cluster's state machine.
  */
 export async function succeed(
   world: World,

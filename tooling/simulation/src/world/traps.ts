@@ -3,10 +3,10 @@ import type { DiskStage } from '@smalti/simulator';
 import type { Member } from './member.ts';
 import type { World } from './world.ts';
 
-/** What a trap ends a process with. */
+/** How a trap ends a process. */
 export type Ending = 'power loss' | 'kill';
 
-/** Around what an install does to the disk, and after the machine has the state. */
+/** The crash points of an install: around its disk operations, and after the machine has restored the state. */
 export const INSTALL_STEPS = [
   'before its manifest',
   'after its manifest',
@@ -20,11 +20,11 @@ export type InstallStep = (typeof INSTALL_STEPS)[number];
 interface Trap {
   left: number;
   readonly ending: Ending;
-  /** Sprung when the process was ended. */
+  /** Called when the trap has ended the process. */
   readonly sprung: () => void;
 }
 
-/** Ends processes at a boundary of an effect: before or after something reaches the disk, or before a message leaves. */
+/** Crashes processes at the boundary of a side effect: before or after a disk operation, or before a message is sent. */
 export class Traps {
   readonly #world: World;
   readonly #ofDisk = new Map<string, Trap & { readonly stage: DiskStage }>();
@@ -35,7 +35,7 @@ export class Traps {
     readonly sprung: (member: Member) => void;
   } | null = null;
   #listening = false;
-  /** Told when a node has fetched a checkpoint, by its root, and is about to install it. */
+  /** Called with the root when a node has fetched a checkpoint and is about to install it. */
   readonly fetchers = new Set<(member: Member, root: PartName) => void>();
 
   constructor(world: World) {
@@ -48,12 +48,12 @@ export class Traps {
     this.#ofDisk.set(node, { left: after, stage, ending, sprung });
   }
 
-  /** Ends it before its `after`-th message from now leaves. */
+  /** Ends the process of a node before it sends its `after`-th message from now. */
   atSend(node: string, after: number, ending: Ending, sprung: () => void): void {
     this.#ofSends.set(node, { left: after, ending, sprung });
   }
 
-  /** Ends whichever process gets to that step of an install next. */
+  /** Ends the next process that reaches this step of an install. */
   atInstall(step: InstallStep, ending: Ending, sprung: (member: Member) => void): void {
     this.#ofInstalls = { step, ending, sprung };
   }
@@ -64,12 +64,12 @@ export class Traps {
     this.#ofInstalls = null;
   }
 
-  /** All parts of a checkpoint are there, and the next thing is that they are looked at. */
+  /** Called when all chunks of a checkpoint have been fetched, just before they are verified. */
   fetched(node: string, root: PartName): void {
     for (const told of [...this.fetchers]) told(this.#world.member(node), root);
   }
 
-  /** An install gets to that step. */
+  /** Called when an install reaches this step. */
   installing(node: string, step: InstallStep): void {
     const trap = this.#ofInstalls;
     const member = this.#world.member(node);
@@ -80,7 +80,7 @@ export class Traps {
     this.#spring(node, { left: 0, ending: trap.ending, sprung: () => trap.sprung(member) });
   }
 
-  /** A message is about to leave: true if its sender ends here. */
+  /** Called before a message is sent. Returns true if the sender crashes here. */
   leaving(node: string): boolean {
     const trap = this.#ofSends.get(node);
     if (trap === undefined) return false;

@@ -43,19 +43,19 @@ import { Plugins } from './ways/plugins.ts';
 const KEY = new TextEncoder().encode('the key of every seed');
 const NETWORK = toNetworkId('seeds');
 
-/** A way to catch up, whatever its messages are. */
+/** A sync strategy with any message type. */
 export type Way = StateSync<AnyStateMachine, never>;
 
-/** Until a node that was started with a mistake has noticed it, in milliseconds. */
+/** The time within which a misconfigured node must detect its mistake, in milliseconds. */
 const NOTICED_MS = 1_000;
 
-/** How long a process that ended by itself stays away, in milliseconds. */
+/** The restart delay of a process that exited by itself, in milliseconds. */
 const RESTART_MS = [100, 1_500] as const;
 
-/** How long a process may take to end in order, in milliseconds. */
+/** The time allowed for a graceful shutdown, in milliseconds. */
 const CLOSE_MS = 5_000;
 
-/** A whole cluster: the product's own parts on a simulated network, disk and clock. */
+/** A whole cluster: the real product code on a simulated network, disk and clock. */
 export class World {
   readonly sim: Simulation;
   readonly settings: Settings;
@@ -65,24 +65,24 @@ export class World {
   readonly budget: Budget;
   readonly traps: Traps;
   readonly soundness: Soundness;
-  /** All nodes are closed for good: whoever was to be started again is not. */
+  /** True once all nodes are closed for good. Pending restarts are cancelled. */
   over = false;
-  /** Chance for whoever acts on the world. */
+  /** The random source for everything that acts on the world. */
   readonly random: SimRandom;
-  /** What happened, for people. */
+  /** A human-readable record of events. */
   readonly timeline: { readonly at: number; readonly what: string }[] = [];
-  /** Processes that are being started, or closed: promises have to be given their turns. */
+  /** The number of processes starting or closing. While there are any, the run must let promises settle. */
   starting = 0;
   crashes = 0;
   readonly liars = new Map<string, Liar>();
   readonly #confusions = new Map<string, Confusion>();
-  /** Ways to catch up that others have written, if there are any. */
+  /** The third-party sync strategies, if any. */
   readonly plugins: Plugins | null;
-  /** Processes that were started with copies of directories that are in use. */
+  /** The processes started from copies of running nodes' directories. */
   readonly copies: LiveCopy[] = [];
-  /** Another group on the same nodes, if there is one. */
+  /** The second group on the same nodes, if any. */
   readonly quiet: QuietGroup | null;
-  /** What losses of power did, how many installs a crash has cut short, states that were found not to be right, and what took several faults. */
+  /** Counts of power-loss effects, interrupted installs, bad states detected, and completed multi-fault scenarios. */
   readonly losses = {
     'sector lost': 0,
     'torn sector': 0,
@@ -95,12 +95,12 @@ export class World {
   };
   readonly #hub: Hub;
   readonly programs: Programs;
-  /** Milliseconds that a disk takes for an operation, unless something is wrong with it. */
+  /** The latency of an operation on a healthy disk, in milliseconds. */
   readonly latency = ({ kind }: DiskOperation): number =>
     kind === 'sync' || kind === 'syncDirectory'
       ? this.random.between(...this.settings.syncMs)
       : this.random.between(0.01, 0.1);
-  /** One node of each run: that somebody listens costs a little in every turn. */
+  /** Readiness is tracked on only one node per run, because a listener adds a little cost to every turn. */
   readonly #askedWhetherReady: string;
   readonly #onEnd: ((member: Member) => void)[] = [];
 
@@ -155,14 +155,14 @@ export class World {
     return member;
   }
 
-  /** The node that leads the highest term that anybody leads. */
+  /** The leader of the highest term that has a leader. */
   get leader(): Member | null {
     const term = Math.max(0, ...this.truth.leaders.keys());
     const id = this.truth.leaders.get(term);
     return id === undefined ? null : this.member(id);
   }
 
-  /** Who votes, by the newest configuration that may be in force. */
+  /** The voters of the newest configuration that may be in force. */
   get voters(): readonly string[] {
     return this.#newest?.voters.map(({ id }) => id) ?? [];
   }
@@ -175,39 +175,39 @@ export class World {
     return this.truth.inForce.toSorted((a, b) => a.term - b.term || a.index - b.index).at(-1)?.configuration;
   }
 
-  /** Says what happens. */
+  /** Adds an event to the timeline. */
   tell(what: string): void {
     this.timeline.push({ at: this.sim.now, what });
     this.sim.note(what);
   }
 
-  /** Starts those that found the cluster. */
+  /** Starts the initial members. */
   begin(): void {
     for (const member of this.members) this.boot(member);
   }
 
-  /** A node gets an empty disk: it is another directory from now on, and joins as whoever has none. */
+  /** Gives a node an empty disk. It becomes a new incarnation and joins like a new node. */
   wipe(member: Member): void {
     member.founder = false;
     this.unmount(member);
   }
 
-  /** A node gets an empty disk, and nobody knows: it is started as ever. */
+  /** Gives a node an empty disk without the operator noticing, so it starts with its usual flags. */
   unmount(member: Member): void {
     if (member.sim.running) this.powerLoss(member);
     member.sim.disk.format();
-    // What was to fail did so on the disk that is gone.
+    // Pending faults belonged to the old disk.
     member.sim.disk.clearFaults();
     this.truth.mirror(member.id).wiped();
     this.truth.checkpoints.wiped(member.id);
     if (!member.heldDown) this.boot(member);
   }
 
-  /** Starts a process on a node that has none. It may fail: then `stopped` says so. */
+  /** Starts a process on a stopped node. A failure to start is reported through `stopped`. */
   boot(member: Member): void {
     if (this.over || member.condition !== 'down' || member.lost || member.asleep) return;
     const { id, sim } = member;
-    // The hashes are the product's own: they depend on nothing, and are quicker.
+    // Use the product's real hasher, which is deterministic and faster.
     const ports = { ...(sim.running ? sim.ports : sim.restart()), hasher: nodeHasher };
     member.condition = 'starting';
     member.fault = null;
@@ -229,12 +229,12 @@ export class World {
     });
   }
 
-  /** Somebody starts a copy of the directory of a node that runs, under its name. */
+  /** Starts a copy of a running node's directory under the same id. */
   copy(member: Member): void {
     this.copies.push(new LiveCopy(this, member, this.copies.length + 1, this.means));
   }
 
-  /** Somebody founds another cluster with what that node has. @returns what its machine has then. */
+  /** Recovers a new cluster from this node's data. @returns the contents of the new cluster's state machine. */
   async succeed(member: Member): Promise<readonly [string, string][]> {
     this.starting += 1;
     try {
@@ -244,7 +244,7 @@ export class World {
     }
   }
 
-  /** What a process takes part with, beside the stores and the machine. */
+  /** What a process needs to join the group, besides its stores and state machine. */
   get means(): Means {
     return { hub: this.#hub, place: this.#place, sync: this.#waysOf(new Liar(), null) };
   }
@@ -346,7 +346,7 @@ export class World {
     );
   }
 
-  /** Some mistakes are noticed only when the node is a member. */
+  /** Some mistakes are detected only once the node is a member. */
   #expectEnd(member: Member, current: () => boolean): void {
     this.sim.schedule(NOTICED_MS, `end of ${member.id}`, () => {
       const takesPart = current() && member.live !== null && member.live.status().cluster !== null;
@@ -355,7 +355,7 @@ export class World {
     });
   }
 
-  /** What that node says that cannot be. */
+  /** Returns the node's source of impossible messages. */
   confusionOf(id: string): Confusion {
     const known = this.#confusions.get(id);
     if (known !== undefined) return known;
@@ -370,9 +370,9 @@ export class World {
   }
 
   /**
-   * Ways to catch up, with providers that may lie: whoever has no checkpoints has the log alone.
+   * Builds the sync strategies, with providers that may lie. Without checkpoints there is only log replay.
    *
-   * @param member null: of whoever is none of the members.
+   * @param member null for a process that is not one of the members.
    */
   #waysOf(liar: Liar, member: Member | null): readonly Way[] {
     const { checkpoints, sessionBytes, plugins } = this.settings;
@@ -391,7 +391,7 @@ export class World {
     const { checkpoints } = this.settings;
     if (checkpoints === undefined) return {};
     const { cutBytesPerSecond, smallPacks: _, auto: __, ...options } = checkpoints;
-    // A state may be changed again and again.
+    // A state may be corrupted repeatedly.
     return {
       ...options,
       divergenceSpan: 0,
@@ -400,8 +400,8 @@ export class World {
   }
 
   /**
-   * With whom a node is to found the cluster, or where it looks for one: the same at every start. Whom nobody looks for is told
-   * where the others are by now.
+   * Returns the node's bootstrap or join flags, which are the same at every start. A node that no peer dials is given the
+   * current peer addresses.
    */
   #flagsOf(member: Member): Pick<JoinOptions<never, never, never>, 'peers' | 'join' | 'bootstrap'> {
     const { id, founder } = member;
@@ -419,7 +419,7 @@ export class World {
     return this.members.some(({ moves }) => moves > 0);
   }
 
-  /** The node goes on at another address, with its directory. */
+  /** Moves the node, with its directory, to a new address. */
   move(member: Member): void {
     this.kill(member);
     member.moves += 1;
@@ -427,17 +427,17 @@ export class World {
     this.boot(member);
   }
 
-  /** True if it is a member, and the others look for it where it is. */
+  /** Returns true if the node is a member and the configuration has its current address. */
   isListed({ id, address }: Member): boolean {
     return this.#isNamed(id, (at) => at === address);
   }
 
-  /** True if it is a member, and the others may look for it where it is not. */
+  /** Returns true if the node is a member and peers may have an outdated address for it. */
   isLookedForElsewhere(member: Member): boolean {
     return this.#isNamed(member.id, () => true) && !this.isListed(member);
   }
 
-  /** True if it is a member at such an address, whichever configuration is in force. */
+  /** Returns true if the node is a member with a matching address in every configuration that may be in force. */
   #isNamed(id: string, isThere: (address: string) => boolean): boolean {
     const { key } = this.truth.mirror(id);
     return this.truth.inForce.every(({ configuration }) =>
@@ -445,7 +445,7 @@ export class World {
     );
   }
 
-  /** Whoever looks for others where they have been, and is looked for by nobody, is told where they are. */
+  /** Gives the current peer addresses to a node whose own list is outdated and that no peer can find. */
   tellWhereOthersAre(member: Member): void {
     const now = this.members.map(({ address }) => address);
     const isLost = this.#haveMoved && !this.isListed(member) && member.told.join() !== now.join();
@@ -454,7 +454,7 @@ export class World {
     this.kill(member);
   }
 
-  /** If the group has removed a node while its disk was gone, an operator starts it as one that joins. */
+  /** If the group removed a node while its disk was missing, the operator restarts it as a joining node. */
   rejoinIfRemoved(member: Member): void {
     const isNamed = this.truth.inForce.some(({ configuration }) =>
       membersOf(configuration).some(({ id }) => id === member.id),
@@ -466,27 +466,27 @@ export class World {
     this.boot(member);
   }
 
-  /** What a node says when it stops is its last word. */
+  /** The error that a node logs when it stops is recorded as its exit reason. */
   #loggerOf(member: Member, current: () => boolean): Platform['logger'] {
     return {
       ...silentLogger,
       error: (message, fields) => {
         if (!current() || typeof fields?.code !== 'string') return;
         if (fields.index !== undefined && (fields.code === 'DIVERGED' || fields.code === 'OFFLINE')) {
-          // It answers nothing any more, and goes on.
+          // The node stops serving requests but keeps running.
           this.losses[fields.code === 'DIVERGED' ? 'state found changed' : 'state found damaged'] += 1;
           if (fields.code === 'DIVERGED') this.truth.checkpoints.hides(member.id);
           this.tell(`${member.id}: ${message}`);
           return;
         }
         const fault = new SmaltiError(fields.code as SmaltiError['code'], message);
-        // The process ends when the turn in which it stopped has ended.
+        // The process exits at the end of the turn in which the node stopped.
         member.sim.process.post(0, 'exit', () => this.#gaveUp(member, fault));
       },
       warn: (message, fields) => {
         if (!current() || message !== 'a peer gave a wrong answer') return;
         const { peer, reason } = fields as { readonly peer: string; readonly reason: string };
-        // A damaged disk gives what is wrong before its node knows.
+        // A damaged disk can serve bad data before its node detects the damage.
         const isWrong = this.liars.get(peer)?.isToBlame === true || this.confusionOf(peer).told > 0;
         if (!isWrong && !this.truth.mirror(peer).damaged)
           this.truth.violate('nobody is blamed for nothing', `${member.id} blames ${peer}: ${reason}`);
@@ -495,7 +495,7 @@ export class World {
     };
   }
 
-  /** A process ended by itself, and said why. */
+  /** Handles a process that exited by itself with an error. */
   #gaveUp(member: Member, error: SmaltiError): void {
     const { id } = member;
     member.fault = error;
@@ -540,12 +540,12 @@ export class World {
     this.#onEnd.push(listener);
   }
 
-  /** As a loss of power: of what was not synced, each sector, each length and each name is kept or lost by chance. */
+  /** Simulates a power loss. Each unsynced sector, file length and directory entry is randomly kept or lost. */
   powerLoss(member: Member): void {
     const { budget, losses, random } = this;
     const tornSectors = random.chance(0.5) && budget.mayTear(member.id);
     const choose = ({ kind }: CrashItem, options: number): number => {
-      // Sectors are torn now and then, and then anywhere.
+      // Sectors are torn only occasionally, but then at any offset.
       if (kind === 'tear' && random.chance(0.7)) return 0;
       const choice = random.below(options);
       if (kind === 'sector' && choice < options - 1) losses['sector lost'] += 1;
@@ -560,10 +560,9 @@ export class World {
   }
 
   /**
-   * The process of a node ends in order, as when it is told to, and is killed if that takes too long: whoever closes may have to
-   * wait for a disk.
+   * Shuts a node down gracefully, and kills it if that takes too long, since closing may wait for the disk.
    *
-   * @param ended is called when it has, unless something else has ended it.
+   * @param ended called when the process has ended, unless something else ended it first.
    */
   close(member: Member, ended: (inOrder: boolean) => void): void {
     const { id, node, sim } = member;
@@ -589,7 +588,7 @@ export class World {
     this.sim.schedule(CLOSE_MS, `patience with ${id}`, () => end('takes too long to close'));
   }
 
-  /** As `kill -9`. */
+  /** Kills the process, like `kill -9`. */
   kill(member: Member): void {
     this.end(member, () => member.sim.kill());
   }

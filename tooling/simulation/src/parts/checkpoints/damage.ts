@@ -11,7 +11,7 @@ function pathOf({ node, random }: LoneProgram, kind: 'pack' | 'manifest'): strin
   return random.pick(node.disk.paths().filter((path) => path.startsWith(kind)));
 }
 
-/** Where what was written to a file ends. */
+/** Returns the end of the written data in a file. */
 function endOf({ node }: LoneProgram, path: string): number {
   return node.disk.contents(path).findLastIndex((byte) => byte !== 0) + 1;
 }
@@ -29,7 +29,7 @@ const AIMS: readonly ((program: LoneProgram) => void)[] = [
     const path = pathOf(program, 'pack');
     shorten(program, path, program.random.below(endOf(program, path)));
   },
-  // Room that was never used, but for a few bytes.
+  // Writes a few bytes into space that was never used.
   (program) => {
     const path = pathOf(program, 'pack');
     shorten(program, path, SECTOR * Math.ceil(endOf(program, path) / SECTOR) + 10);
@@ -39,7 +39,7 @@ const AIMS: readonly ((program: LoneProgram) => void)[] = [
     program.node.disk.corrupt(path, program.random.below(endOf(program, path)), 0x80);
   },
   (program) => program.node.disk.remove(pathOf(program, program.random.pick(['pack', 'manifest']))),
-  // Right as a text, and of a log that nobody can have.
+  // Well-formed text, but with an index that no log can reach.
   (program) => {
     const index = '9'.repeat(16);
     const lines = [
@@ -55,7 +55,7 @@ const AIMS: readonly ((program: LoneProgram) => void)[] = [
   },
 ];
 
-/** A directory is damaged while nobody uses it: what is damaged is as if it were missing, and can be put again. */
+/** Corrupts a closed checkpoint directory. Corrupt data must count as missing, and can be stored again. */
 export const damagedCheckpoints: Errand = {
   name: 'checkpoints that are damaged',
   weight: 2,

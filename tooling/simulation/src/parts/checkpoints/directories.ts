@@ -10,13 +10,13 @@ import { KeptCheckpoints, OWNER, opening, SMALL } from './kept-checkpoints.ts';
 
 const IDENTITY = 'identity';
 
-/** Who is told to whoever looks: the owner, nobody, or why that cannot be said. */
+/** Inspects the directory and returns its owner, that it has none, or why the owner cannot be determined. */
 async function ownerOf(program: LoneProgram): Promise<string> {
   const { error, value } = await program.promised<ChunksOwner | null>(findChunksOwner(program.ports));
   return error?.code ?? (value === null ? 'nobody' : value.node);
 }
 
-/** What else may be in a directory, and what is told then: to whoever opens it, and to whoever looks whose it is. */
+/** Foreign directory contents, with the expected results of opening the directory and of inspecting its owner. */
 const OTHERS: readonly {
   readonly put: (program: LoneProgram) => void;
   readonly opener: 'STORAGE_FOREIGN' | 'STORAGE_VERSION' | 'STORAGE_CORRUPT';
@@ -49,7 +49,7 @@ const OTHERS: readonly {
   },
 ];
 
-/** A directory that has no checkpoints of this program: it is refused, and stays as it is. */
+/** A directory that does not hold this program's checkpoints is rejected and left unchanged. */
 export const othersCheckpoints: Errand = {
   name: 'a directory without checkpoints',
   run: async (program) => {
@@ -63,14 +63,14 @@ export const othersCheckpoints: Errand = {
   },
 };
 
-/** What a disk may refuse while a directory is opened. */
+/** Disk operations that may fail while a directory is opened. */
 const DENIED: readonly PlannedFault[] = [
   { kind: 'list' },
   { kind: 'lock' },
   { kind: 'open', path: IDENTITY },
 ];
 
-/** Checkpoints that this program has, or another one has open: nobody else gets them, and they stay as they are. */
+/** Checkpoints that belong to this program, or that another process has open, are denied to others and left unchanged. */
 export const ownCheckpoints: Errand = {
   name: 'checkpoints that are not for everybody',
   run: async (program) => {

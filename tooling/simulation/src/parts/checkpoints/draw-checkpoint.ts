@@ -16,13 +16,13 @@ const FORMAT = { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 } as
 
 export const GROUP = toGroupId('a1'.repeat(32));
 
-/** A checkpoint with all of its parts. */
+/** A checkpoint with all its chunks. */
 export interface Checkpoint {
   readonly manifest: Manifest;
   readonly parts: ReadonlyMap<PartName, Uint8Array>;
 }
 
-/** The state at that index: of its items every fifth is of that index alone, and the others are what they always were. */
+/** Builds the checkpoint at an index. Every fifth item is specific to that index, and the others never change. */
 export function checkpointAt(index: number): Checkpoint {
   const items = Array.from({ length: ITEMS }, (_, i) => ({
     key: textCodec.encode(`key ${String(i).padStart(3, '0')}`),

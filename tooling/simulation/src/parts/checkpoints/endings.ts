@@ -3,7 +3,7 @@ import { check } from '../lone-program.ts';
 import { refusesAll } from './every-call.ts';
 import { KeptCheckpoints } from './kept-checkpoints.ts';
 
-/** A store is closed, also while it works: what was asked before is done, and what comes later is refused. */
+/** Closes a store, possibly while it is busy. Earlier requests complete and later ones are rejected. */
 export const closedCheckpoints: Errand = {
   name: 'a store of checkpoints that is closed',
   run: (program) => {
@@ -24,7 +24,7 @@ export const closedCheckpoints: Errand = {
   },
 };
 
-/** A disk fails: nothing more is kept, and all that was committed is there at the next start. */
+/** After a disk failure the store accepts nothing more, and all committed checkpoints are present at the next start. */
 export const failedCheckpoints: Errand = {
   name: 'checkpoints on a disk that fails',
   run: (program) => {
@@ -49,7 +49,7 @@ export const failedCheckpoints: Errand = {
   },
 };
 
-/** A disk is full in one certain moment, and may not even cut off what it has begun to write. */
+/** The disk is full at one specific moment, and may even fail to truncate a partial write. */
 export const fullCheckpoints: Errand = {
   name: 'checkpoints on a disk without room',
   run: (program) => {

@@ -3,7 +3,7 @@ import { check, type LoneProgram } from '../lone-program.ts';
 import { checkpointAt } from './draw-checkpoint.ts';
 import type { KeptCheckpoints } from './kept-checkpoints.ts';
 
-/** Asks a store for everything that it can be asked for: all of it has to be refused for that reason, and to change nothing. */
+/** Calls every method of a store. Each must fail with this code and change nothing. */
 export function refusesAll(program: LoneProgram, { store, kept }: KeptCheckpoints, code: ErrorCode): void {
   const { manifest, parts } = checkpointAt(1_000);
   const before = store.manifests();

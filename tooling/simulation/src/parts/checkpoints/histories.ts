@@ -3,7 +3,7 @@ import type { Errand } from '../errand.ts';
 import { check } from '../lone-program.ts';
 import { KeptCheckpoints } from './kept-checkpoints.ts';
 
-/** Checkpoints are kept and dropped, and the process ends at any time: those that were committed are whole when it begins again. */
+/** Commits and drops checkpoints, and crashes at random points. Committed checkpoints must be intact after a restart. */
 export const checkpointHistory: Errand = {
   name: 'a history of checkpoints',
   run: (program) => {
@@ -25,7 +25,7 @@ export const checkpointHistory: Errand = {
   },
 };
 
-/** What is being read stays what it is while the checkpoint is dropped that it is of, and its file with it. */
+/** A read in progress returns correct data even if its checkpoint and file are dropped meanwhile. */
 export const readWhileDropped: Errand = {
   name: 'a part that is read as it is dropped',
   run: (program) => {

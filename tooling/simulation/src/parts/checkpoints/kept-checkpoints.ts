@@ -11,14 +11,14 @@ import { type ChunksOptions, type ChunksOwner, openChunks } from '@smalti/storag
 import { check, type LoneProgram } from '../lone-program.ts';
 import { type Checkpoint, checkpointAt, GROUP } from './draw-checkpoint.ts';
 
-/** Whose checkpoints they are. */
+/** The owner of the checkpoints. */
 export const OWNER: ChunksOwner = {
   node: toPeerId('alone'),
   incarnation: toIncarnation('0f'.repeat(16)),
   group: GROUP,
 };
 
-/** So that something is collected soon. */
+/** Small limits, so that garbage collection runs soon. */
 export const SMALL: ChunksOptions = {
   packBytes: 64 * 1024,
   batchBytes: 4_096,
@@ -26,7 +26,7 @@ export const SMALL: ChunksOptions = {
   graceMs: 0,
 };
 
-/** Opens the store of that program. */
+/** Opens the program's checkpoint store. */
 export function opening(
   { ports }: LoneProgram,
   options = SMALL,
@@ -34,17 +34,17 @@ export function opening(
   return (done) => openChunks({ ...ports, owner: OWNER, options }, done);
 }
 
-/** A store of checkpoints, next to what has to be in it. */
+/** A checkpoint store together with a model of its expected contents. */
 export class KeptCheckpoints {
   readonly #program: LoneProgram;
   #store: SnapshotStore | null = null;
-  /** Those that were committed, oldest first. */
+  /** The committed checkpoints, oldest first. */
   #kept: readonly Checkpoint[] = [];
-  /** What may be there instead at the next start. */
+  /** The alternative contents that the next start may find, if a change is in flight. */
   #underWay: readonly Checkpoint[] | null = null;
   #last = 0;
 
-  /** It is open. */
+  /** Opens the store. */
   constructor(program: LoneProgram) {
     this.#program = program;
     this.open();
@@ -59,7 +59,7 @@ export class KeptCheckpoints {
     return this.#kept;
   }
 
-  /** Opens it, and compares. */
+  /** Opens the store and compares it with the model. */
   open(): void {
     this.#store = this.#program.call(opening(this.#program)) as SnapshotStore;
     const found = this.#indices;
@@ -73,7 +73,7 @@ export class KeptCheckpoints {
     this.look();
   }
 
-  /** Opens it after something was damaged: what is missing then can be put again, and nothing of it is another's. */
+  /** Opens the store after corruption. Missing chunks can be stored again, and no chunk may have another's contents. */
   openDamaged(): void {
     this.#store = this.#program.call(opening(this.#program)) as SnapshotStore;
     for (const checkpoint of this.#kept) {
@@ -83,7 +83,7 @@ export class KeptCheckpoints {
     this.look();
   }
 
-  /** Puts another checkpoint and commits it. Returns why that is refused, or null. */
+  /** Stores and commits another checkpoint. Returns the error, or null. */
   keep(): SmaltiError | null {
     this.#last += 1 + this.#program.random.below(3);
     const checkpoint = checkpointAt(this.#last);
@@ -94,7 +94,7 @@ export class KeptCheckpoints {
     return error;
   }
 
-  /** Begins to drop the oldest. */
+  /** Starts dropping the oldest checkpoint. */
   drop(): void {
     const [oldest, ...others] = this.#kept;
     if (oldest === undefined) return;
@@ -105,7 +105,7 @@ export class KeptCheckpoints {
     });
   }
 
-  /** Everything that was committed is there, whole. */
+  /** Checks that all committed checkpoints are present and intact. */
   look(): void {
     const found = this.#indices;
     check(
@@ -141,7 +141,7 @@ export class KeptCheckpoints {
     return error;
   }
 
-  /** False if it is missing. */
+  /** Returns false if the chunk is missing. */
   #read(name: PartName, bytes: Uint8Array): boolean {
     const found = this.#program.call<Uint8Array | null>((done) => this.store.get(name, done));
     check(found === null || nodeHasher.equal(found, bytes), `part ${name} is given with other bytes`);

@@ -14,7 +14,7 @@ const BAD_OPTIONS: readonly ChunksOptions[] = [
   { collectBytesPerSecond: 0 },
 ];
 
-/** Whoever keeps checkpoints asks for what cannot be: it is refused, and nothing has changed. */
+/** Invalid calls to a checkpoint store are rejected and change nothing. */
 export const checkpointMistakes: Errand = {
   name: 'mistakes of whoever keeps checkpoints',
   run: (program) => {
@@ -26,7 +26,7 @@ export const checkpointMistakes: Errand = {
     const { store } = checkpoints;
     const { manifest, parts } = checkpointAt(500);
     const [[name, bytes]] = [...parts] as [[PartName, Uint8Array]];
-    // Begins like another, or is none at all.
+    // A name that shares a prefix with a real one, or is not a valid name.
     const known = manifestRoot(checkpoints);
     const names = [`${known.slice(0, 12)}${'0'.repeat(52)}`, known.toUpperCase(), known.slice(1)];
     check(
@@ -39,7 +39,7 @@ export const checkpointMistakes: Errand = {
     program.refused('a checkpoint without its parts', 'STORAGE_RANGE', (done) =>
       store.commit(manifest, done),
     );
-    // The part is there, and no root.
+    // The chunk exists but is not a root.
     const lease = store.lease(nameOfPart(bytes, nodeHasher), Number.POSITIVE_INFINITY);
     program.call((done) => store.put(new Map([[name, bytes]]), done));
     program.refused('a checkpoint of a part that is no root', 'STORAGE_RANGE', (done) =>

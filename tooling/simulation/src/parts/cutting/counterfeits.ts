@@ -11,16 +11,16 @@ import {
 } from '@smalti/core';
 import type { Shelf } from './shelf.ts';
 
-/** A tree that a program with a bug has cut: all names are right, and something else is not. */
+/** A Merkle tree built by a buggy program: all hashes are correct, but something else is wrong. */
 interface Counterfeit {
   readonly tree: Tree;
-  /** The part that is not what its place needs. */
+  /** The chunk that is invalid for its position. */
   readonly wrong: PartName;
-  /** Only who reads all of it can tell: of each part by itself nothing is wrong. Default false. */
+  /** True if each chunk is valid on its own, so that only a full read detects the error. Default false. */
   readonly looksRight?: boolean;
 }
 
-/** A part with how much is below it, itself included. */
+/** A chunk and the size of its subtree, including itself. */
 interface Pressed {
   readonly name: PartName;
   readonly items: number;
@@ -29,7 +29,7 @@ interface Pressed {
 
 const KINDS = { leaf: 1, inner: 2, segment: 3, segments: 4, root: 5, none: 9 } as const;
 
-/** Writes parts as they are laid out, whatever is in them. */
+/** Writes chunks in the correct layout without validating their contents. */
 class Press {
   readonly #shelf: Shelf;
   readonly maxBytes: number;
@@ -50,7 +50,7 @@ class Press {
     return { ...this.part('leaf', ...entries), items: entries.length };
   }
 
-  /** A leaf with one item that is split, and as many bytes below it as there should be. */
+  /** Builds a leaf with one split item and the correct number of bytes below it. */
   leafOver(length: number, top: Pressed): Pressed {
     const leaf = this.leaf(split(length, top.name));
     const segments = Math.ceil(length / (SEGMENT_BOUNDS * this.maxBytes - 1));
@@ -81,7 +81,7 @@ function split(length: number, top: PartName): Uint8Array {
   return new ByteWriter().u8(1).varint(length).raw(fromHex(top)).finish();
 }
 
-/** An item as it is split: the length of its key, the key, and the value. */
+/** Encodes an item for splitting: the key length, the key and the value. */
 function encoded(keyLength: number, length: number): Uint8Array {
   return new ByteWriter()
     .u32(keyLength)
@@ -89,7 +89,7 @@ function encoded(keyLength: number, length: number): Uint8Array {
     .finish();
 }
 
-/** It is wrong itself, at the top of its tree. */
+/** Builds a counterfeit whose top chunk is the invalid one. */
 function alone(top: Pressed): Counterfeit {
   return { tree: treeOf(top), wrong: top.name };
 }
@@ -102,7 +102,7 @@ function below(top: Pressed, { name }: Pressed): Counterfeit {
   return { tree: treeOf(top), wrong: name };
 }
 
-/** Everything that can be wrong with a tree whose names are right. */
+/** Every way in which a tree with correct hashes can be invalid. */
 export const COUNTERFEITS: Readonly<Record<string, (press: Press) => Counterfeit>> = {
   'a part of no kind': (press) => alone(press.part('none', item('a'))),
   'a root within a tree': (press) => alone(press.part('root', item('a'))),
@@ -172,7 +172,7 @@ export const COUNTERFEITS: Readonly<Record<string, (press: Press) => Counterfeit
   },
 };
 
-/** Puts a checkpoint with that tree on the shelf. @returns its root, and what is wrong with it. */
+/** Stores a checkpoint with that tree on the shelf. @returns its root and its defect. */
 export function counterfeit(
   make: (press: Press) => Counterfeit,
   header: CheckpointHeader,

@@ -14,7 +14,7 @@ import {
 } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 
-/** What no checkpoint can be, and programs ask for. */
+/** Returns requests for checkpoints that cannot exist. */
 export function impossible(header: CheckpointHeader): Readonly<Record<string, () => unknown>> {
   const { format } = header;
   const part = new Uint8Array(1);

@@ -6,7 +6,7 @@ import { changed } from '../changed-bytes.ts';
 const codec = snapshotSync().messages(1);
 const TIMES = 16;
 
-/** More than are offered at once, whatever the bound of a run is. */
+/** More than can be offered at once, under any run's limit. */
 const TOO_MANY = 17;
 
 function messagesAbout(root: PartName, random: SimRandom): readonly SnapshotSyncMessage[] {
@@ -22,7 +22,7 @@ function messagesAbout(root: PartName, random: SimRandom): readonly SnapshotSync
   ];
 }
 
-/** What is written like any other, and says nothing that makes sense. */
+/** Returns well-encoded messages whose contents are invalid. */
 function senselessAbout(root: PartName): readonly SnapshotSyncMessage[] {
   const offered = { at: cursor(1, 1), root, bytes: 1 };
   const half = root.slice(0, 32) as PartName;
@@ -36,7 +36,7 @@ function senselessAbout(root: PartName): readonly SnapshotSyncMessage[] {
   ];
 }
 
-/** Whoever serves checkpoints on a line of their own reads each message as it was, and what is none is refused. */
+/** Checks that snapshot sync messages round-trip over a custom transport, and that invalid ones are rejected. */
 export function exchangeMessages(root: PartName, random: SimRandom): void {
   const message = random.pick(messagesAbout(root, random));
   const bytes = codec.encode(message);

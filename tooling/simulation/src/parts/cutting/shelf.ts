@@ -14,16 +14,16 @@ import {
 } from '@smalti/core';
 import type { SimRandom } from '@smalti/simulator';
 
-/** How often a part that was asked for does not come, comes changed, or comes twice. */
+/** The probability that a requested chunk is lost, corrupted or duplicated. */
 const TROUBLE = 0.1;
 
-/** A checkpoint that was read, all of it. */
+/** A checkpoint that was read in full. */
 export interface ReadCheckpoint {
   readonly root: CheckpointRoot;
   readonly items: readonly SnapshotItem[];
 }
 
-/** Where a program without a group keeps its checkpoints: parts by their names. */
+/** Stores chunks by name, for a program that uses checkpoints without a group. */
 export class Shelf {
   readonly #hasher: Hasher;
   readonly #parts = new Map<PartName, Uint8Array>();
@@ -42,7 +42,7 @@ export class Shelf {
     return name;
   }
 
-  /** @param bytes of each step. */
+  /** @param bytes the bytes processed per step. */
   cut(
     header: CheckpointHeader,
     sections: ReadonlyMap<string, ItemSource>,
@@ -55,7 +55,7 @@ export class Shelf {
     return cutter.result;
   }
 
-  /** @throws DamagedPart if it is not whole, or not cut as it should be. */
+  /** @throws DamagedPart if the checkpoint is incomplete or incorrectly chunked. */
   read(name: PartName): ReadCheckpoint {
     const items: SnapshotItem[] = [];
     const walk = verifyCheckpoint(name, this.#hasher);
@@ -70,10 +70,10 @@ export class Shelf {
   }
 
   /**
-   * Fetches what it lacks of a checkpoint from another shelf, on a line that loses, changes and repeats.
+   * Fetches a checkpoint's missing chunks from another shelf, over a link that loses, corrupts and duplicates them.
    *
-   * @param whole what is here with all that is below it.
-   * @throws DamagedPart if the checkpoint is none.
+   * @param whole returns whether a chunk is present together with its whole subtree.
+   * @throws DamagedPart if the checkpoint is invalid.
    */
   fetch(root: PartName, from: Shelf, random: SimRandom, whole: (name: PartName) => boolean): void {
     const plan = new PartPlan({ root, hasher: this.#hasher, whole });

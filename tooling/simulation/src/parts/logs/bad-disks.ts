@@ -5,10 +5,10 @@ import { check, type LoneProgram } from '../lone-program.ts';
 import { opensNothing, refusesAll } from './every-call.ts';
 import { KeptLogs } from './kept-logs.ts';
 
-/** More than a segment has. */
+/** Larger than a segment. */
 const LONG = 12_000;
 
-/** A disk fails: nothing more is written, and all that was acknowledged is there at the next start. */
+/** After a disk failure nothing more is written, and all acknowledged writes are present at the next start. */
 export const failedDisk: Errand = {
   name: 'logs on a disk that fails',
   run: (program) => {
@@ -33,7 +33,7 @@ export const failedDisk: Errand = {
   },
 };
 
-/** What a disk may lack room for while the log goes on in a new segment. */
+/** The operations that may run out of space while the log rolls over to a new segment. */
 const LACKING: readonly ((segment: string) => readonly PlannedFault[])[] = [
   (path) => [{ kind: 'allocate', path }],
   (path) => [{ kind: 'sync', path }],
@@ -45,7 +45,7 @@ const LACKING: readonly ((segment: string) => readonly PlannedFault[])[] = [
   () => [{ kind: 'write', path: 'hard-state' }],
 ];
 
-/** A disk is full in one certain moment: what is refused can be tried again, and whatever is acknowledged stays. */
+/** The disk is full at one specific moment. Rejected writes can be retried, and acknowledged ones survive. */
 export const fullDisk: Errand = {
   name: 'logs on a disk without room',
   run: (program) => {
@@ -68,7 +68,7 @@ export const fullDisk: Errand = {
   },
 };
 
-/** It is made ahead of time. */
+/** Returns the path of the next segment, which is created in advance. */
 function nextSegment({ node }: LoneProgram): string {
   return node.disk.paths().findLast((path) => path.startsWith('wal-')) as string;
 }

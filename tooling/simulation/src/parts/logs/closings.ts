@@ -4,10 +4,10 @@ import { check, type LoneProgram } from '../lone-program.ts';
 import { opensNothing, refusesAll } from './every-call.ts';
 import { groupOf, KeptLogs } from './kept-logs.ts';
 
-/** Of the record beside the logs. */
+/** The size of the record that is stored beside the logs. */
 const RECORD_BYTES = 20;
 
-/** A store is closed, also while it works: what was asked before is done, and what comes later is refused. */
+/** Closes a store, possibly while it is busy. Earlier requests complete and later ones are rejected. */
 export const closedStore: Errand = {
   name: 'a store of logs that is closed',
   run: (program) => {
@@ -43,7 +43,7 @@ export const closedStore: Errand = {
   },
 };
 
-/** One of its logs, which somebody may open again. */
+/** Closes one of the store's logs, which may then be reopened. */
 function closeLog(program: LoneProgram, store: LogStore, log: GroupLog): void {
   const { last } = log;
   for (let times = 0; times < 2; times++) program.call((done) => log.close(done));
@@ -53,7 +53,7 @@ function closeLog(program: LoneProgram, store: LogStore, log: GroupLog): void {
   program.call((done) => again.close(done));
 }
 
-/** A store is closed while somebody waits to hear whether there is room. */
+/** Closes a store while a probe for free space is pending. */
 export const closedProbe: Errand = {
   name: 'a store of logs that is closed as room is made',
   run: (program) => {
@@ -62,7 +62,7 @@ export const closedProbe: Errand = {
     if (random.chance(0.5)) logs.grow(2);
     const [log] = logs.logs as readonly [GroupLog];
     let told: string | null = null;
-    // More than a segment has.
+    // Larger than a segment.
     log.probe(10_000 + random.below(10_000), (error) => {
       told = error?.code ?? 'room';
     });

@@ -9,13 +9,13 @@ import { endOfLog, type LogEnd, SECTOR, segmentPath } from './log-bytes.ts';
 const PROMISES = 'hard-state';
 const RECORD = 'node-record';
 const IDENTITY = 'identity';
-/** What a copy of the promises begins with. */
+/** The header size of a copy of the hard state. */
 const COPY_HEAD = 12;
 
-/** What has to become of the store: `kept` is all of it. */
+/** The expected result of opening the store. `kept` means that all data survives. */
 type Outcome = 'refused' | 'kept' | 'either';
 
-/** Damages something in a directory that nobody uses. */
+/** Corrupts something in a closed directory. */
 type Aim = (program: LoneProgram, end: LogEnd) => Outcome;
 
 function flip({ node, random }: LoneProgram, path: string, from: number, bytes: number): void {
@@ -26,7 +26,7 @@ function lengthOf({ node }: LoneProgram, path: string): number {
   return node.disk.contents(path).length;
 }
 
-/** Where the two copies of the promises begin. */
+/** Returns the offsets of the two copies of the hard state. */
 function copies(program: LoneProgram): readonly [number, number] {
   return [0, lengthOf(program, PROMISES) / 2];
 }
@@ -44,7 +44,7 @@ const AIMS: Readonly<Record<string, Aim>> = {
   'the end of the last batch, and what was never written': (program, { segment, at, lastAt }) => {
     flip(program, segmentPath(segment), SECTOR * (at - 1), SECTOR);
     flip(program, segmentPath(segment), SECTOR * at + 8, SECTOR - 8);
-    // If it begins there, too, nobody knows how long it was.
+    // If the damage includes the start of the batch, its length is unknown.
     return at - lastAt > 1 ? 'refused' : 'either';
   },
   'one copy of the promises': (program) => {
@@ -68,7 +68,7 @@ const AIMS: Readonly<Record<string, Aim>> = {
     return 'refused';
   },
   'a letter of the identity': (program) => {
-    // No text at all then.
+    // Setting the high bit makes the file invalid text.
     program.node.disk.corrupt(IDENTITY, program.random.below(60), 0x80);
     return 'refused';
   },
@@ -82,7 +82,7 @@ const AIMS: Readonly<Record<string, Aim>> = {
   },
 };
 
-/** A directory is damaged while nobody uses it: it is refused, or nothing of it is believed that was not acknowledged. */
+/** Corrupts a closed log directory. The store must reject it, or return only data that was acknowledged. */
 export const damagedLogs: Errand = {
   name: 'logs that are damaged',
   weight: 3,
@@ -103,7 +103,7 @@ export const damagedLogs: Errand = {
   },
 };
 
-/** Entries rot while the store is open: that is found when they are read, and then nothing is to be had any more. */
+/** Corrupts entries while the store is open. Reading them detects it, and the store then fails all requests. */
 export const rottenLogs: Errand = {
   name: 'logs that rot while they are open',
   run: (program) => {

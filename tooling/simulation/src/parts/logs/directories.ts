@@ -10,13 +10,13 @@ import { KeptLogs, OWNER, opening, SMALL } from './kept-logs.ts';
 
 const IDENTITY = 'identity';
 
-/** Who is told to whoever looks: the owner, nobody, or why that cannot be said. */
+/** Inspects the directory and returns its owner, that it has none, or why the owner cannot be determined. */
 async function ownerOf(program: LoneProgram): Promise<string> {
   const { error, value } = await program.promised<StoreIdentity | null>(findWalOwner(program.ports));
   return error?.code ?? (value === null ? 'nobody' : value.node);
 }
 
-/** What else may be in a directory, and what is told then: to whoever opens it, and to whoever looks whose it is. */
+/** Foreign directory contents, with the expected results of opening the directory and of inspecting its owner. */
 const OTHERS: readonly {
   readonly put: (program: LoneProgram) => void;
   readonly opener: 'STORAGE_FOREIGN' | 'STORAGE_VERSION' | 'STORAGE_CORRUPT';
@@ -48,7 +48,7 @@ function textOf(...lines: readonly string[]): Uint8Array {
   return encodeText(lines, nodeHasher);
 }
 
-/** A directory that has no log of this program: it is refused, and stays as it is. */
+/** A directory that does not hold this program's log is rejected and left unchanged. */
 export const othersDirectory: Errand = {
   name: 'a directory with something else',
   run: async (program) => {
@@ -62,7 +62,7 @@ export const othersDirectory: Errand = {
   },
 };
 
-/** What a disk may refuse while a directory is opened. */
+/** Disk operations that may fail while a directory is opened. */
 const DENIED: readonly PlannedFault[] = [
   { kind: 'list' },
   { kind: 'lock' },
@@ -70,7 +70,7 @@ const DENIED: readonly PlannedFault[] = [
   { kind: 'read', path: 'hard-state' },
 ];
 
-/** A log that this program has, or another one has open: nobody else gets it, and it stays as it is. */
+/** A log that belongs to this program, or that another process has open, is denied to others and left unchanged. */
 export const ownDirectory: Errand = {
   name: 'a directory that is not for everybody',
   run: async (program) => {

@@ -19,7 +19,7 @@ const SIZES = [8, 40, 200, 1_500] as const;
 /** Members that may get votes. */
 export const VOTES = ['n1', 'n2', 'n3'].map((id) => `${id}@${'0f'.repeat(16)}` as MemberKey);
 
-/** Entries that follow each other, each unlike any other. */
+/** Generates consecutive, distinct entries. */
 export function drawEntries(
   random: SimRandom,
   first: number,
@@ -34,7 +34,7 @@ export function drawEntries(
   return framer.seal(drafts, first as Index, term as Term, 1);
 }
 
-/** A change that whoever keeps a log by the rules of Raft could make. */
+/** Generates a log change that is valid under Raft's rules. */
 export function drawChange(random: SimRandom, content: Content): Change {
   const { base, hardState } = content;
   const last = lastOf(content);
@@ -58,7 +58,7 @@ export function drawChange(random: SimRandom, content: Content): Change {
   }
   if (draw < 0.75) return { kind: 'write', write: { hardState: drawPromise(random, content, term) } };
   if (draw < 0.79) return { kind: 'write', write: {} };
-  // Up to its very end now and then.
+  // Sometimes compact the whole log.
   if (draw < 0.92)
     return { kind: 'prune', through: random.pick([last.index, random.below(last.index + 1) as Index]) };
   const isKnown = random.chance(0.5);
@@ -73,12 +73,12 @@ export function drawChange(random: SimRandom, content: Content): Change {
   };
 }
 
-/** The term after that one. */
+/** Returns the next term. */
 export function next(term: number): Term {
   return (term + 1) as Term;
 }
 
-/** Another vote only in another term. */
+/** Generates a hard state. The vote changes only together with the term. */
 function drawPromise(
   random: SimRandom,
   content: Content,

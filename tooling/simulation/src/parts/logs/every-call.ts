@@ -5,7 +5,7 @@ import { groupOf } from './kept-logs.ts';
 
 type Call = (done: StoreCallback<unknown>) => void;
 
-/** Asks a log for everything that it can be asked for: all of it has to be refused for that reason, and to change nothing. */
+/** Calls every method of a log. Each must fail with this code and change nothing. */
 export function refusesAll(program: LoneProgram, log: GroupLog, code: ErrorCode): void {
   const { last, base, hardState, bytes } = log;
   const entries = drawEntries(program.random, last.index + 1, 1, last.term + 1);
@@ -30,7 +30,7 @@ export function refusesAll(program: LoneProgram, log: GroupLog, code: ErrorCode)
   check(isSame, 'what is refused changes nothing of a log');
 }
 
-/** The same of its store. */
+/** Does the same for the log's store. */
 export function opensNothing(program: LoneProgram, store: LogStore, code: ErrorCode): void {
   program.refused<GroupLog>('a store of which nothing is to be had', code, (done) =>
     store.openGroup(groupOf(9), done),

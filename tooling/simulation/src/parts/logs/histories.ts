@@ -1,7 +1,7 @@
 import type { Errand } from '../errand.ts';
 import { KeptLogs } from './kept-logs.ts';
 
-/** Logs are changed, and the process ends at any time: what was acknowledged is there when it begins again. */
+/** Modifies logs and crashes at random points. Acknowledged changes must be present after a restart. */
 export const logHistory: Errand = {
   name: 'a history of logs',
   run: (program) => {

@@ -24,9 +24,9 @@ import {
   textOf,
 } from './log-model.ts';
 
-/** Whose store it is. */
+/** The owner of the store. */
 export const OWNER = toPeerId('alone');
-/** So small that there are many segments. */
+/** Small limits, so that there are many segments. */
 export const SMALL: WalOptions = { segmentBytes: 8 * 1024, maxBatchBytes: 4 * 1024 };
 
 const GROUPS = 3;
@@ -36,7 +36,7 @@ export function groupOf(number: number): GroupId {
   return toGroupId(number.toString(16).padStart(64, '0'));
 }
 
-/** Opens the store of that program. */
+/** Opens the program's log store. */
 export function opening(
   { ports }: LoneProgram,
   options = SMALL,
@@ -44,21 +44,21 @@ export function opening(
   return (done) => openWal({ ...ports, node: OWNER, options }, done);
 }
 
-/** A store with some logs, next to what has to be in them. */
+/** A store with several logs, together with a model of their expected contents. */
 export class KeptLogs {
   readonly #program: LoneProgram;
   #store: LogStore | null = null;
   #logs: readonly GroupLog[] = [];
-  /** What was acknowledged. */
+  /** The acknowledged contents. */
   #kept: readonly Content[] = Array.from({ length: GROUPS }, () => NOTHING);
-  /** What was there before the last thing that was written. */
+  /** The contents before the last write. */
   #before = this.#kept;
-  /** After each change that is under way. */
+  /** The contents after each in-flight change. */
   #underWay: (readonly Content[])[] = [];
-  /** After changes that were refused by a disk: a start may find them, until a later one is durable. */
+  /** The contents after changes that the disk rejected. A restart may find them until a later change is durable. */
   #doubtful: (readonly Content[])[] = [];
 
-  /** It is open. */
+  /** Opens the store. */
   constructor(program: LoneProgram) {
     this.#program = program;
     this.open();
@@ -73,7 +73,7 @@ export class KeptLogs {
     return this.#logs;
   }
 
-  /** Opens it, and compares. */
+  /** Opens the store and compares it with the model. */
   open(): void {
     this.#store = this.#program.call(opening(this.#program)) as LogStore;
     this.#logs = openLogs(this.#program, this.#store);
@@ -92,10 +92,10 @@ export class KeptLogs {
   }
 
   /**
-   * Opens it after something was damaged. It may be refused, as damaged. Else all has to be there, or all but the last change, and
-   * then in doubt; whatever it is, no vote is forgotten.
+   * Opens the store after corruption. It may be rejected as damaged. Otherwise it must have everything, or all but the last change
+   * and be in doubt. No vote may be lost in any case.
    *
-   * @returns the refusal, or null.
+   * @returns the error, or null.
    */
   openDamaged(): SmaltiError | null {
     const before = this.#program.files;
@@ -122,7 +122,7 @@ export class KeptLogs {
     return null;
   }
 
-  /** Submits a change to one of them. */
+  /** Submits a change to one of the logs. */
   change(): void {
     const { random } = this.#program;
     const now = this.#underWay.at(-1) ?? this.#kept;
@@ -141,8 +141,8 @@ export class KeptLogs {
   }
 
   /**
-   * Adds an entry to the first of them, of so many bytes. With `commits` it says so in the same write, in a term of its own, as the
-   * only voter of a group may. Returns why the disk refuses it, or null.
+   * Appends an entry of this size to the first log. With `commits`, the same write starts a new term and commits the entry, as a
+   * sole voter may. Returns the disk's error, or null.
    */
   append(bytes: number, commits = false): SmaltiError | null {
     const [content] = this.#kept as readonly [Content];
@@ -175,7 +175,7 @@ export class KeptLogs {
     check(isDone, 'every change of a log is told');
   }
 
-  /** One change after the other, each durable before the next. */
+  /** Makes changes one at a time, waiting for each to be durable. */
   grow(changes: number): void {
     for (let i = 0; i < changes; i++) {
       this.change();
@@ -189,7 +189,7 @@ export class KeptLogs {
   }
 }
 
-/** False if a store need not write anything for that. */
+/** Returns false if the change requires no disk write. */
 function isWritten(change: Change, { base }: Content): boolean {
   if (change.kind === 'write') return Object.keys(change.write).length > 0;
   return change.kind === 'reset' || change.through > base.index;
@@ -201,7 +201,7 @@ function openLogs(program: LoneProgram, store: LogStore): readonly GroupLog[] {
   );
 }
 
-/** What logs say of themselves, with all of their entries. */
+/** Reads the state and all entries of each log. */
 function contentsOf(program: LoneProgram, logs: readonly GroupLog[]): readonly Content[] {
   return logs.map((log) => {
     const { base, last, hardState } = log;

@@ -2,28 +2,28 @@ import { ByteWriter, fromHex, type StoreIdentity } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 import type { SimDisk } from '@smalti/simulator';
 
-// Segments as other programs would write them, with checksums that are right. What they are is said in storage-wal.
+// Builds segments with valid checksums, as another program would write them. storage-wal documents the format.
 
-/** Bytes of a sector. */
+/** The size of a sector in bytes. */
 export const SECTOR = 512;
 const PAYLOAD = 500;
 const HEAD = 28;
 const MAGIC = 0x616d_5331;
 const FIRST = 0x8000_0000;
 
-/** Where a log ends: what comes next goes there. */
+/** The end of a log, where the next batch goes. */
 export interface LogEnd {
   readonly segment: number;
-  /** In sectors. */
+  /** The offset in sectors. */
   readonly at: number;
-  /** Where its last batch begins, in sectors. */
+  /** The offset of the last batch, in sectors. */
   readonly lastAt: number;
-  /** Of the last batch. */
+  /** The sequence number of the last batch. */
   readonly sequence: number;
   readonly digest: number;
 }
 
-/** What a batch says of itself. Default: what is right. */
+/** Overrides for a batch's header fields. Each defaults to the correct value. */
 export interface Claims {
   readonly magic?: number;
   readonly sectors?: number;
@@ -34,12 +34,12 @@ export function segmentPath(number: number): string {
   return `wal-${String(number).padStart(10, '0')}.log`;
 }
 
-/** What the checksums of a segment begin with. */
+/** Computes the salt of a segment's checksums. */
 function saltOf({ node, incarnation }: StoreIdentity, segment: number): number {
   return nodeHasher.crc32(new ByteWriter().raw(fromHex(incarnation)).text(node).u64(segment).finish());
 }
 
-/** Where the log on a disk ends. A segment that was made ahead of time has nothing yet. */
+/** Finds the end of the log on a disk, ignoring an empty preallocated segment. */
 export function endOfLog(disk: SimDisk): LogEnd {
   const begun = (name: string): boolean => name.startsWith('wal-') && disk.contents(name)[7] !== 0;
   const path = disk.paths().findLast(begun) as string;
@@ -56,7 +56,7 @@ export function endOfLog(disk: SimDisk): LogEnd {
   return { segment: Number(path.slice(4, 14)), at, lastAt, sequence, digest };
 }
 
-/** A batch that follows that end, in that segment. */
+/** Encodes a batch that follows this end, in this segment. */
 export function batchBytes(
   owner: StoreIdentity,
   { sequence, digest }: LogEnd,
@@ -88,7 +88,7 @@ export function batchBytes(
   return bytes;
 }
 
-/** The sum over the sums of its sectors. */
+/** Computes the checksum over a batch's sector checksums. */
 function digestOf(batch: Uint8Array): number {
   const sums = new ByteWriter();
   for (let end = SECTOR; end <= batch.length; end += SECTOR) sums.raw(batch.subarray(end - 4, end));

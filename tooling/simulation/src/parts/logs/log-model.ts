@@ -11,7 +11,7 @@ import {
 } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 
-/** What the log of a group has, by the contract. Never changed in place. */
+/** The contents of a group's log according to the contract. Immutable. */
 export interface Content {
   readonly base: Cursor;
   readonly entries: readonly Entry[];
@@ -31,7 +31,7 @@ export function lastOf({ base, entries }: Content): Cursor {
   return entries.at(-1) ?? base;
 }
 
-/** What is there after a change. */
+/** Returns the contents after a change. */
 export function changed(content: Content, change: Change): Content {
   const { base, entries, hardState } = content;
   if (change.kind === 'write') {
@@ -56,18 +56,18 @@ export function submit(log: GroupLog, change: Change, done: StoreCallback): void
   else log.resetTo(change.cursor, change.hardState, null, done);
 }
 
-/** Base and entries as text: equal if and only if they are. */
+/** Formats the base and entries as a string that is equal exactly when they are. */
 export function entriesText({ base, entries }: Pick<Content, 'base' | 'entries'>): string {
   const names = entries.map(({ index, term, frame }) => `${index}:${term}#${nodeHasher.crc32(frame)}`);
   return `${base.index}:${base.term} [${names.join(' ')}]`;
 }
 
-/** What the log has promised, as text. */
+/** Formats the term and vote as a string. */
 export function promisesText({ hardState: { term, vote } }: Pick<Content, 'hardState'>): string {
   return `term ${term}, vote for ${vote}`;
 }
 
-/** All of it. */
+/** Formats the whole contents as a string. */
 export function textOf(content: Content): string {
   const { commit, doubt } = content.hardState;
   return `${entriesText(content)} ${promisesText(content)}, commit ${commit}${doubt ? ', in doubt' : ''}`;

@@ -13,7 +13,7 @@ const BAD_OPTIONS: readonly WalOptions[] = [
   { maxBatchBytes: Number.NaN },
 ];
 
-/** Whoever keeps logs asks for what cannot be: it is refused, and nothing has changed. */
+/** Invalid calls to a log store are rejected and change nothing. */
 export const logMistakes: Errand = {
   name: 'mistakes of whoever keeps logs',
   run: (program) => {
@@ -51,10 +51,10 @@ function throws(what: string, work: () => void): void {
   check(thrown instanceof InvariantError, `${what}: it is taken, or told as ${thrown}`);
 }
 
-/** Logs that a store has room for. */
+/** The maximum number of logs in a store. */
 const ROOM = 2_048;
 
-/** Somebody keeps more logs than a store holds: one is refused, and the others are as good as ever. */
+/** Opens more logs than a store can hold. The extra one is rejected, and the others are unaffected. */
 export const manyLogs: Errand = {
   name: 'more logs than a store holds',
   weight: 0.05,

@@ -8,10 +8,10 @@ import { VOTES } from './draw-change.ts';
 import { groupOf, KeptLogs, OWNER, SMALL } from './kept-logs.ts';
 
 const PROMISES = 'hard-state';
-/** So much is used of each copy of the promises, at most. */
+/** The maximum bytes used in each copy of the hard state. */
 const USED = 1_024;
 
-/** Votes in a term of which nothing was heard before, in that directory. */
+/** Votes in a term that is new to this directory. */
 function vote(program: LoneProgram, disk: SimDisk, of: MemberKey): void {
   const store = program.call<LogStore | null>((done) =>
     openWal({ ...program.ports, disk, node: OWNER, options: SMALL }, done),
@@ -22,7 +22,7 @@ function vote(program: LoneProgram, disk: SimDisk, of: MemberKey): void {
   program.call((done) => store?.close(done));
 }
 
-/** A directory was copied, both were used, and then somebody has put a file of the one into the other. */
+/** A directory is copied, both copies are used, and then a file from one is put into the other. */
 export const mixedCopies: Errand = {
   name: 'a log with a file of its copy',
   run: (program) => {

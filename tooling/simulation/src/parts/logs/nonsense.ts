@@ -11,12 +11,12 @@ import { batchBytes, type Claims, endOfLog, SECTOR, segmentPath } from './log-by
 const PROMISES = 'hard-state';
 const KINDS = { segment: 1, group: 2, open: 3, write: 4, prune: 5, reset: 6, copy: 7 } as const;
 
-/** Begins a record about the log of that number. */
+/** Starts a record for the log with this number. */
 function record(kind: keyof typeof KINDS, group = 1): ByteWriter {
   return new ByteWriter().u8(KINDS[kind]).raw(fromHex(groupOf(group)));
 }
 
-/** A batch of a program with a bug. */
+/** A batch written by a buggy program. */
 interface Nonsense {
   readonly table: Uint8Array;
   readonly frames?: Uint8Array;
@@ -28,7 +28,7 @@ function framesOf(random: SimRandom, first: number, count: number): Uint8Array {
   return writer.finish();
 }
 
-/** Far behind the end of any log here. */
+/** Far beyond the end of any log here. */
 const FAR = 1_000_000;
 
 const NONSENSE: readonly ((random: SimRandom) => Nonsense)[] = [
@@ -64,7 +64,7 @@ const NONSENSE: readonly ((random: SimRandom) => Nonsense)[] = [
   (random) => ({ table: record('open', 8).finish(), frames: framesOf(random, 1, 1) }),
 ];
 
-/** Logs that were closed, and where they end. */
+/** Creates and closes some logs, and returns where they end. */
 function closedLogs(program: LoneProgram) {
   const logs = new KeptLogs(program);
   logs.grow(2 + program.random.below(4));
@@ -73,7 +73,7 @@ function closedLogs(program: LoneProgram) {
   return { logs, identity, end: endOfLog(program.node.disk) };
 }
 
-/** It has to be refused, and the file has to be named. */
+/** Checks that opening the store fails with an error that names the file. */
 function refuses(program: LoneProgram, segment: number, at: number): void {
   const before = program.files;
   const { details } = program.refused('a log that makes no sense', 'STORAGE_CORRUPT', opening(program));
@@ -82,7 +82,7 @@ function refuses(program: LoneProgram, segment: number, at: number): void {
   check(program.files === before, 'a log that is refused is left as it is');
 }
 
-/** A program with a bug has added to a log what makes no sense, with checksums that are right. */
+/** A buggy program has appended invalid records with valid checksums. */
 export const logNonsense: Errand = {
   name: 'a log that makes no sense',
   run: (program) => {
@@ -94,7 +94,7 @@ export const logNonsense: Errand = {
   },
 };
 
-/** A segment that says that it goes on from the one before, and does not. */
+/** A segment claims to continue the previous one, but does not. */
 export const strangeSegment: Errand = {
   name: 'a segment that does not go on from the one before',
   run: (program) => {
@@ -103,7 +103,7 @@ export const strangeSegment: Errand = {
     const length = 8 * 1024;
     const table = new ByteWriter().u8(KINDS.segment).text(identity.node).text(identity.incarnation);
     table.varint(segment).varint(length).varint(end.segment).varint(end.at);
-    // Of one log it says that it ends elsewhere, or it names none at all.
+    // Either misstate where one log ends, or list no logs at all.
     const { term, index } = logs.logs[0]?.last ?? { term: 0, index: 0 };
     if (program.random.chance(0.5)) {
       const bases = new ByteWriter()
@@ -126,7 +126,7 @@ const CLAIMS: readonly ((sequence: number) => Claims)[] = [
   (sequence) => ({ sequence: sequence + 9 }),
 ];
 
-/** The last batch of a log is none, or lost its end: it may have been acknowledged, so the logs are in doubt, and have all the rest. */
+/** The last batch is invalid or truncated. It may have been acknowledged, so the logs keep the rest and are in doubt. */
 export const doubtfulEnd: Errand = {
   name: 'a log whose end is in doubt',
   run: (program) => {
@@ -147,7 +147,7 @@ export const doubtfulEnd: Errand = {
   },
 };
 
-/** Promises with a right checksum that no program has written so: another copy is believed, and without one nothing is. */
+/** A hard state is invalid but has a valid checksum. The store uses the other copy, and trusts neither if both are bad. */
 export const strangePromises: Errand = {
   name: 'promises that make no sense',
   run: (program) => {

@@ -15,18 +15,18 @@ import {
   type Term,
 } from '@smalti/core';
 
-/** What is thrown, or told to a callback: its code, or its name if it has none. */
+/** The code of an error that is thrown or passed to a callback, or its name if it has no code. */
 export type Refusal = 'SYNC_REFUSED' | 'TypeError' | 'RangeError';
 type Told = (error: unknown) => void;
 
-/** Something that a way to catch up asks for and must not get. */
+/** A request from a sync strategy that the host must refuse. */
 export interface Attempt<Context> {
   readonly what: string;
-  /** How that has to be refused: thrown, or told to a callback. Null among them: at times nothing is wrong with it. */
+  /** The acceptable errors, thrown or passed to a callback. Null in the list means that the request is sometimes valid. */
   readonly refused: readonly (Refusal | null)[];
-  /** Default: there is always an occasion for it. */
+  /** Whether the attempt applies now. Default: always. */
   readonly when?: (cx: Context) => boolean;
-  /** What is not thrown is told to a callback. Default false. */
+  /** If true, an error that is not thrown is passed to a callback. Default false. */
   readonly later?: boolean;
   readonly make: (cx: Context, told: Told, forger: Framer) => unknown;
 }
@@ -35,19 +35,19 @@ type Any = SyncContext<AnyStateMachine, unknown>;
 type OfSession = SyncSessionContext<AnyStateMachine, unknown>;
 type OfProvider = SyncProviderContext<AnyStateMachine, unknown>;
 
-/** What never comes as an argument from a program that was typed. */
+/** Casts an argument that a type-checked program could never pass. */
 const never = (value: unknown): never => value as never;
 const nobody = (): void => {};
 const keepsCheckpoints = ({ snapshots }: Any): boolean => snapshots !== null;
 const hasLog = ({ log }: Any): boolean => log.available !== null;
 const REFUSED = ['SYNC_REFUSED'] as const;
 const NO_PART = '0'.repeat(64) as PartName;
-/** More than any context grants at a time. */
+/** Repeats an action, to exceed what any context grants at a time. */
 const times = (count: number, act: () => unknown): void => {
   for (let i = 0; i < count; i++) act();
 };
 
-/** Waits for the end of whoever began it, in every way that there is. */
+/** Waits for the abort of its caller's signal through every available API. */
 async function listen(signal: AbortSignal): Promise<void> {
   const cannot = (): void => {
     throw new Error('planted');
@@ -62,18 +62,18 @@ async function listen(signal: AbortSignal): Promise<void> {
   signal.removeEventListener('abort', never(null));
 }
 
-/** The tag of work that is of no use to anybody. */
+/** The tag of dummy work. */
 export const OWN_WORK = 'unruly';
 
-/** What the codec of an unruly way makes no bytes of. */
+/** A message that the codec of an unruly strategy fails to encode. */
 export const UNSPEAKABLE = { type: 'unspeakable' };
-/** What it makes so many bytes of. */
+/** A message that the codec encodes to a given number of bytes. */
 export interface Endless {
   readonly type: 'endless';
   readonly bytes: number;
 }
 
-/** Whoever has a context may try these. */
+/** The attempts that apply to every kind of context. */
 export const OF_ALL: readonly Attempt<Any>[] = [
   {
     what: 'entries backwards',
@@ -167,13 +167,13 @@ export const OF_ALL: readonly Attempt<Any>[] = [
   },
 ];
 
-/** An entry that nobody has written, of this cluster, with a checksum that holds. */
+/** Forges an entry of this cluster with a valid checksum. */
 function forged(forger: Framer, index: number, term: number, bytes = 8): Entry {
   const draft = { kind: EntryKind.command, payload: new Uint8Array(bytes) };
   return forger.seal([draft], index as Index, Math.max(1, term) as Term, 0)[0] as Entry;
 }
 
-/** Their frames one after the other, in bytes of their own. */
+/** Concatenates the entries' frames into a new buffer. */
 function framesOf(...entries: readonly Entry[]): Uint8Array {
   return joinFrames(entries).slice();
 }
@@ -182,14 +182,14 @@ function at(index: number, term: number): Cursor {
   return { index: index as Index, term: term as Term };
 }
 
-/** Verified entries whose bytes are others by the time they are to be appended. */
+/** An attempt to append verified entries whose bytes were modified after verification. */
 function changed(
   what: string,
   write: (frames: Uint8Array, forger: Framer, position: Cursor) => void,
 ): Attempt<OfSession> {
   return {
     what,
-    // What nobody has written would be kept if it joined.
+    // A forged entry would be kept if it were contiguous with the verified ones.
     when: ({ position, verified }) => position.index > verified.index + 2,
     refused: REFUSED,
     later: true,
@@ -204,7 +204,7 @@ function changed(
   };
 }
 
-/** Sessions may try these as well: nothing of it changes the log, the state or what is committed. */
+/** Additional attempts for sessions. None may change the log, the state or the commit index. */
 export const OF_SESSIONS: readonly Attempt<OfSession>[] = [
   { what: 'frames that are no bytes', refused: REFUSED, make: (cx) => cx.verify(never('frames')) },
   { what: 'a piece of a frame', refused: REFUSED, make: (cx) => cx.verify(new Uint8Array(7)) },
@@ -378,7 +378,7 @@ export const OF_SESSIONS: readonly Attempt<OfSession>[] = [
 
 const leads = (cx: OfProvider): boolean => cx.isLeader();
 
-/** Providers may try these as well. */
+/** Additional attempts for providers. */
 export const OF_PROVIDERS: readonly Attempt<OfProvider>[] = [
   {
     what: 'to feed what are no bytes',
@@ -406,7 +406,7 @@ export const OF_PROVIDERS: readonly Attempt<OfProvider>[] = [
   },
 ];
 
-/** How an attempt was refused. */
+/** Returns the code or name of the error that refused an attempt. */
 export function refusalOf(error: unknown): string | null {
   if (error === null) return null;
   if (error instanceof SmaltiError) return error.code;

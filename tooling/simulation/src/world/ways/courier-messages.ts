@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter, type Codec, DecodeError, type PartName, toPartName } from '@smalti/core';
 
-/** Committed entries that somebody lacks. */
+/** A request for committed entries. */
 export interface EntriesWanted {
   readonly kind: 'entries';
   readonly nonce: number;
@@ -9,7 +9,7 @@ export interface EntriesWanted {
   readonly maxBytes: number;
 }
 
-/** Parts of a checkpoint that somebody lacks. */
+/** A request for checkpoint chunks. */
 export interface PartsWanted {
   readonly kind: 'parts';
   readonly nonce: number;
@@ -17,7 +17,7 @@ export interface PartsWanted {
   readonly names: readonly PartName[];
 }
 
-/** What was asked for, or as much as is here: frames of entries as they lie in the log, or parts in their order. */
+/** The requested data, or as much as is available: entry frames as stored in the log, or chunks in request order. */
 export interface Delivery {
   readonly kind: 'delivery';
   readonly nonce: number;
@@ -26,15 +26,15 @@ export interface Delivery {
 
 export type Wanted = EntriesWanted | PartsWanted;
 
-/** What couriers and those who send for them say to each other. */
+/** The messages between courier sessions and providers. */
 export type CourierMessage = Wanted | Delivery;
 
 const KINDS = ['entries', 'parts', 'delivery'] as const;
-/** Of one question, and of one answer. */
+/** The limit per request and per response. */
 export const MAX_PIECES = 64;
 const NAME_LENGTH = 64;
 
-/** What it decodes came from a peer: it takes what `encode` writes, and throws on everything else. */
+/** Decodes untrusted input from peers. It accepts what `encode` writes and throws on anything else. */
 export const courierCodec: Codec<CourierMessage> = {
   encode: (message) => {
     const writer = new ByteWriter().u8(KINDS.indexOf(message.kind)).varint(message.nonce);

@@ -14,10 +14,10 @@ import type { CourierMessage, Delivery, EntriesWanted, PartsWanted } from './cou
 
 type Context = SyncProviderContext<AnyStateMachine, CourierMessage>;
 
-/** For so long a checkpoint is kept at most while parts of it are read, in milliseconds. */
+/** The maximum lease on a checkpoint while its chunks are read, in milliseconds. */
 const READ_MS = 5_000;
 
-/** Answers each question by a promise. What it cannot send is lost: whoever needs it asks again. */
+/** Answers each request asynchronously. A response that cannot be sent is dropped, and the requester retries. */
 export class CourierProvider implements SyncProvider<AnyStateMachine, CourierMessage> {
   receive(message: CourierMessage, sender: PeerId, cx: Context): boolean {
     if (message.kind === 'delivery') return false;
@@ -30,14 +30,14 @@ export class CourierProvider implements SyncProvider<AnyStateMachine, CourierMes
   }
 }
 
-/** A promise for what a callback is given. */
+/** Converts a callback-style call into a promise. */
 function given<T>(ask: (done: StoreCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     ask((error, value) => (error === null ? resolve(value) : reject(error)));
   });
 }
 
-/** Only what is committed leaves a node. */
+/** Returns only committed entries. */
 async function entriesFor({ nonce, first, last, maxBytes }: EntriesWanted, cx: Context): Promise<Delivery> {
   const { available } = cx.log;
   const end = Math.min(last, available?.last ?? 0, cx.committed.index);
@@ -49,7 +49,7 @@ async function entriesFor({ nonce, first, last, maxBytes }: EntriesWanted, cx: C
   return { kind: 'delivery', nonce, pieces: [joinFrames(entries)] };
 }
 
-/** All that were asked for, or none. */
+/** Returns all requested chunks, or none. */
 async function partsFor({ nonce, root, names }: PartsWanted, cx: Context): Promise<Delivery> {
   const { snapshots } = cx;
   const none: Delivery = { kind: 'delivery', nonce, pieces: [] };

@@ -16,18 +16,18 @@ import { CourierProvider } from './courier-provider.ts';
 type Context = AsyncSessionContext<AnyStateMachine, CourierMessage>;
 type Question<Kind extends Wanted['kind']> = Omit<Extract<Wanted, { readonly kind: Kind }>, 'nonce'>;
 
-/** Bytes of entries in one answer, and parts in one. */
+/** The bytes of entries, and the number of chunks, per response. */
 const RUN_BYTES = 16 * 1024;
 const PARTS = 32;
-/** So many questions in a row without an answer that helps, and another way is tried. */
+/** After this many consecutive requests without a useful response, another strategy is tried. */
 const PATIENCE = 6;
 const LEASE_MS = 30_000;
-/** What is heard while nobody listens: late answers, most of all. */
+/** The limit on messages queued while the session is not receiving. Most are late responses. */
 const MAX_QUEUED = 8;
 
 /**
- * A way to catch up as somebody would write it who has read the guide, with promises alone: one question after the other, for
- * entries to everybody at once, and for parts of a checkpoint to one peer.
+ * A promise-based sync strategy, as a reader of the guide would write it. It sends one request at a time: to all peers for
+ * entries, and to one peer for checkpoint chunks.
  */
 export function courier(): StateSync<AnyStateMachine, CourierMessage> {
   return {
@@ -41,7 +41,7 @@ export function courier(): StateSync<AnyStateMachine, CourierMessage> {
   };
 }
 
-/** One episode. What it throws is why it gives up. */
+/** Runs one catch-up. A thrown error is the reason for giving up. */
 async function catchUp(cx: Context, signal: AbortSignal): Promise<Cursor> {
   let bytesDone = 0;
   let vain = 0;
@@ -57,7 +57,7 @@ async function catchUp(cx: Context, signal: AbortSignal): Promise<Cursor> {
   return cx.verified;
 }
 
-/** Gives how many bytes of entries came; 0 if nobody had any that can be believed. */
+/** Returns the bytes of entries received, or 0 if no peer sent verifiable entries. */
 async function copyEntries(cx: Context): Promise<number> {
   const first = cx.verified.index + 1;
   const last = cx.ceiling;
@@ -76,7 +76,7 @@ async function copyEntries(cx: Context): Promise<number> {
   return frames.length;
 }
 
-/** Asks everybody again and again until somebody has answered; null if nobody does for long. */
+/** Asks all peers repeatedly until one responds. Returns null if none does for a long time. */
 async function firstAnswer(question: Question<'entries'>, cx: Context): Promise<Uint8Array | null> {
   const nonce = nonceOf(cx);
   let isOver = false;
@@ -101,7 +101,7 @@ async function firstAnswer(question: Question<'entries'>, cx: Context): Promise<
   return answer;
 }
 
-/** Fetches what is missing of the newest checkpoint, and installs it. Gives how many bytes of it came, or 0 if that is not all. */
+/** Fetches the missing chunks of the newest checkpoint and installs it. Returns the bytes received, or 0 if it is incomplete. */
 async function installNewest(cx: Context): Promise<number> {
   const { anchor, snapshots } = cx;
   if (snapshots === null) throw new SmaltiError('CANNOT_SYNC', 'this node keeps no checkpoints');
@@ -123,7 +123,7 @@ async function installNewest(cx: Context): Promise<number> {
   }
 }
 
-/** Gives how many bytes came; null if some parts did not. */
+/** Returns the bytes received, or null if some chunks did not arrive. */
 async function fetchParts({ root }: Anchor, snapshots: SnapshotWriter, cx: Context): Promise<number | null> {
   const known = new Set<PartName>();
   const here = new Map<PartName, Uint8Array>();
@@ -164,7 +164,7 @@ function partOf(name: PartName, snapshots: SnapshotWriter): Promise<Uint8Array |
   });
 }
 
-/** Asks one peer. None if it does not answer in time. */
+/** Asks one peer. Returns no chunks on timeout. */
 async function partsFrom(cx: Context, question: Question<'parts'>): Promise<readonly Uint8Array[]> {
   const { bonds } = cx;
   const peer = bonds[Math.floor(cx.random.next() * bonds.length)];
@@ -181,12 +181,12 @@ async function partsFrom(cx: Context, question: Question<'parts'>): Promise<read
   return [];
 }
 
-/** Nothing else, not even of an older session, has the same. */
+/** Generates a nonce that is unique, even across earlier sessions. */
 function nonceOf(cx: Context): number {
   return Math.floor(cx.random.next() * Number.MAX_SAFE_INTEGER);
 }
 
-/** The host has refused what was asked for: what came from peers cannot be used, or not now. */
+/** Returns true if the host refused a request, because the data from peers is unusable, at least for now. */
 function isRefusal(error: unknown): boolean {
   return error instanceof SmaltiError && error.code === 'SYNC_REFUSED';
 }

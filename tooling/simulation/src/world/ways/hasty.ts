@@ -3,7 +3,7 @@ import { type AsyncSessionContext, asyncSession } from '@smalti/sync-kit';
 
 type Context = AsyncSessionContext<AnyStateMachine, unknown>;
 
-/** A session with promises by somebody in a hurry: it waits for none of them, uses them after its end, and has a bug. */
+/** A carelessly written async session: it does not await its promises, uses them after it has ended, and has a bug. */
 export function hasty(): SyncSession<AnyStateMachine, unknown> {
   return asyncSession(hurry, { maxQueued: 4 });
 }
@@ -12,7 +12,7 @@ async function hurry(cx: Context, signal: AbortSignal): Promise<Cursor> {
   const { index } = cx.log.last;
   const refused = [cx.append([]), cx.read(2 as Index, 1 as Index, 0), cx.read(index, index, 0)];
   signal.addEventListener('abort', () => void cx.sleep(1).catch(() => {}));
-  // Both end at the same poll.
+  // Both sleeps resolve in the same poll.
   await Promise.all([cx.sleep(2), cx.sleep(1)]);
   await Promise.allSettled(refused);
   await cx.receive(cx.timing.heartbeatMs);

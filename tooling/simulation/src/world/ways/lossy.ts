@@ -3,13 +3,13 @@ import { alteredContext } from '@smalti/sync-kit';
 
 type Context = SyncSessionContext<AnyStateMachine, unknown>;
 
-/** Of what is to be written, and to be committed: the share that gets lost, and of that the share for which the shell gives up. */
+/** The fraction of writes and commits that are lost, and the fraction of those for which the wrapper gives up. */
 const LOST = 0.4;
 const GIVEN_UP = 0.1;
 
 /**
- * The context as somebody's shell around a way to catch up hands it on: it loses entries that are to be written, commits beyond what it
- * may, and now and then has no room of its own. The way within has to get along with that.
+ * Simulates a faulty third-party wrapper around a strategy's context. It drops entries, commits too far, and sometimes runs out of
+ * capacity. The wrapped strategy must tolerate this.
  */
 export function lossy(cx: Context): Context {
   const happens = (share: number): boolean => cx.random.next() < share;

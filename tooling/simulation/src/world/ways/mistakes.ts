@@ -6,7 +6,7 @@ import type { Way } from '../world.ts';
 const changed = (ways: readonly Way[], change: object): readonly Way[] =>
   ways.map((way, i) => (i === 0 ? { ...way, ...change } : way));
 
-/** Ways to catch up as no program may give them to a node, by what somebody got wrong. */
+/** Invalid lists of sync strategies, by the mistake they contain. */
 const MISTAKES = {
   'one way twice': (ways) => [...ways, ...ways.slice(0, 1)],
   'far too many ways': (ways) => Array.from({ length: 17 }, () => ways[0] as Way),
@@ -24,12 +24,12 @@ const MISTAKES = {
 export type Mistake = keyof typeof MISTAKES;
 export const ALL_MISTAKES = Object.keys(MISTAKES) as readonly Mistake[];
 
-/** @throws SmaltiError if that cannot even be made. */
+/** @throws SmaltiError if the invalid list cannot even be constructed. */
 export function mistaken(ways: readonly Way[], mistake: Mistake): readonly Way[] {
   return MISTAKES[mistake](ways);
 }
 
-/** True if that is how a node says that its program has to be changed. */
+/** Returns true if the error reports a mistake in the node's program. */
 export function isOfMistake({ code }: SmaltiError): boolean {
   return code === 'BAD_OPTION' || code === 'PLUGIN_MISMATCH';
 }

@@ -9,27 +9,27 @@ import { courier } from './courier.ts';
 import { Unruly } from './unruly.ts';
 import { type Release, type WitnessHooks, witness } from './witness.ts';
 
-/** Beyond all ids that clients draw. */
+/** Higher than any id that clients generate. */
 const FIRST_NOTE = 1_000_000_000;
 
-/** Of the witness. */
+/** The releases of the witness strategy. */
 const RELEASES: readonly Release[] = [
   { name: 'witness', min: 1, max: 1 },
   { name: 'witness', min: 1, max: 2 },
   { name: 'witness', min: 1, max: 2, isBlind: true },
 ];
-/** The first of these has nothing to say to the first of those, and the other one was given another name. */
+/** The first shares no protocol version with the first of `RELEASES`, and the second was renamed. */
 const LATER_RELEASES: readonly Release[] = [
   { name: 'witness', min: 2, max: 2 },
   { name: 'witness-2', min: 2, max: 2 },
 ];
 
-/** Ways to catch up that others have written: two of them, and the product's, each of which may do wrong on some nodes. */
+/** Adds two third-party sync strategies to the built-in ones. Any of them may misbehave on some nodes. */
 export class Plugins {
   readonly #world: World;
   readonly #settings: PluginSettings;
   readonly #unruly = new Map<string, Unruly>();
-  /** Nodes whose state at some mark was not what it should be. */
+  /** The nodes whose state was wrong at some mark. */
   readonly #wrong = new Set<string>();
   readonly #random: SimRandom;
   #notes = 0;
@@ -40,9 +40,9 @@ export class Plugins {
     this.#settings = settings;
   }
 
-  /** All ways of a node, in the order in which they are tried. */
+  /** Returns all of a node's strategies, in the order in which they are tried. */
   with(own: readonly Way[], member: Member | null): readonly Way[] {
-    // Composed with the others, one that does not understand a peer would keep all of them from it.
+    // In a composed strategy, one that is incompatible with a peer would block all the others from that peer.
     const isComposed = this.#world.settings.checkpoints?.auto === true;
     const releases = isComposed ? RELEASES : [...RELEASES, ...LATER_RELEASES];
     const others = [
@@ -53,7 +53,7 @@ export class Plugins {
     return member === null ? all : all.map((way) => this.of(member.id).of(way));
   }
 
-  /** What ways do wrong on that node. */
+  /** Returns the controller of misbehaviour for a node's strategies. */
   of(id: string): Unruly {
     const known = this.#unruly.get(id);
     if (known !== undefined) return known;
@@ -69,7 +69,7 @@ export class Plugins {
     return made;
   }
 
-  /** Somebody does not serve those who catch up as he should. */
+  /** True if any node's providers are misbehaving. */
   get serveBadly(): boolean {
     return [...this.#unruly.values()].some(({ mood }) => mood === 'serves badly');
   }
@@ -81,7 +81,7 @@ export class Plugins {
         if (member !== null && truth.checkpoints.flipped.includes(member.id)) this.#wrong.add(member.id);
       },
       differs: (peer, index) => {
-        // Where machines fail at commands, some have applied what the others skip, until they come to that.
+        // With poison commands, some nodes have applied a command that the others skip, until they reach the skip.
         const isExcused = settings.poison !== undefined || member === null;
         if (isExcused || this.#wrong.has(member.id) || this.#wrong.has(peer)) return;
         truth.violate('replicas are alike at every mark', `${member.id} and ${peer} differ at ${index}`);

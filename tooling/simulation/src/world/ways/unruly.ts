@@ -38,7 +38,7 @@ type Session = SyncSession<AnyStateMachine, unknown>;
 const never = (value: unknown): never => value as never;
 const beyond = (at: Cursor, more: number): Cursor => ({ ...at, index: (at.index + more) as Index });
 
-/** Answers to a poll that end a session, unless it happens to be done. */
+/** Poll results that end a session, unless it happens to be complete. */
 const ENDINGS = {
   'answers nonsense': () => never('maybe'),
   'answers nothing': () => never(undefined),
@@ -60,7 +60,7 @@ const ENDINGS = {
   'gives up': () => ({ failed: never('planted') }),
 } as const satisfies Record<string, (cx: Context) => SessionPoll>;
 
-/** What a way to catch up does wrong. */
+/** The kinds of misbehaviour of a sync strategy. */
 export const MOODS = [
   ...Array.from({ length: 8 }, () => 'asks for what is refused' as const),
   ...(Object.keys(ENDINGS) as (keyof typeof ENDINGS)[]),
@@ -84,40 +84,40 @@ export const MOODS = [
 export type Mood = (typeof MOODS)[number];
 
 const LEASE_MS = 10;
-/** So much is tried at a time, and so many milliseconds later again: each answer to it is a reason for another poll. */
+/** The attempts per round, and the interval between rounds. The delay is needed because each response triggers another poll. */
 const TRIES = 8;
 const TRIED_EVERY_MS = 20;
 
-/** Peers that one report names: with some reports more than a host remembers. */
+/** The peers named in one progress report. A few reports together exceed what the host tracks. */
 const NAMED = 700;
 
-/** So often in a row it asks for another poll. */
+/** How many consecutive times the session asks for another poll. */
 const AGAIN = 40;
 
-/** What the ways of a node are told apart by, and who hears of what the host gets wrong. */
+/** What a node's unruly strategies need, including the callback for the host's violations. */
 export interface UnrulyHooks {
   readonly random: SimRandom;
-  /** Of the cluster, to make entries that nobody has written; null if it is not known yet. */
+  /** Returns the cluster's framer, for forging entries; null if the cluster is not known yet. */
   framer(): Framer | null;
   violated(what: string): void;
 }
 
-/** Ways to catch up on one node that do as they should, until they are given a mood. */
+/** Wraps a node's sync strategies, which behave normally until `mood` is set. */
 export class Unruly {
   mood: Mood | null = null;
-  /** What was tried, and what has ended a session. */
+  /** The number of attempts made and of sessions ended. */
   readonly counts = { attempts: 0, endings: 0 };
   readonly #hooks: UnrulyHooks;
-  /** Of use to a session that has ended. */
+  /** Calls on the context of a session that has ended. */
   #dead: readonly (() => unknown)[] = [];
-  /** The lease of a session that has ended: to renew it changes nothing. */
+  /** The lease of an ended session. Renewing it must have no effect. */
   #lapsed: SnapshotLease | null = null;
 
   constructor(hooks: UnrulyHooks) {
     this.#hooks = hooks;
   }
 
-  /** The strategy, which from now on is one of this node's unruly ones. */
+  /** Wraps a strategy so that it follows this node's `mood`. */
   of<Machine extends AnyStateMachine, Message>(
     strategy: StateSync<Machine, Message>,
   ): StateSync<Machine, Message> {
@@ -137,7 +137,7 @@ export class Unruly {
     };
   }
 
-  /** A session has ended: it can do nothing of that any more. */
+  /** Records that a session has ended. From now on, these calls must have no effect. */
   ended(uses: readonly (() => unknown)[], lease: SnapshotLease | null): void {
     this.#dead = uses;
     this.#lapsed = lease;
@@ -147,7 +147,7 @@ export class Unruly {
     this.#hooks.violated(what);
   }
 
-  /** Asks for something that is to be refused, and sees that it is, and that nothing has come of it. */
+  /** Makes a forbidden request, and checks that it is refused without side effects. */
   tries(cx: Context): void {
     this.#useDead();
     this.#lapsed?.renew(cx.clock.now() + LEASE_MS);
@@ -161,7 +161,7 @@ export class Unruly {
     if (when?.(cx) === false) return;
     const judge = (error: unknown): void => {
       const refusal = refusalOf(error);
-      // A disk may fail whatever is asked for.
+      // Any request may fail with a disk error.
       if (refused.some((each) => each === refusal) || refusal?.startsWith('STORAGE_')) return;
       this.violated(`${what}: ${refusal ?? 'nothing'} is said, and not ${refused.join(' or ')}`);
     };
@@ -177,7 +177,7 @@ export class Unruly {
       this.violated(`${what}: it was refused, and ${before} has become ${placeOf(cx)}`);
   }
 
-  /** Whatever has ended can do nothing any more. */
+  /** Checks that the context of an ended session is unusable. */
   #useDead(): void {
     if (this.#dead.length === 0) return;
     try {
@@ -235,13 +235,13 @@ export class Unruly {
   }
 }
 
-/** A session that does as it should, unless its node's ways have a mood. */
+/** A session that behaves normally unless its node has a `mood`. */
 class UnrulySession implements Session {
   readonly #unruly: Unruly;
   readonly #honest: Session;
   readonly estimate?: NonNullable<Session['estimate']>;
   #cx: Context | null = null;
-  /** What has ended it, which has to be the last that it hears. */
+  /** The poll result that ended the session. No further call may follow it. */
   #end: string | null = null;
   #again = 0;
   #triedAt = Number.NEGATIVE_INFINITY;
@@ -321,7 +321,7 @@ class UnrulySession implements Session {
     return ENDINGS[mood](cx);
   }
 
-  /** Reports progress: bytes that never come, from peers that nobody knows. */
+  /** Reports false progress: bytes that never arrive, from unknown peers. */
   #report(cx: Context): SessionPoll {
     this.#reports += 1;
     const unknown = { bytesTotal: null, partsReused: 0, remainingMs: null };
@@ -332,7 +332,7 @@ class UnrulySession implements Session {
   }
 }
 
-/** The codec, which can be given what it makes no bytes of, and too many. */
+/** Wraps a codec so that it can fail to encode a message, or encode an oversized one. */
 function loose<Message>(codec: Codec<Message>): Codec<Message> {
   return {
     encode: (message) => {
@@ -344,7 +344,7 @@ function loose<Message>(codec: Codec<Message>): Codec<Message> {
   };
 }
 
-/** Where log and state are. */
+/** Describes the current positions of the log and the state. */
 function placeOf({ log, committed }: SyncContext<AnyStateMachine, unknown>): string {
   return `${log.base.index} to ${log.last.index}, ${committed.index} committed`;
 }

@@ -13,28 +13,28 @@ import {
 } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 
-/** What the state of a node begins with, after the mark at that index. */
+/** The first items of a node's state at the mark with this index. */
 export interface Testimony {
   readonly index: number;
   readonly sum: string;
 }
 
-/** Who is told what a witness sees. */
+/** The callbacks that receive a witness's observations. */
 export interface WitnessHooks {
-  /** A mark was come to, and the state there looked at. */
+  /** Called when a mark is reached and the state is inspected. */
   marked(): void;
-  /** The state of that peer was another one at the same mark. */
+  /** Called when a peer's state differed at the same mark. */
   differs(peer: PeerId, index: number): void;
-  /** A command by which the state says how many marks there were. */
+  /** Builds a command that records the number of marks in the state. */
   noteOf(marks: number): unknown;
 }
 
-/** How a release of it is called, and which versions of its messages it speaks: they are all alike. */
+/** A release's name and the protocol versions it supports. All versions use the same messages. */
 export interface Release {
   readonly name: string;
   readonly min: number;
   readonly max: number;
-  /** True for a release that has not learnt to look yet, and has no use for marks. */
+  /** True for an early release that does not inspect the state and ignores marks. */
   readonly isBlind?: boolean;
 }
 
@@ -42,9 +42,9 @@ type Context = SyncProviderContext<AnyStateMachine, Testimony>;
 
 /** Entries between two marks. */
 const EVERY = 150;
-/** So many marks are remembered. */
+/** The number of marks remembered. */
 const KEPT = 8;
-/** Of the state: its first items are enough where these tell of all commands. */
+/** The number of state items compared. The first ones suffice, because they summarize all commands. */
 const ITEMS = 2;
 
 const codec: Codec<Testimony> = {
@@ -58,8 +58,8 @@ const codec: Codec<Testimony> = {
 };
 
 /**
- * Sees whether replicas are alike: leaders mark the log now and then, each node looks at its state at exactly that mark, and
- * they tell each other what they have seen. Nobody catches up by it.
+ * A strategy that compares replicas instead of catching up. Leaders periodically write a mark to the log, each node inspects
+ * its state at exactly that mark, and the nodes exchange the results.
  */
 export function witness(
   hooks: WitnessHooks,
