@@ -41,7 +41,7 @@ export interface KeyspaceClient {
    * Set if `execute` applies `downgrade` with the machine version in force. A client without it gets only the operations of version 3, so its
    * locks are not fair and its jobs carry no options.
    */
-  readonly downgrades?: true;
+  readonly downgrades?: boolean;
   query(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): Promise<Placed>;
   /** Runs a query on the local copy. */
   peek(query: KvQuery): KvResult;
