@@ -19,7 +19,7 @@ import {
 } from '@smalti/core';
 import { type LogChange, type LogMedium, outlineOf, type StoreOver, storeOver } from '@smalti/core/storage';
 
-/** What the file holds, as JSON. Entries and what is like them are the hex of their frames. */
+/** The file's contents as JSON. Entries, including configuration entries, are stored as the hex of their frames. */
 interface Saved {
   readonly identity: StoreIdentity | null;
   readonly record: string;
@@ -34,7 +34,7 @@ interface SavedLog {
 const EMPTY: SavedLog = { base: ORIGIN, configuration: '', hardState: NO_HARD_STATE, entries: [] };
 const savedCodec = jsonCodec<Saved>();
 
-/** What is to be saved after a change. */
+/** Returns the contents to save after a change. */
 function after(saved: Saved, change: LogChange): Saved {
   if (change.kind === 'identity') return { ...saved, identity: change.identity };
   if (change.kind === 'record') return { ...saved, record: toHex(change.bytes) };

@@ -1,12 +1,12 @@
 import type { DatabaseSync } from 'node:sqlite';
 
-/** The database remembers the greatest token that has come, in a table of one row. */
+/** Creates a one-row table that stores the highest fencing token seen so far. */
 export function addFence(database: DatabaseSync): void {
   database.exec(`CREATE TABLE IF NOT EXISTS fence (id INTEGER PRIMARY KEY CHECK (id = 1), token INTEGER NOT NULL);
     INSERT OR IGNORE INTO fence VALUES (1, 0)`);
 }
 
-/** Writes in one transaction, unless somebody has written who got the lock later. */
+/** Runs `write` in a transaction. Throws if a later holder of the lock has already written. */
 export function writeFenced(database: DatabaseSync, token: number, write: () => void): void {
   database.exec('BEGIN IMMEDIATE');
   try {

@@ -22,7 +22,7 @@ export interface LedgerListener {
  */
 export class LockLedger {
   readonly #listener: LedgerListener;
-  /** By the id of the holder. */
+  /** Keyed by the holder's id. */
   readonly #grants = new Map<string, Grant>();
   #lastToken = 0;
 

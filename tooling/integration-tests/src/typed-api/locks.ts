@@ -46,7 +46,7 @@ export class LockWorkload implements Workload {
   readonly #locks: readonly LockState[];
   readonly #ledger: LockLedger;
   readonly #apps = new Map<string, App>();
-  /** By fencing token. */
+  /** Keyed by fencing token. */
   readonly #works = new Map<number, Work>();
   readonly #grantedAt = new Map<number, number>();
   readonly #released = new Set<number>();

@@ -2,7 +2,7 @@ import { type Expression, type ExpressionStatement, parseSync, type Statement, V
 
 /** A source edit that imitates one of a few dozen common programming mistakes. */
 export interface Edit {
-  /** What kind of mistake it is. */
+  /** The kind of mistake. */
   readonly kind: Kind;
   /** The range of text to replace. */
   readonly start: number;

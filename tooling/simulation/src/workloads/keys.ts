@@ -7,8 +7,8 @@ const PASSING_MS = 4_000;
 
 /**
  * Chooses the keys that clients use. Half of the calls go to permanent keys. After a write with an unknown outcome, its
- * key is only read. Each such write makes the linearizability check more expensive, and spreading them over many keys
- * tests just as many.
+ * key is only read. Each such write makes the key's linearizability check more expensive, and a run has just as many of
+ * them when they are spread over many keys.
  */
 export class Keys {
   readonly #random: SimRandom;

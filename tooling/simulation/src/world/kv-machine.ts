@@ -42,7 +42,7 @@ export function isSameResult(a: KvResult, b: KvResult): boolean {
 /** The machine's signature, which is part of the group id. */
 export const KV_SIGNATURE = 'smalti.test/kv/1';
 
-/** Small enough that some strings wait outside blocks, and that blocks still get copied. */
+/** Small enough that writes during a snapshot use both paths: pending writes on the heap, and copying blocks. */
 const SPARE_HEAP_BYTES = 8 * 1024;
 
 const OPS = ['set', 'append', 'cas', 'delete', 'poison', 'refuse', 'keyspace'] as const;

@@ -1,4 +1,4 @@
-// One of three processes that replicate by hashicorp/raft, with its log in BoltDB. It is told what embedded.ts says.
+// Runs one of three hashicorp/raft processes, with its log in BoltDB. It follows the protocol of embedded.ts.
 package main
 
 import (
@@ -17,7 +17,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb"
 )
 
-// Steps of latencies, as distribution.ts counts them.
+// The latency histogram buckets, as in distribution.ts.
 const (
 	step    = 1.02
 	firstMs = 0.05
@@ -41,7 +41,7 @@ type figures struct {
 	OwnCpuMs   float64 `json:"ownCpuMs"`
 }
 
-// Counts, as the machine of the other systems does.
+// A state machine that counts commands, like that of the other systems.
 type counter struct{ count uint64 }
 
 func (c *counter) Apply(*raft.Log) interface{}         { c.count++; return c.count }
@@ -68,7 +68,7 @@ func start(p place) *raft.Raft {
 	config.LocalID = raft.ServerID(address(p.Index))
 	config.LogOutput = io.Discard
 	config.LogLevel = "ERROR"
-	// The most that it takes: more is sent and stored at once.
+	// The maximum that the library allows, so that it sends and stores larger batches.
 	config.MaxAppendEntries = 1024
 	config.SnapshotThreshold = math.MaxUint64
 	store, err := raftboltdb.NewBoltStore(filepath.Join(p.Directory, "log"))
@@ -91,7 +91,7 @@ func start(p place) *raft.Raft {
 	return node
 }
 
-// Keeps so many commands under way, and counts what is answered after the load has warmed up.
+// Keeps the requested number of commands in flight, and counts the responses after the warm-up.
 func load(node *raft.Raft, t task) figures {
 	command := make([]byte, t.Bytes)
 	var counting, over int32
