@@ -1,7 +1,7 @@
 import type { Clock, Logger, Timer } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import type { FreeMemory, MemoryUse } from '@smalti/raft';
-import type { AnyGroup, KvMemory } from '../service/index.ts';
+import type { KvGroup, KvMemory } from '../service/index.ts';
 import type { Heap } from './heap.ts';
 import { HeapMeter } from './heap-meter.ts';
 import { ProcessMeter } from './process-meter.ts';
@@ -47,7 +47,7 @@ export class NodeMemory implements KvMemory {
   readonly #processMeter: ProcessMeter;
   readonly #stopObserving: () => void;
   readonly #closed = new AbortController();
-  #group: AnyGroup | null = null;
+  #group: KvGroup | null = null;
   #timer: Timer;
   #collectAt = 0;
   #collectMs = MIN_COLLECT_MS;
@@ -74,7 +74,7 @@ export class NodeMemory implements KvMemory {
   }
 
   /** Starts reporting to the group. */
-  serve(group: AnyGroup): void {
+  serve(group: KvGroup): void {
     this.#group = group;
     this.#report();
     void this.#followState(group);
@@ -127,7 +127,7 @@ export class NodeMemory implements KvMemory {
   }
 
   /** Writes that enter at other nodes can fill this one between two ticks. */
-  async #followState(group: AnyGroup): Promise<void> {
+  async #followState(group: KvGroup): Promise<void> {
     for await (const _ of group.when.advances('applied', { signal: this.#closed.signal }))
       this.#reportIfChanged();
   }

@@ -243,11 +243,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     ),
   ],
   'State and checkpoints': [
-    gauge('keys', '{key}', 'Keys in the state of this node.', ({ service }) =>
-      (service.machine?.signature ?? KEYSPACE_SIGNATURE) === KEYSPACE_SIGNATURE
-        ? (service.machine?.size ?? null)
-        : null,
-    ),
+    gauge('keys', '{key}', 'Keys in the state of this node.', ({ service }) => keyCount(service.machine)),
     gauge(
       'memory.used',
       'By',
@@ -418,4 +414,10 @@ function served({ service }: Sources, of: (counts: ServerCounts) => number): Sam
     const counts = service.traffic?.[protocol] ?? null;
     return counts === null ? [] : [{ value: of(counts), labels: { protocol } }];
   });
+}
+
+/** A custom machine has no keys, even if it has a property `size`. */
+function keyCount(machine: { readonly size: number } | undefined): number | null {
+  if (machine === undefined) return null;
+  return 'signature' in machine && machine.signature !== KEYSPACE_SIGNATURE ? null : machine.size;
 }

@@ -1,13 +1,12 @@
 import type { GroupStatus } from '@smalti/raft';
-import type { AnyGroup, NodeService } from '../service/index.ts';
+import type { KvGroup, KvService } from '../service/index.ts';
 import type { Recorder } from './recorder.ts';
 
 /** The measurable parts of a node. Those that it lacks are null or absent. */
-export interface MeasuredNode extends Pick<NodeService, 'online' | 'memory' | 'times' | 'traffic' | 'tls'> {
-  readonly node: Pick<NodeService['node'], 'id' | 'version'>;
-  readonly group: Pick<AnyGroup, 'status'> | null;
-  /** `size` is reported as the number of keys, unless `signature` names a custom machine. */
-  readonly machine?: { readonly size?: number; readonly signature?: string };
+export interface MeasuredNode extends Pick<KvService, 'online' | 'memory' | 'times' | 'traffic' | 'tls'> {
+  readonly node: Pick<KvService['node'], 'id' | 'version'>;
+  readonly group: Pick<KvGroup, 'status'> | null;
+  readonly machine?: { readonly size: number };
 }
 
 /** The sources of a node's metrics, read once per collection. */

@@ -15,6 +15,7 @@ import {
   type GroupOf,
   isKeyspace,
   type KvRehearsal,
+  type KvService,
   type KvTracer,
   type KvTraffic,
   type NodeService,
@@ -82,12 +83,12 @@ export interface Telemetry {
  * `machine` setting names another machine.
  */
 export class KvNode<Machine extends AnyStateMachine = KvMachine> implements NodeService<Machine> {
-  node: NodeService['node'];
+  node: KvService['node'];
   readonly machine: Machine;
   readonly electionMinMs: number | undefined;
   group: GroupOf<Machine> | null = null;
   readonly scheduler = new NodeScheduler();
-  checkpoints: NodeService['checkpoints'] = null;
+  checkpoints: KvService['checkpoints'] = null;
   memory: NodeMemory | null = null;
   /** The calls of the typed API; null until the log is open. */
   calls: CallsTo<Machine> | null = null;
@@ -137,7 +138,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     return this.#servers?.exposed ?? null;
   }
 
-  get tls(): NonNullable<NodeService['tls']> | null {
+  get tls(): NonNullable<KvService['tls']> | null {
     const tls = this.#servers?.tls ?? null;
     return tls === null ? null : { until: tls.certificate.until, optional: tls.optional };
   }
@@ -173,7 +174,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     parts: NodeParts = {},
   ): Promise<KvNode<Machine>> {
     const node = new KvNode<Machine>(settings, parts);
-    if (!parts.withoutMetrics) node.metrics = new (await import('../metrics/index.ts')).NodeMetrics(node);
+    if (!parts.withoutMetrics)
+      node.metrics = new (await import('../metrics/index.ts')).NodeMetrics(node as NodeService as KvService);
     events.starting?.(node);
     try {
       await node.#start(settings, keys, logger, events, signal);

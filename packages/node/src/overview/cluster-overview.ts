@@ -1,11 +1,11 @@
 import type { GroupEvent } from '@smalti/raft';
 import type { AuditEntry } from '../audit/index.ts';
 import {
-  type AnyGroup,
   byName,
   FOLLOWED,
   followedMembers,
   isKeyspace,
+  type KvGroup,
   type KvOverview,
   type NodeService,
 } from '../service/index.ts';
@@ -22,11 +22,11 @@ const TIMEOUT_MS = 300;
 const QUESTION = Buffer.from(REPORT);
 const NOTHING = new Uint8Array(0);
 
-type Status = ReturnType<AnyGroup['status']>;
+type Status = ReturnType<KvGroup['status']>;
 
 /** The parts that exist once there is a group. */
 interface Served {
-  readonly group: AnyGroup;
+  readonly group: KvGroup;
   readonly events: RecentEvents;
   readonly roundTrips: RoundTrips;
 }
@@ -47,7 +47,7 @@ export class ClusterOverview implements KvOverview {
   }
 
   /** Starts answering the status requests of peers, once the group exists. */
-  serve(group: AnyGroup): void {
+  serve(group: KvGroup): void {
     const events = new RecentEvents(group.status().id, () => group.status().sync?.totals.bySource ?? {});
     this.#served = { group, events, roundTrips: new RoundTrips(group, this.#now) };
     group.questions.answerBy((question) => {

@@ -14,7 +14,9 @@ export type KvGroup = Group<KvCommand, KvQuery, KvResult>;
 export type KvHandle = GroupHandle<KvCommand, KvQuery, KvResult>;
 
 /** The interface between a node that runs the keyspace and its servers. */
-export interface KvService extends NodeService<KvMachine> {}
+export interface KvService extends NodeService<KvMachine> {
+  readonly group: KvGroup | null;
+}
 
 /** Returns true if the node runs the keyspace, and false if it runs a custom machine. */
 export function usesKeyspace(service: NodeService): service is KvService {
