@@ -51,6 +51,9 @@ catalogs:
     ioredis:
       specifier: 6.0.0
       version: 6.0.0
+    lua-redis-wasm:
+      specifier: 1.5.0
+      version: 1.5.0
     oxc-parser:
       specifier: 0.159.0
       version: 0.159.0
@@ -1194,6 +1197,9 @@ importers:
 
   tooling/codegen:
     dependencies:
+      lua-redis-wasm:
+        specifier: 'catalog:'
+        version: 1.5.0
       protobufjs:
         specifier: 'catalog:'
         version: 8.8.1
@@ -3018,6 +3024,10 @@ packages:
   long@5.3.2:
     resolution: {integrity: sha512-mNAgZ1GmyNhD7AuqnTG3/VQ26o760+ZYBPKjPvugO8+nLbYfX6TVpJPseBvopbdY+qpZ/lKUnmEc1LeZYS3QAA==}
 
+  lua-redis-wasm@1.5.0:
+    resolution: {integrity: sha512-iDrhx7hi+IFjfGzGnie78Una66XEFJ0ToBpchahT2xtAZbG9TfazewfEGURQWlflnIim05h834uY8SEOp484Aw==}
+    engines: {node: '>=22'}
+
   lunr@2.3.9:
     resolution: {integrity: sha512-zTU3DaZaF3Rt9rhN3uBMGQD3dD2/vFQqnvZCDv4dl5iOzq2IZQqTxu90r4E5J+nP70J3ilqVCrbho2eWaeW8Ow==}
 
@@ -4433,6 +4443,8 @@ snapshots:
       triple-beam: 1.4.1
 
   long@5.3.2: {}
+
+  lua-redis-wasm@1.5.0: {}
 
   lunr@2.3.9: {}
 

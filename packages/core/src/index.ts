@@ -63,6 +63,7 @@ export {
   SESSION_STEP_MS,
   type SessionCapture,
   type SessionKey,
+  type SessionPreview,
   type SessionReply,
   type SessionState,
   SessionTable,

@@ -28,6 +28,8 @@ export type {
 export { Tag } from './reads/nested.ts';
 export { type KvPage, KvStream, MAX_DIRECT_STEPS, READ_BARRIER } from './reads/stream.ts';
 export { MemberScan, MemberScans } from './scans/member-scans.ts';
+export { type Script, ScriptAborted, type ScriptEngine, type ScriptHost } from './scripts/engine.ts';
+export { ScriptPreparer } from './scripts/preparer.ts';
 export { kept, scored } from './sorted-sets/member.ts';
 export { entryIn } from './streams/entry.ts';
 export { MAX_SEQUENCE, MAX_STREAM_ID, type StreamId, streamId } from './streams/id.ts';

@@ -40,6 +40,7 @@ export type {
   Timing,
 } from './api/options.ts';
 export type { Order, OrderOptions } from './api/orders.ts';
+export type { CommandPreparer, MachineFork, PreparationLimits, Prepared } from './api/preparer.ts';
 export type { Answerer, GroupQuestions } from './api/questions.ts';
 export type {
   MachineFailureStatus,

@@ -178,6 +178,7 @@ class Node implements SmaltiNode {
       log,
       marks: this.#marks,
       machine: join.machine,
+      preparer: join.preparer,
       sync: join.sync,
       keys: acceptedKeys(join.keys),
       groups,

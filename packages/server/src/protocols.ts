@@ -19,6 +19,10 @@ export const protocols: Protocols = {
     const { HttpServer } = await import('./http/index.ts');
     return new HttpServer(service, logger, httpLimits(settings), access, tls);
   },
+  async scripts(logger) {
+    const { LuaEngine } = await import('./scripts/lua-engine.ts');
+    return new LuaEngine(logger);
+  },
 };
 
 function respLimits({ limits, servers }: ServedSettings): Partial<RespLimits> {

@@ -1,11 +1,14 @@
 #!/usr/bin/env node
+import { writeFileSync } from 'node:fs';
 import { copyGenerated, writeGenerated } from './files.ts';
 import { generate, protoFiles } from './generate.ts';
+import { LUA_MODULE_PATH, luaModule } from './lua-binary.ts';
 
 const usage = `usage, in the directory of a package: smalti-codegen <command>
 
   generate   proto/*.proto -> src/generated
   copy       the JavaScript in src/generated -> dist/generated
+  lua        the Lua interpreter of lua-redis-wasm -> a module of @smalti/server
 `;
 
 const here = process.cwd();
@@ -14,6 +17,8 @@ if (command === 'generate') {
   if (protoFiles(here).length > 0) writeGenerated(here, await generate(here));
 } else if (command === 'copy') {
   copyGenerated(here);
+} else if (command === 'lua') {
+  writeFileSync(LUA_MODULE_PATH, luaModule());
 } else {
   process.stderr.write(usage);
   process.exitCode = 2;

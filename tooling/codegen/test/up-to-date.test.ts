@@ -1,8 +1,10 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { brotliDecompressSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { readGenerated } from '../src/files.ts';
 import { generate, protoFiles } from '../src/generate.ts';
+import { LUA_MODULE_PATH, luaBinary } from '../src/lua-binary.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const packages = ['packages', 'apps']
@@ -11,4 +13,9 @@ const packages = ['packages', 'apps']
 
 it.each(packages)("the generated code of %s is what 'pnpm generate' makes of its schemas", async (name) => {
   expect(readGenerated(join(root, name))).toEqual(await generate(join(root, name)));
+});
+
+it("the embedded Lua interpreter is what 'pnpm generate' makes of the pinned package", () => {
+  const [, base64 = ''] = /'([\w+/=]{1000,})'/.exec(readFileSync(LUA_MODULE_PATH, 'utf8')) ?? [];
+  expect(brotliDecompressSync(Buffer.from(base64, 'base64')).equals(luaBinary())).toBe(true);
 });

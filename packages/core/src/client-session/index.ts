@@ -19,6 +19,7 @@ export {
   SESSION_IDLE_MS,
   SESSION_STEP_MS,
 } from './session-limits.ts';
+export type { SessionPreview } from './session-preview.ts';
 export {
   decodeResults,
   encodeResults,

@@ -11,6 +11,7 @@ import {
   SESSION_IDLE_MS,
   SESSION_STEP_MS,
 } from './session-limits.ts';
+import { SessionPreview } from './session-preview.ts';
 import type { SessionReply } from './session-reply.ts';
 
 /** The headroom freed when replies exceed their limit, so that eviction does not run for every command. */
@@ -121,6 +122,17 @@ export class SessionTable {
   look(key: SessionKey, sequence: number): SessionVerdict {
     const session = this.#sessions.get(key);
     return session === undefined ? UNKNOWN : verdictOf(session, sequence);
+  }
+
+  /** Returns a preview of the verdicts on further entries that all have this stamp. It is valid until the table changes. */
+  preview(stamp: number): SessionPreview {
+    const time = this.#time + Math.min(stamp - this.#stamp, SESSION_STEP_MS);
+    return new SessionPreview({
+      sessions: this.#sessions,
+      leastRecentlyUsed: this.#lru.first,
+      floor: this.#floor,
+      time,
+    });
   }
 
   /**

@@ -49,6 +49,11 @@ export class Budget {
     return Math.floor((this.#bytes + this.#spare) / 2);
   }
 
+  /** Records growth that was checked elsewhere. */
+  draw(bytes: number): void {
+    this.#bytes = Math.max(0, this.#bytes - bytes);
+  }
+
   /** Charges a step before it runs. Returns its cost, or the error that refuses it. */
   charge(database: Database, operation: AnyOperation, step: KvStep): Cost | KvError {
     const cost = costOf(database, operation, step, this.#work);

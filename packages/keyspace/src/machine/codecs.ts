@@ -11,31 +11,63 @@ const WHOLE_TRANSACTION = 12;
 const LIMITED = 150;
 const limitFields = tuple(natural, position, position, position);
 
+/** This opcode precedes a command that holds a script, so that a leader recognises it by its first byte. */
+const UNPREPARED = 200;
+
+/** Returns true for an encoded command that holds a script. */
+export function isUnprepared(bytes: Uint8Array): boolean {
+  return bytes[0] === UNPREPARED;
+}
+
 /** Encodes commands as they are stored in the log. */
 export const kvCommands: Codec<KvCommand> = {
   encode(command) {
-    const bytes = encodeCommand(command);
-    if (command.limits === undefined) return bytes;
-    const { work, allowance, spent, spare } = command.limits;
-    const limits = [work, allowance, spent, spare] as const;
-    const writer = new Latin1Writer(1 + limitFields.bytes(limits)).u8(LIMITED);
-    limitFields.write(writer, limits);
-    const head = writer.finish();
-    const whole = new Uint8Array(head.length + bytes.length);
-    whole.set(head);
-    whole.set(bytes, head.length);
-    return whole;
+    const bytes = encodeLimited(command);
+    return holdsScript(command) ? joined([UNPREPARED], bytes) : bytes;
   },
 
   decode(bytes) {
-    if (bytes[0] !== LIMITED) return decodeCommand(bytes);
-    const reader = new Latin1Reader(bytes);
-    reader.u8();
-    const [work, allowance, spent, spare] = limitFields.read(reader);
-    const command = decodeCommand(bytes.subarray(bytes.length - reader.remaining));
-    return { ...command, limits: { work, allowance, spent, spare } };
+    const marked = isUnprepared(bytes);
+    const command = decodeLimited(marked ? bytes.subarray(1) : bytes);
+    if (marked !== holdsScript(command))
+      throw new DecodeError(`opcode ${UNPREPARED} must precede exactly the commands with a script`, 0);
+    return command;
   },
 };
+
+function holdsScript(command: KvCommand): boolean {
+  return command.op === 'transaction' ? command.steps.some(isScript) : isScript(command);
+}
+
+function isScript({ op }: KvStep): boolean {
+  return op === 'eval';
+}
+
+function joined(head: ArrayLike<number>, bytes: Uint8Array): Uint8Array {
+  const whole = new Uint8Array(head.length + bytes.length);
+  whole.set(head);
+  whole.set(bytes, head.length);
+  return whole;
+}
+
+function encodeLimited(command: KvCommand): Uint8Array {
+  const bytes = encodeCommand(command);
+  if (command.limits === undefined) return bytes;
+  const { work, allowance, spent, spare } = command.limits;
+  const limits = [work, allowance, spent, spare] as const;
+  const writer = new Latin1Writer(1 + limitFields.bytes(limits)).u8(LIMITED);
+  limitFields.write(writer, limits);
+  return joined(writer.finish(), bytes);
+}
+
+function decodeLimited(bytes: Uint8Array): KvCommand {
+  if (bytes[0] !== LIMITED) return decodeCommand(bytes);
+  const reader = new Latin1Reader(bytes);
+  reader.u8();
+  const [work, allowance, spent, spare] = limitFields.read(reader);
+  const command = decodeCommand(bytes.subarray(bytes.length - reader.remaining));
+  return { ...command, limits: { work, allowance, spent, spare } };
+}
 
 function encodeCommand(command: KvCommand): Uint8Array {
   if (command.op !== 'transaction') return encodeOperation(command);

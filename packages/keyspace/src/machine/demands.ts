@@ -30,6 +30,8 @@ export interface Demands {
   dependsOnState: boolean;
   /** True if the command returns as much as its limits allow. */
   shortens: boolean;
+  /** True if the command holds a script, which may grow the state whatever its arguments are. */
+  hasScript: boolean;
 }
 
 /** @throws RangeError if the machine has no such operation. */
@@ -37,9 +39,9 @@ export function demandsOf(command: KvCommand): Demands {
   if (command.op === 'set') {
     // The most frequent command skips the walk over its fields.
     const bytes = 2 * (command.key.length + command.value.length + ELEMENT_BYTES);
-    return { bytes, elements: 0, dependsOnState: false, shortens: false };
+    return { bytes, elements: 0, dependsOnState: false, shortens: false, hasScript: false };
   }
-  const demands = { bytes: 0, elements: 0, dependsOnState: false, shortens: false };
+  const demands = { bytes: 0, elements: 0, dependsOnState: false, shortens: false, hasScript: false };
   if (command.op !== 'transaction') return addDemands(demands, command);
   demands.elements = command.conditions.length + command.steps.length;
   for (const step of command.steps) addDemands(demands, step);
@@ -56,7 +58,9 @@ function addDemands(demands: Demands, step: KvStep): Demands {
   }
   // Characters count twice, because a sorted set stores them twice.
   if (canGrow(operation, step)) demands.bytes += 2 * size + ELEMENT_BYTES * (1 + elements);
-  demands.elements += elements;
+  // Replicas replay effects without limits, so only a leader may make them: no gateway admits this much work.
+  demands.elements += step.op === 'effects' ? Number.POSITIVE_INFINITY : elements;
+  demands.hasScript ||= step.op === 'eval';
   demands.shortens ||= operation.shortens === true;
   demands.dependsOnState ||= (operation.cost ?? operation.list ?? operation.shortens) !== undefined;
   return demands;

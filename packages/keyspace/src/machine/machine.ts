@@ -8,6 +8,8 @@ import {
 import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../changes/changes.ts';
 import { type KeyFilter, listKeys } from '../keys/list-keys.ts';
 import { KvStream, smallResult } from '../reads/stream.ts';
+import { MISPLACED, type ScriptEffects, type ScriptRequest } from '../scripts/operations.ts';
+import type { ScriptTarget } from '../scripts/script-run.ts';
 import { extendLeases } from '../system/leases.ts';
 import { KeyWatch } from '../watch/key-watch.ts';
 import { Budget, type KvLimits } from './budget.ts';
@@ -51,6 +53,9 @@ export interface KvContext {
   /** The entry's position in the log. It defaults to the index after the last entry. */
   readonly at?: { readonly index: number };
 }
+
+/** Runs a script on a fork, and returns its effects. */
+type Evaluate = (request: ScriptRequest, target: ScriptTarget) => ScriptEffects;
 
 /** The state machine of the key-value server. Keys and values are binary-safe, and commands have Redis semantics. */
 export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvResult> {
@@ -129,9 +134,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /**
    * Applies a command. Failures are returned as error results, so no other command that the codec accepts makes this throw.
+   * @param evaluate is given only on the leader's fork. Without it, a script is not run.
    * @throws RejectCommand if the command is newer than the version in force.
    */
-  apply(command: KvCommand, context: KvContext): KvResult {
+  apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {
     // A group passes the version in force. A standalone caller passes only the time, and gets the newest version.
     const { time, version = KV_VERSION }: KvContext & Partial<Pick<ApplyContext, 'version'>> = context;
     if (version < KV_VERSION && version < needsVersion(command)) {
@@ -140,11 +146,11 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     }
     this.#turn.begin(context.at?.index ?? this.#turn.index + 1);
     const budget = command.limits === undefined ? null : new Budget(this.#database, command.limits);
-    if (command.op !== 'transaction') return this.#run(command, time, budget);
+    if (command.op !== 'transaction') return this.#run(command, time, budget, evaluate);
     this.#moveTo(time, REMOVED_BY_COMMAND);
     const { conditions, steps, whole } = command;
     if (!conditions.every((each) => this.holds(each))) return NONE;
-    const run = (step: KvStep): KvResult => this.#run(step, time, budget);
+    const run = (step: KvStep): KvResult => this.#run(step, time, budget, evaluate);
     // A single step needs no rollback, because a step that fails changes nothing.
     const undoable = whole && steps.length > 1 ? [this.#databases] : [];
     for (const each of undoable) each.begin();
@@ -153,9 +159,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return answer;
   }
 
-  #run(step: KvStep, time: number, budget: Budget | null): KvResult {
+  #run(step: KvStep, time: number, budget: Budget | null, evaluate?: Evaluate): KvResult {
     const operation = operationOf(step.op);
     if (!isQueryNumber(operation.number)) this.#moveTo(time, REMOVED_BY_COMMAND);
+    if (step.op === 'effects') return this.#replay(step, time, budget);
+    if (step.op === 'eval' && evaluate !== undefined)
+      return this.#finishScript(evaluate(step, this.#scriptTarget), budget);
     const database = this.#live.at(step.db);
     if (budget === null) return operation.run(database, step);
     const cost = this.#charge(budget, step);
@@ -164,6 +173,38 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const result = operation.run(database, step);
     if (result.kind !== 'error') spend(this.#database, cost);
     return result;
+  }
+
+  #replay(effects: ScriptEffects, time: number, budget: Budget | null): KvResult {
+    if (effects.index !== this.#turn.index || effects.time !== time) return MISPLACED;
+    for (const step of effects.steps) this.#runForScript(step as KvStep);
+    return this.#finishScript(effects, budget);
+  }
+
+  /**
+   * Runs a step of a script. The fork and the replicas both come through here, with no limit that the steps share, so a write that succeeded
+   * on the fork does the same on replay. Reads and failed writes are not logged, so they must not remove expired keys.
+   */
+  #runForScript(step: KvStep): KvResult {
+    const operation = operationOf(step.op);
+    const result = this.#turn.apart(() => operation.run(this.#live.at(step.db), step));
+    if (result.kind !== 'error' && !isQueryNumber(operation.number))
+      this.#moveTo(this.time, REMOVED_BY_COMMAND);
+    return result;
+  }
+
+  #finishScript(effects: ScriptEffects, budget: Budget | null): KvResult {
+    budget?.draw(effects.grownBytes);
+    return operationOf(effects.op).run(this.#database, effects);
+  }
+
+  get #scriptTarget(): ScriptTarget {
+    return {
+      machine: this,
+      database: this.#database,
+      run: (step) => this.#runForScript(step),
+      charge: (budget, step) => this.#charge(budget, step),
+    };
   }
 
   #charge(budget: Budget, step: KvStep): Cost | KvError {
@@ -208,8 +249,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   query(query: KvQuery): KvResult {
-    this.#turn.begin(this.#turn.index);
-    return operationOf(query.op).run(this.#live.at(query.db), query);
+    return this.#turn.apart(() => operationOf(query.op).run(this.#live.at(query.db), query));
   }
 
   /**
@@ -219,8 +259,11 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * @param defer streams even a small list, for a caller that could not send it yet.
    */
   read(query: KvQuery, defer = false): KvResult | KvStream {
+    return this.#turn.apart(() => this.#read(query, defer));
+  }
+
+  #read(query: KvQuery, defer: boolean): KvResult | KvStream {
     const operation = operationOf(query.op);
-    this.#turn.begin(this.#turn.index);
     const database = this.#live.at(query.db);
     if (operation.list === undefined) return operation.run(database, query);
     const listing = operation.list(database, query);
@@ -283,6 +326,20 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const { main, system, others, time } = this.#databases.content();
     system.items.release();
     return new KvCapture(main.items, time, main.collections, system.collections, others);
+  }
+
+  /** Returns a machine with the same state, in O(1), but without change feeds or watches. The caller must {@link release} it. */
+  fork(): KvMachine {
+    const fork = new KvMachine();
+    const snapshot = this.createSnapshot();
+    fork.installSnapshot(snapshot);
+    snapshot.release();
+    return fork;
+  }
+
+  /** Empties a fork, so that the machine that it shared blocks with stops copying them. */
+  release(): void {
+    this.installSnapshot(new KvSnapshot(KV_VERSION));
   }
 
   createSnapshot(): Snapshot {

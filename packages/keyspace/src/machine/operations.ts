@@ -4,6 +4,7 @@ import { databaseCommands } from '../keys/databases.ts';
 import { keyCommands, keyQueries } from '../keys/operations.ts';
 import { sortCommands, sortQueries } from '../keys/sort.ts';
 import { listCommands, listQueries } from '../lists/operations.ts';
+import { scriptCommands, scriptQueries } from '../scripts/operations.ts';
 import { setCommands, setQueries } from '../sets/operations.ts';
 import { sortedSetCommands, sortedSetQueries } from '../sorted-sets/operations.ts';
 import { deliveryCommands } from '../streams/delivery.ts';
@@ -18,8 +19,29 @@ import { takejobs } from '../system/take-jobs.ts';
 import { waiterCommands, waiterQueries } from '../system/waiters.ts';
 import { guardCommands } from '../watch/guards.ts';
 import { atLeast, databaseNumber, type Field } from './fields.ts';
-import { type Latin1Reader, Latin1Writer } from './latin1-bytes.ts';
+import { type Latin1Reader, Latin1Writer, varintBytes } from './latin1-bytes.ts';
 import type { AnyOperation, Sent } from './operation.ts';
+
+/** A write of a script, which its length precedes. */
+const scriptStep: Field<{ readonly op: string }> = {
+  bytes(step) {
+    const { length } = encodeOperation(step);
+    if (!isScriptStep(operationOf(step.op)))
+      throw new RangeError(`${step.op} cannot be an effect of a script`);
+    return varintBytes(length) + length;
+  },
+  write: (writer, step) => writer.part(encodeOperation(step)),
+  read: (reader) =>
+    reader.within(reader.varint(), () =>
+      decodeOperation(reader, (row) => {
+        if (!isScriptStep(row)) throw new DecodeError(`${row.op} cannot be an effect of a script`, 0);
+      }),
+    ),
+};
+
+function isScriptStep({ op, number, step }: AnyOperation): boolean {
+  return op !== 'eval' && op !== 'effects' && step !== false && !isQueryNumber(number);
+}
 
 const commands = [
   ...keyCommands,
@@ -39,6 +61,7 @@ const commands = [
   ...jobCommands,
   takejobs,
   ...guardCommands,
+  ...scriptCommands(scriptStep),
 ] as const;
 
 const queries = [
@@ -55,6 +78,7 @@ const queries = [
   ...leaseQueries,
   ...waiterQueries,
   ...jobQueries,
+  ...scriptQueries,
 ] as const;
 
 /** Names the database of an operation or a condition. */
@@ -123,17 +147,30 @@ function encodeFields(sent: { readonly op: string }): Uint8Array {
   return writer.finish();
 }
 
-/** Decodes an operation that fills the rest of the reader. Each operation has exactly one encoding. @throws DecodeError */
-export function decodeOperation(reader: Latin1Reader): KvPlainCommand | KvQuery {
+/**
+ * Decodes an operation that fills the rest of the reader. Each operation has exactly one encoding.
+ *
+ * @param check may refuse the row before its fields are read.
+ * @throws DecodeError
+ */
+export function decodeOperation(
+  reader: Latin1Reader,
+  check?: (row: AnyOperation) => void,
+): KvPlainCommand | KvQuery {
   const number = reader.u8();
-  if (number !== IN_DATABASE) return decodeRow(reader, number);
+  if (number !== IN_DATABASE) return decodeRow(reader, number, check);
   const db = otherDatabase.read(reader);
-  return { ...decodeRow(reader, reader.u8()), db };
+  return { ...decodeRow(reader, reader.u8(), check), db };
 }
 
-function decodeRow(reader: Latin1Reader, number: number): KvPlainCommand | KvQuery {
+function decodeRow(
+  reader: Latin1Reader,
+  number: number,
+  check?: (row: AnyOperation) => void,
+): KvPlainCommand | KvQuery {
   const row = byNumber.get(number);
   if (row === undefined) throw new DecodeError(`no operation has the number ${number}`, 0);
+  check?.(row.operation);
   const sent = row.operation.codec?.decode(reader) ?? decodeFields(row, reader);
   reader.end();
   return sent as KvPlainCommand | KvQuery;

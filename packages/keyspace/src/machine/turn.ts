@@ -30,6 +30,17 @@ export class Turn {
     this.#looked = false;
   }
 
+  /** Runs `work` with a fresh budget, and leaves the entry's budget as it was. */
+  apart<Result>(work: () => Result): Result {
+    const before = [this.#bytes, this.#floor, this.#looks, this.#looked] as const;
+    this.begin(this.#index);
+    try {
+      return work();
+    } finally {
+      [this.#bytes, this.#floor, this.#looks, this.#looked] = before;
+    }
+  }
+
   /** Limits the answer to `bytes`, except that its first item may be longer. */
   shortenAnswer(bytes: number): void {
     this.#floor = Math.max(0, MAX_ANSWER_BYTES - bytes);

@@ -97,7 +97,9 @@ function usedBy(row: AnyOperation, operation: Record<string, unknown>, fill: num
 }
 
 describe('the names that an operation touches', () => {
-  it.each(operations.map((row) => [row.op, row] as const))('include every key that %s uses', (_, row) => {
+  // The steps of `effects` cannot be drawn from their field. It touches all keys, and no gateway admits it.
+  const drawable = operations.filter(({ op }) => op !== 'effects');
+  it.each(drawable.map((row) => [row.op, row] as const))('include every key that %s uses', (_, row) => {
     const numbers = fc.sample(fc.nat(), { seed: row.number, numRuns: 4_096 });
     let checked = 0;
     for (let tries = 0; tries < 200 && checked < 15; tries++) {

@@ -41,6 +41,7 @@ function customRules<Command>(machine: NodeMachine<Command, unknown, unknown>): 
         machine.grows?.(command) === false ? 0 : 2 * encodedBytes(machine.commands, command) + ENTRY_BYTES,
       elements: 0,
       dependsOnState: false,
+      hasScript: false,
       shortens: false,
     }),
     priorityOf: () => 'normal',

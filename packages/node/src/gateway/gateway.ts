@@ -89,7 +89,7 @@ export class Gateway<Command = KvCommand> {
     }
     if (version > this.#version && version > this.version)
       return { refused: 'version', op: this.rules.nameOf(command), version };
-    const { bytes, elements, dependsOnState, shortens } = demands;
+    const { bytes, elements, dependsOnState, shortens, hasScript } = demands;
     const work = this.#maxWork - elements * ELEMENT_WORK;
     if (work < 0) return { refused: 'work' };
     const free = this.#freeBytes();
@@ -105,7 +105,7 @@ export class Gateway<Command = KvCommand> {
     // Answers in flight all wait in this node's memory. With these shares, their sum stays below twice the first.
     const share = shortens ? 1 / (1 + this.#inFlight.answer) ** 2 : 1;
     const limits = this.#limits(machine, work, free - this.#reservedBytes - bytes, share);
-    const kind = shortens ? 'answer' : bytes > 0 ? 'allowance' : 'fixed';
+    const kind = shortens ? 'answer' : bytes > 0 || hasScript ? 'allowance' : 'fixed';
     if (this.version >= LIMITS_SINCE) return this.#reserve({ ...command, limits }, bytes, kind);
     // Older members cannot enforce limits, so the best that can be done is to check them on this node's state.
     const growth = machine.estimate(command as KvCommand, limits);

@@ -1,5 +1,5 @@
 import { type AnyStateMachine, type Logger, type SmaltiError, silentMeter } from '@smalti/core';
-import type { KvMachine } from '@smalti/keyspace';
+import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import type { GroupEvent, LeaveOptions, Order, Platform } from '@smalti/raft';
 import { AuditLog } from '../audit/index.ts';
@@ -42,6 +42,7 @@ import { OnlineTracker } from './online-tracker.ts';
 import { type NodeTransport, type OpenNode, openMemoryNode, openNode, openTransport } from './open-node.ts';
 import type { NodeParts } from './parts.ts';
 import { storeId } from './portless.ts';
+import { loadScriptEngine } from './protocols.ts';
 import { refuseItself } from './refuse-itself.ts';
 import { refuseUnreachable } from './refuse-unreachable.ts';
 import { markRemoved, renewIfRemoved } from './removed-directory.ts';
@@ -317,6 +318,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.#closers.push(() => node.close());
     this.failed = node.failed;
     if (this.#parts.ports === undefined) this.memory = this.#watchMemory(settings, platform);
+    const loadEngine = () => loadScriptEngine(this.#parts.loadProtocols, logger);
+    const preparer = isKeyspace(this.machine)
+      ? new ScriptPreparer({ machine: this.machine, loadEngine, now: () => platform.clock.now() })
+      : null;
     const ordered = (order: Order): void => this.#ordered(order);
     try {
       const leadAloneAtOnce = settings.data !== '' && (await room(() => this.#claimDirectory(settings)));
@@ -325,6 +330,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
         node.join({
           ...joinOptions(named, keys, this.machine, checkpoints, ordered, this.plugins),
           leadAloneAtOnce,
+          ...(preparer === null ? {} : { preparer }),
         }),
       );
       this.#serveGroup(group, checkpoints, platform, events);

@@ -1,4 +1,5 @@
 import type { Logger } from '@smalti/core';
+import type { ScriptEngine } from '@smalti/keyspace';
 import type { Access, KvService, NodeService, NodeTls, ServerCounts } from '../service/index.ts';
 import type { MemberSettings } from '../settings/index.ts';
 
@@ -40,7 +41,20 @@ export interface ProtocolDeps {
 export interface Protocols {
   resp(deps: ProtocolDeps & { readonly service: KvService }): Promise<ProtocolServer>;
   http(deps: ProtocolDeps): Promise<ProtocolServer>;
+  /** Loads the interpreter of Lua scripts. A leader needs it even if it has no ports, because it runs the scripts of all members. */
+  scripts?(logger: Logger): Promise<ScriptEngine>;
 }
 
-/** Loads the protocol servers. The node calls it only when it opens a client port. */
+/** Loads the protocol servers. The node calls it only when it opens a client port, or leads and receives a script. */
 export type LoadProtocols = () => Promise<Protocols>;
+
+/** @throws Error if the program has supplied no interpreter. */
+export async function loadScriptEngine(
+  load: LoadProtocols | undefined,
+  logger: Logger,
+): Promise<ScriptEngine> {
+  const protocols = await load?.();
+  if (protocols?.scripts === undefined)
+    throw new Error('start this node with smalti or @smalti/server, or pass loadProtocols');
+  return protocols.scripts(logger);
+}

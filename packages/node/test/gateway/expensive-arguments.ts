@@ -242,5 +242,11 @@ export function expensiveArguments(
     deadjobs: () => [{ name, ids: existing(), how: 'revive' }],
     jobs: () => [{ name, after: null, dead: MAX }],
     guard: () => [{ keys: existing() }],
+    eval: () => [{ mode: 'write', sha: '', source: long(), keys: existing(), args: [] }],
+    effects: () => [
+      { index: 0, time: 0, steps: [], grownBytes: 0, cache: ['', long(), true], aborted: false, reply: '' },
+    ],
+    scriptflush: () => [{}],
+    scriptexists: () => [{ shas: existing() }],
   };
 }

@@ -29,6 +29,7 @@ import type { EventOptions, GroupEvent } from './events.ts';
 import type { GroupMemory } from './memory.ts';
 import type { CallOptions, Limits, Platform, ReadOptions, Timing } from './options.ts';
 import type { Order } from './orders.ts';
+import type { CommandPreparer } from './preparer.ts';
 import type { GroupQuestions } from './questions.ts';
 import type { SkipOptions, SkippedCommand } from './skips.ts';
 import type { GroupStatus } from './status.ts';
@@ -82,6 +83,8 @@ export interface JoinOptions<Command, Query, Result> {
    */
   readonly group?: GroupId;
   readonly machine: StateMachine<Command, Query, Result>;
+  /** Replaces certain commands by their effects while this node leads. Default: none. */
+  readonly preparer?: CommandPreparer<Command>;
   /**
    * The strategies by which a lagging node catches up; at least one. Every node of the group must have all of them, and serves peers with
    * each. The order only determines which this node tries first. Their signatures are part of the group id.

@@ -16,6 +16,7 @@ import {
 import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
 import { aborted, offline, overtaken, sessionUnknown, unknownOutcome } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
+import type { CommandPreparer } from '../api/preparer.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { Admission } from './admission.ts';
 import { type ClientSession, OpenSessions, OwnSession } from './client-sessions.ts';
@@ -42,6 +43,9 @@ const SWEEP_THRESHOLD = 1024;
 /** The size of the buffers from which envelopes are allocated. */
 const ENVELOPES_BYTES = 16 * 1024;
 
+/** A command that must be prepared is given up when this many leaders were lost before they appended it, in case it was the cause. */
+const MAX_LOST_LEADERS = 2;
+
 /** Creates a caller's error from its command's outcome and id. */
 export type Explain = (outcome: Outcome, id: CommandId | null) => SmaltiError;
 
@@ -58,6 +62,9 @@ export class Commands {
   readonly origin: string;
   readonly #context: Pick<GroupContext, 'platform' | 'limits' | 'applied' | 'offlineReason' | 'wake'>;
   readonly #admission: Admission;
+  readonly #preparer: Pick<CommandPreparer<unknown>, 'wants'> | undefined;
+  /** The number of pending requests that the leader must prepare. */
+  #unprepared = 0;
   readonly #open = new Map<number, Request>();
   #queue: Request[] = [];
   #sweepAt = SWEEP_THRESHOLD;
@@ -77,7 +84,9 @@ export class Commands {
     origin: string,
     context: Pick<GroupContext, 'platform' | 'limits' | 'applied' | 'offlineReason' | 'wake'>,
     admission: Admission,
+    preparer?: Pick<CommandPreparer<unknown>, 'wants'>,
   ) {
+    this.#preparer = preparer;
     this.origin = origin;
     this.#context = context;
     this.#admission = admission;
@@ -103,6 +112,11 @@ export class Commands {
     return this.#queue.length;
   }
 
+  /** True if a queued command must be prepared. */
+  get hasUnprepared(): boolean {
+    return this.#unprepared > 0 && this.#queue.some((each) => each.unprepared && each.state === 'queued');
+  }
+
   // Calls
 
   /**
@@ -123,6 +137,10 @@ export class Commands {
     const inMs = kind.type === 'fill' ? null : (timeoutMs ?? DEFAULT_TIMEOUT_MS);
     this.#admission.admit(calls?.share ?? null, bytes, inMs);
     const request = this.#add(commands, kind, calls, bytes, settle);
+    if (commands.length === 1 && kind.type !== 'feed' && this.#preparer?.wants(commands[0] as Uint8Array)) {
+      request.unprepared = true;
+      this.#unprepared += 1;
+    }
     if (!this.#isAwake) this.#wake();
     request.deadline = timeoutMs === undefined ? this.#usual : this.#deadlines.in(timeoutMs);
     if (signal !== undefined) {
@@ -191,16 +209,23 @@ export class Commands {
   /**
    * Dequeues the next requests, up to the limits but at least one, with sequence numbers and envelopes. The caller must pass each to
    * {@link sent}, {@link placed} or {@link back}.
+   *
+   * Fed commands are not taken together with commands that must be prepared: the leader may append such a forward in pieces, and a fed
+   * command's index is computed from the first index of its forward.
    */
   take(maxEntries: number, maxBytes: number): readonly Request[] {
     const requests: Request[] = [];
     let entries = 0;
     let bytes = 0;
     let taken = 0;
+    let [hasFed, hasUnprepared] = [false, false];
     for (const request of this.#queue) {
       if (request.state === 'queued') {
         const more = Math.max(1, request.commands.length);
         if (requests.length > 0 && (entries + more > maxEntries || bytes + request.bytes > maxBytes)) break;
+        hasFed ||= request.kind.type === 'feed';
+        hasUnprepared ||= request.unprepared;
+        if (hasFed && hasUnprepared) break;
         entries += more;
         bytes += request.bytes;
         requests.push(request);
@@ -256,12 +281,16 @@ export class Commands {
   /** Requeues, in order, the requests that were sent to a lost leader. Fed commands are not resent. */
   recall(): void {
     const lost: Request[] = [];
+    const suspects: Request[] = [];
     for (const request of this.#open.values()) {
       if (request.kind.type === 'feed' || request.state === 'queued') continue;
       request.copies = true;
       lost.push(request);
+      if (request.unprepared && request.state === 'sent' && ++request.lostLeaders === MAX_LOST_LEADERS)
+        suspects.push(request);
     }
     this.back(lost);
+    for (const request of suspects) this.#giveUp(request, unknownOutcome(idOf(request), null));
   }
 
   /** Assigns a request's sequence number when it is first dequeued. @returns the payloads of its entries. */
@@ -486,6 +515,7 @@ export class Commands {
     if (request.state === 'done') return;
     request.state = 'done';
     this.#open.delete(request.number);
+    if (request.unprepared) this.#unprepared -= 1;
     this.#admission.give(request.calls?.share ?? null, request.bytes);
     this.#tell(request, error, settlement);
   }

@@ -13,6 +13,8 @@ import type { Backlog, Room } from './backlog.ts';
 import type { BeforeAppend } from './before-append.ts';
 import type { Commands } from './commands.ts';
 import { ForwardReplies } from './forward-replies.ts';
+import type { PreparedRound, PreparedRounds } from './prepared-round.ts';
+import type { Request } from './request.ts';
 
 /** Commands that a follower has forwarded, and that wait to be proposed. */
 interface Foreign {
@@ -22,10 +24,24 @@ interface Foreign {
   readonly term: Term;
   readonly envelopes: readonly Uint8Array[];
   readonly bytes: number;
+  /** True if a command must be prepared. Such a forward may be appended in pieces. */
+  readonly unprepared: boolean;
+  /** The number of envelopes that are in the log, and the index of the first. */
+  done: number;
+  first: Index;
+}
+
+/** The envelopes of a forward that one proposal holds: they start at the draft `at`, and end before the envelope `end`. */
+interface Piece {
+  readonly item: Foreign;
+  readonly at: number;
+  readonly end: number;
 }
 
 /** The memory that an envelope needs in addition to its bytes. */
 const OVERHEAD_BYTES = 256;
+/** A round takes at most this many of the node's own entries, because most of them may have to be requeued. */
+const MAX_ROUND_ENTRIES = 1_024;
 
 /**
  * Batches a leader's own and forwarded commands into proposals. A batch is proposed at the end of a turn once the previous one is on this
@@ -33,6 +49,9 @@ const OVERHEAD_BYTES = 256;
  *
  * After one forward is refused, all that follow are refused too, so that later commands cannot overtake it. The sender ends this by
  * skipping a number.
+ *
+ * While a command waits to be prepared, all commands are proposed in rounds: see {@link PreparedRounds}. Effects exist only in the drafts of
+ * their round, so a command that is requeued or resent is prepared again.
  */
 export class Proposals {
   readonly #context: Pick<GroupContext, 'consensus' | 'limits' | 'propose' | 'note'>;
@@ -40,6 +59,9 @@ export class Proposals {
   readonly #backlog: Backlog;
   readonly #beforeAppend: BeforeAppend;
   readonly #replies: ForwardReplies;
+  readonly #rounds: PreparedRounds | null;
+  /** Rounds start alternately with forwards and with own commands, so that neither can use up the time of every round. */
+  #foreignFirst = false;
   #foreign: Foreign[] = [];
   #foreignBytes = 0;
   /** The last refused forward of each sender. */
@@ -50,7 +72,9 @@ export class Proposals {
     commands: Commands,
     backlog: Backlog,
     beforeAppend: BeforeAppend,
+    rounds: PreparedRounds | null = null,
   ) {
+    this.#rounds = rounds;
     this.#context = context;
     this.#commands = commands;
     this.#backlog = backlog;
@@ -79,7 +103,17 @@ export class Proposals {
     this.#refused.delete(from);
     let bytes = 0;
     for (const envelope of envelopes) bytes += envelope.length + OVERHEAD_BYTES;
-    this.#foreign.push({ from, id, term, envelopes: ownPieces(envelopes), bytes });
+    const unprepared = envelopes.some((envelope) => this.#rounds?.wants(envelope));
+    this.#foreign.push({
+      from,
+      id,
+      term,
+      envelopes: ownPieces(envelopes),
+      bytes,
+      unprepared,
+      done: 0,
+      first: 0 as Index,
+    });
     this.#foreignBytes += bytes;
   }
 
@@ -92,8 +126,9 @@ export class Proposals {
 
   /** Refuses the queued forwards after a change of leader or term. */
   leaderLost(): void {
-    for (const foreign of this.#foreign.splice(0)) this.#refuse(foreign);
+    const queued = this.#foreign.splice(0);
     this.#foreignBytes = 0;
+    for (const item of queued) this.#abandon(item);
     this.#refused.clear();
     this.#replies.forgetAll();
   }
@@ -110,40 +145,61 @@ export class Proposals {
       this.#backlog.setFull(this.#commands.queued > 0);
       return;
     }
+    const needsRound = this.#commands.hasUnprepared || this.#foreign.some((item) => item.unprepared);
+    const round = needsRound ? (this.#rounds?.open(room) ?? null) : null;
+    if (needsRound && round === null) return;
     const drafts: EntryDraft[] = [];
     // Leave half of the capacity for forwarded commands.
     const share = this.#foreign.length > 0 ? Math.ceil(room.entries / 2) : room.entries;
-    const own = this.#commands.take(
-      Math.min(MAX_BATCH_ENTRIES, share),
-      Math.min(MAX_BATCH_BYTES, room.bytes),
-    );
-    this.#backlog.setFull(this.#commands.queued > 0);
-    for (const request of own) {
-      const refusal = this.#draft(drafts, request.envelopes, null);
-      if (refusal === null) continue;
-      this.#commands.refuse(request, refusal);
-      // Its sequence number must still be consumed.
-      for (const payload of request.envelopes) drafts.push({ kind: EntryKind.command, payload });
-    }
-    const foreign = this.#takeForeign(drafts, room.entries);
+    this.#foreignFirst = round === null ? false : !this.#foreignFirst;
+    let pieces = this.#foreignFirst ? this.#takeForeign(drafts, room.entries, round) : [];
+    const ownAt = drafts.length;
+    const own = this.#takeOwn(drafts, share, room.bytes, round);
+    if (!this.#foreignFirst) pieces = this.#takeForeign(drafts, room.entries, round);
+    round?.close();
     if (drafts.length === 0) return;
+    const foreign = pieces.map(({ item }) => item);
     const writers = foreign.flatMap(({ from }) => (from === null ? [] : [from]));
-    const entries = this.#context.propose(drafts, writers);
+    const entries = this.#context.propose(drafts, writers, round?.position);
     const head = entries?.[0];
     if (head === undefined) {
       this.#commands.back(own);
       // A leader refuses proposals during a leadership transfer, so keep the forwards until it has ended.
       if (this.#context.consensus.leads) this.#keep(foreign);
-      else for (const item of foreign) this.#refuse(item);
+      else for (const item of foreign) this.#abandon(item);
       return;
     }
     this.#backlog.proposed(entries ?? []);
     this.#backlog.placed(own.length);
-    let index = this.#commands.placed(own, head.index, head.term);
-    for (const { from, term, id, envelopes } of foreign) {
-      if (from !== null) this.#replies.give(from, { term, id, first: index });
-      index = (index + envelopes.length) as Index;
+    this.#commands.placed(own, (head.index + ownAt) as Index, head.term);
+    for (const { item, at, end } of pieces) {
+      if (item.done === 0) item.first = (head.index + at) as Index;
+      item.done = end;
+      const { from, term, id, first, envelopes } = item;
+      if (end < envelopes.length) this.#keep([item]);
+      else if (from !== null) this.#replies.give(from, { term, id, first });
     }
+  }
+
+  #takeOwn(
+    drafts: EntryDraft[],
+    entries: number,
+    bytes: number,
+    round: PreparedRound | null,
+  ): readonly Request[] {
+    const maxEntries = Math.min(round === null ? MAX_BATCH_ENTRIES : MAX_ROUND_ENTRIES, entries);
+    const own = this.#commands.take(maxEntries, Math.min(MAX_BATCH_BYTES, bytes));
+    this.#backlog.setFull(this.#commands.queued > 0);
+    for (const [at, request] of own.entries()) {
+      const refusal = this.#draft(round === null ? drafts : [], request.envelopes, null);
+      if (refusal !== null) this.#commands.refuse(request, refusal);
+      // The sequence number of a refused request must still be consumed.
+      else if (round === null) continue;
+      if (addDrafts(drafts, request.envelopes, 0, round) === request.envelopes.length) continue;
+      this.#commands.back(own.slice(at));
+      return own.slice(0, at);
+    }
+    return own;
   }
 
   /** Adds drafts for all of the envelopes, or for none. @returns the error if they were rejected. */
@@ -159,10 +215,9 @@ export class Proposals {
     }
   }
 
-  /** Takes at least one queued forward, because it may be larger than the whole capacity. */
-  #takeForeign(drafts: EntryDraft[], room: number): Foreign[] {
-    const { term } = this.#context.consensus;
-    const taken: Foreign[] = [];
+  /** Takes at least one queued forward, because it may be larger than the whole capacity. Only the last piece can be incomplete. */
+  #takeForeign(drafts: EntryDraft[], room: number, round: PreparedRound | null): Piece[] {
+    const taken: Piece[] = [];
     let bytes = 0;
     const most = Math.min(2 * MAX_BATCH_ENTRIES, room);
     while (
@@ -171,20 +226,42 @@ export class Proposals {
     ) {
       const item = this.#foreign.shift() as Foreign;
       this.#foreignBytes -= item.bytes;
-      const { from } = item;
-      const refused = from === null ? undefined : this.#refused.get(from);
-      const follows = refused?.term === item.term && refused.id + 1 === item.id;
-      const refusal = item.term !== term || follows ? null : this.#draft(drafts, item.envelopes, from);
-      if (refusal !== null)
-        this.#context.note('warn', `refuses what ${from ?? 'a follower'} has forwarded: ${refusal.message}`);
-      if (item.term !== term || follows || refusal !== null) {
-        this.#refuse(item);
-        continue;
-      }
+      const at = drafts.length;
+      if (item.done === 0 && !this.#accept(round === null ? drafts : [], item)) continue;
+      const end =
+        round === null ? item.envelopes.length : addDrafts(drafts, item.envelopes, item.done, round);
+      if (end === item.done) this.#keep([item]);
+      else taken.push({ item, at, end });
+      if (end < item.envelopes.length) break;
       bytes += item.bytes;
-      taken.push(item);
     }
     return taken;
+  }
+
+  /** Adds the drafts of a forward, or refuses it and returns false. */
+  #accept(drafts: EntryDraft[], item: Foreign): boolean {
+    const { term } = this.#context.consensus;
+    const { from } = item;
+    const refused = from === null ? undefined : this.#refused.get(from);
+    const follows = refused?.term === item.term && refused.id + 1 === item.id;
+    const refusal = item.term !== term || follows ? null : this.#draft(drafts, item.envelopes, from);
+    if (refusal !== null)
+      this.#context.note('warn', `refuses what ${from ?? 'a follower'} has forwarded: ${refusal.message}`);
+    if (item.term !== term || follows || refusal !== null) {
+      this.#refuse(item);
+      return false;
+    }
+    return true;
+  }
+
+  /**
+   * Gives up a queued forward. A refusal promises that none of it is in the log, so a partly appended one is never refused: it is finished if
+   * this node still leads, and otherwise its sender resends it to the next leader.
+   */
+  #abandon(item: Foreign): void {
+    const { leads, term } = this.#context.consensus;
+    if (item.done === 0) this.#refuse(item);
+    else if (leads && term === item.term) this.#keep([item]);
   }
 
   #keep(foreign: readonly Foreign[]): void {
@@ -202,4 +279,20 @@ export class Proposals {
 
 function hasRoom({ entries, bytes }: Room): boolean {
   return entries > 0 && bytes > 0;
+}
+
+/** Adds drafts for the envelopes from `start` on, until the round makes one wait. Returns the position of the first that was not added. */
+function addDrafts(
+  drafts: EntryDraft[],
+  envelopes: readonly Uint8Array[],
+  start: number,
+  round: PreparedRound | null,
+): number {
+  for (let at = start; at < envelopes.length; at++) {
+    const envelope = envelopes[at] as Uint8Array;
+    const payload = round === null ? envelope : round.next(envelope);
+    if (payload === null) return at;
+    drafts.push({ kind: EntryKind.command, payload });
+  }
+  return envelopes.length;
 }

@@ -70,6 +70,10 @@ export class Request implements Waiter {
   sequence = 0;
   /** True if an earlier copy may be in flight even though the request is queued. */
   copies = false;
+  /** True if the leader must prepare the command. */
+  unprepared = false;
+  /** The number of leaders that were lost after they may have begun to prepare the command. */
+  lostLeaders = 0;
   /** True once the caller has received a result or an error. */
   told = false;
   /** The term in which it was sent or placed. */

@@ -18,7 +18,7 @@ import { acknowledge } from './follower.ts';
 import { clockJumped, groupTime, isAgreed, knowsTime } from './group-time.ts';
 import { receive } from './inbox.ts';
 import { beginRepair, install, mayInstall } from './install.ts';
-import type { Effect, EngineRole, Input, LogShape } from './io.ts';
+import type { Effect, EngineRole, Input, LogShape, ProposalPosition } from './io.ts';
 import { makeEager } from './observers.ts';
 import {
   completeWrite,
@@ -44,6 +44,7 @@ import {
 import { heard, objected } from './rest.ts';
 import { appendCommitted, commitInSession, finishSession } from './session-requests.ts';
 import { checkDisk, checkEventLoop, timeRound, timeWrite } from './slow-leader.ts';
+import { noteLastStamp } from './time-jumps.ts';
 import { beginTransfer, expireTransfer } from './transfer.ts';
 import { type EngineView, type SessionView, sessionOf, viewOf } from './view.ts';
 
@@ -212,12 +213,15 @@ export class Engine {
         receive(core, input.from, input.message);
         return;
       case 'propose':
-        if (core.role !== 'leader' || core.transfer !== null) {
+        if (core.role !== 'leader' || core.transfer !== null || isPast(core, input.position)) {
           core.effects.push({ type: 'refused' });
           return;
         }
         for (const writer of input.writers ?? []) makeEager(core, writer);
-        this.#propose(input.drafts);
+        this.#propose(input.drafts, input.position?.stamp);
+        return;
+      case 'stamp':
+        core.effects.push({ type: 'stamp', stamp: this.#reserveStamp() });
         return;
       case 'read':
         handleRead(core, input.id);
@@ -300,12 +304,26 @@ export class Engine {
     this.#core.effects.push({ type: 'session-answer', refusal });
   }
 
-  #propose(drafts: Extract<Input, { type: 'propose' }>['drafts']): void {
+  /** Returns the stamp for a proposal that is about to be computed. The tick for a jump of group time is appended now, ahead of it. */
+  #reserveStamp(): number | null {
     const core = this.#core;
+    if (core.role !== 'leader' || core.transfer !== null) return null;
+    const { index } = core.log.last;
     const stamp = nextStamp(core);
+    noteLastStamp(core, stamp);
+    if (core.log.last.index > index) broadcastAppends(core);
+    return stamp;
+  }
+
+  #propose(drafts: Extract<Input, { type: 'propose' }>['drafts'], reserved?: number): void {
+    const core = this.#core;
+    const { stampCeiling } = core;
+    const stamp = reserved ?? nextStamp(core);
     const first = (core.log.last.index + 1) as Index;
     const entries = core.options.framer.seal(drafts, first, core.term, stamp);
     stageEntries(core, entries);
+    // The commands were sent before the stamp was reserved, so the time that has passed since then is not a jump.
+    if (reserved !== undefined) core.stampCeiling = stampCeiling;
     timeWrite(core);
     core.effects.push({ type: 'proposed', entries });
     // The appends carry the commit index.
@@ -394,4 +412,8 @@ export class Engine {
     this.#heard = { term, configuration, at };
     return at;
   }
+}
+
+function isPast({ log, lastStamp }: Core, position: ProposalPosition | undefined): boolean {
+  return position !== undefined && (position.after !== log.last.index || position.stamp < lastStamp);
 }

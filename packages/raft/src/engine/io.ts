@@ -29,7 +29,10 @@ export type Input =
       readonly type: 'propose';
       readonly drafts: readonly EntryDraft[];
       readonly writers?: readonly MemberKey[];
+      readonly position?: ProposalPosition | undefined;
     }
+  /** Asks for the stamp of a {@link ProposalPosition}. The answer is null if proposals are refused. */
+  | { readonly type: 'stamp' }
   /** A strong read, with an id chosen by the caller. */
   | { readonly type: 'read'; readonly id: number }
   /** The write `seq` and all earlier writes are on disk. */
@@ -118,6 +121,7 @@ export type Effect =
   | { readonly type: 'commit'; readonly index: Index }
   /** The drafts of a `propose` have been appended. */
   | { readonly type: 'proposed'; readonly entries: readonly Entry[] }
+  | { readonly type: 'stamp'; readonly stamp: number | null }
   /** The `propose` was refused, because this node is not the leader or is transferring leadership. */
   | { readonly type: 'refused' }
   | { readonly type: 'read-ready'; readonly id: number; readonly index: Index; readonly stamp: number }
@@ -192,3 +196,9 @@ export type SessionEnd =
   | 'disk-full';
 
 export type EngineRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
+
+/** The last index and the group time on which a proposal was computed. The proposal is refused if the log has moved past either. */
+export interface ProposalPosition {
+  readonly after: Index;
+  readonly stamp: number;
+}

@@ -11,6 +11,7 @@ import type {
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
 import type { Platform } from '../api/options.ts';
+import type { ProposalPosition } from '../engine/io.ts';
 import type { ChangeRefusal, ConfigurationChange } from '../engine/membership.ts';
 import type { EngineView, PeerView } from '../engine/view.ts';
 
@@ -79,7 +80,11 @@ export interface GroupContext {
    *
    * @param writers the other members that wait for the results.
    */
-  propose(drafts: readonly EntryDraft[], writers?: readonly MemberKey[]): readonly Entry[] | null;
+  propose(
+    drafts: readonly EntryDraft[],
+    writers?: readonly MemberKey[],
+    position?: ProposalPosition,
+  ): readonly Entry[] | null;
   /** Returns false, without sending, if the member is not connected or its send buffer is full. */
   send(to: MemberKey, body: GroupMessage): boolean;
   note(level: 'info' | 'warn', text: string): void;

@@ -21,7 +21,7 @@ import type { ClockStatus } from '../api/status.ts';
 import type { EngineOptions } from '../engine/core.ts';
 import type { Fresh } from '../engine/core-parts.ts';
 import { Engine } from '../engine/engine.ts';
-import type { Effect, EngineRole, Input, LogShape } from '../engine/io.ts';
+import type { Effect, EngineRole, Input, LogShape, ProposalPosition } from '../engine/io.ts';
 import { configurationOf } from '../engine/log.ts';
 import type { ChangeRefusal, ConfigurationChange } from '../engine/membership.ts';
 import type { Message } from '../engine/messages.ts';
@@ -250,8 +250,17 @@ export class Driver implements Consensus {
    *
    * @param writers the other members that wait for the results.
    */
-  propose(drafts: readonly EntryDraft[], writers: readonly MemberKey[] = []): readonly Entry[] | null {
-    return this.#ask<readonly Entry[] | null>({ type: 'propose', drafts, writers }, null);
+  propose(
+    drafts: readonly EntryDraft[],
+    writers: readonly MemberKey[] = [],
+    position?: ProposalPosition,
+  ): readonly Entry[] | null {
+    return this.#ask<readonly Entry[] | null>({ type: 'propose', drafts, writers, position }, null);
+  }
+
+  /** Returns the stamp for a proposal with a position, or null if proposals are refused. It may append a tick. */
+  reserveStamp(): number | null {
+    return this.#ask<number | null>({ type: 'stamp' }, null);
   }
 
   /** @param stopped the answer to return if the node has stopped. */
@@ -385,6 +394,9 @@ export class Driver implements Consensus {
         return;
       case 'proposed':
         this.#answer = effect.entries;
+        return;
+      case 'stamp':
+        this.#answer = effect.stamp;
         return;
       case 'refused':
         this.#answer = null;

@@ -15,6 +15,7 @@ import type {
 import type { CheckedCheckpoints } from '../api/checkpoint-options.ts';
 import type { GroupLimits } from '../api/defaults.ts';
 import type { Platform, Timing } from '../api/options.ts';
+import type { CommandPreparer } from '../api/preparer.ts';
 import type { AnyStateSync } from '../catch-up/strategy-codecs.ts';
 import type { DirectoryMarks } from '../marks/directory-marks.ts';
 import type { MembershipPolicy } from '../members/policy.ts';
@@ -31,6 +32,7 @@ export interface RuntimeOptions {
   /** The rollback marks of the node's data directory. */
   readonly marks: DirectoryMarks;
   readonly machine: AnyStateMachine;
+  readonly preparer?: CommandPreparer<unknown> | undefined;
   readonly sync: readonly AnyStateSync[];
   readonly keys: readonly Uint8Array[];
   /** The candidate group ids: the `group` option first, then those derived from the keys. */

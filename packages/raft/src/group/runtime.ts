@@ -26,10 +26,12 @@ import { onlyReadable } from '../calls/before-append.ts';
 import { Commands } from '../calls/commands.ts';
 import { EndedCalls } from '../calls/ended-calls.ts';
 import { Forwarding } from '../calls/forwarding.ts';
+import { PreparedRounds } from '../calls/prepared-round.ts';
 import { Proposals } from '../calls/proposals.ts';
 import { Reads } from '../calls/reads.ts';
 import { SyncHost } from '../catch-up/sync-host.ts';
 import { bornOf, lastStampOf, type Restored } from '../checkpoints/restore.ts';
+import type { ProposalPosition } from '../engine/io.ts';
 import type { Born } from '../founding/birth.ts';
 import { OwnCluster } from '../founding/own-cluster.ts';
 import { Watches } from '../machine/watches.ts';
@@ -125,10 +127,11 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     this.admission = new Admission(clock, limits, this.backlog);
     this.ended = new EndedCalls(this);
     platform.meter.gauge('group.max_pending_bytes', limits.maxPendingBytes);
-    this.commands = new Commands(options.boot, this, this.admission);
+    this.commands = new Commands(options.boot, this, this.admission, options.preparer);
     this.reads = new Reads(this, this.admission, (id) => this.replica?.read(id));
     this.forwarding = new Forwarding(this, this.commands, this.backlog, this.retry);
-    this.proposals = new Proposals(this, this.commands, this.backlog, onlyReadable(machine));
+    const rounds = options.preparer === undefined ? null : new PreparedRounds(this, options.preparer);
+    this.proposals = new Proposals(this, this.commands, this.backlog, onlyReadable(machine), rounds);
     this.membership = new Membership(options, this, {
       bonds: this.bonds,
       memory: this.memory,
@@ -196,8 +199,12 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     return offlineReasonOf(this.bonds.lastRefusal, this.ownCluster.founding, absence);
   }
 
-  propose(drafts: readonly EntryDraft[], writers?: readonly MemberKey[]): readonly Entry[] | null {
-    return this.replica?.driver.propose(drafts, writers) ?? null;
+  propose(
+    drafts: readonly EntryDraft[],
+    writers?: readonly MemberKey[],
+    position?: ProposalPosition,
+  ): readonly Entry[] | null {
+    return this.replica?.driver.propose(drafts, writers, position) ?? null;
   }
 
   send(to: MemberKey, body: GroupMessage): boolean {

@@ -314,7 +314,7 @@ export class Applier {
   }
 
   #tick(entry: Entry): void {
-    const context = this.#context(entry.index, entry);
+    const context = this.contextOf(entry.index, entry);
     const jumpMs = jumpIn(payloadOf(entry));
     if (jumpMs > 0) this.#machine.timeJumped?.(jumpMs, context);
     this.#machine.tick?.(context);
@@ -440,8 +440,8 @@ export class Applier {
   // Most runs have one command, for which extra allocations would cost as much as applying it.
 
   #contextsOf(length: number, last: Entry): ApplyContext[] {
-    if (length === 1) return [this.#context(last.index, last)];
-    return Array.from({ length }, (_, i) => this.#context((last.index - length + 1 + i) as Index, last));
+    if (length === 1) return [this.contextOf(last.index, last)];
+    return Array.from({ length }, (_, i) => this.contextOf((last.index - length + 1 + i) as Index, last));
   }
 
   #commandsIn(run: readonly Part[]): unknown[] {
@@ -450,7 +450,8 @@ export class Applier {
     return run.map(({ command }) => decodeTrusted(commands, command));
   }
 
-  #context(index: Index, { term, stamp }: Entry): ApplyContext {
+  /** Returns the context in which an entry after the applied index is applied, unless the version changes before it. */
+  contextOf(index: Index, { term, stamp }: Pick<Entry, 'term' | 'stamp'>): ApplyContext {
     const { group, network } = this.#parts.names;
     const { now: version, known } = this.version;
     if (version < known.oldest) this.version.refuse();

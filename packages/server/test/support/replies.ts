@@ -30,7 +30,7 @@ class Reader {
     const line = this.#text.slice(this.#at, end);
     this.#at = end + 2;
     const [kind, length] = [line.charAt(0), Number(line.slice(1))];
-    if ('+-:,_'.includes(kind) || length < 0) return line;
+    if ('+-:,_#('.includes(kind) || length < 0) return line;
     if (kind === '$' || kind === '=') {
       const bytes = this.#text.slice(this.#at, this.#at + length);
       this.#at += length + 2;

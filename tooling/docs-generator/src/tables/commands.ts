@@ -36,6 +36,7 @@ const GROUPS: Readonly<Record<string, string>> = {
   stream: 'Streams',
   generic: 'Keys',
   transactions: 'Transactions',
+  scripting: 'Scripting',
   smalti: 'Exactly-once writes',
   connection: 'The connection',
   server: 'The server',

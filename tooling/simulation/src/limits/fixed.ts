@@ -97,6 +97,11 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/mark-record',
   ],
   'bounds a discovery plugin, which no run has': ['core/discovery', 'raft/discovered-addresses'],
+  'bounds the preparation of commands, which only the scenarios of scripts have': [
+    'raft/prepared-round',
+    'raft/proposals:MAX_ROUND_ENTRIES',
+    'raft/commands:MAX_LOST_LEADERS',
+  ],
   'a guard against what no member does': [
     'core/bond-table',
     'core/link-session:MAX_FAILURES_OF_A_STRANGER',

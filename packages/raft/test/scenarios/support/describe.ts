@@ -135,6 +135,8 @@ export function effect(name: string, of: Exclude<Effect, { type: 'send' | 'persi
       return `${name} commits up to ${of.index}`;
     case 'proposed':
       return `${name} gives places: ${entries(of.entries)}`;
+    case 'stamp':
+      return `${name} reserves the stamp ${of.stamp}`;
     case 'refused':
       return `${name} refuses: it does not lead`;
     case 'read-ready':

@@ -1,4 +1,4 @@
-import type { KvResult, KvStep } from '@smalti/keyspace';
+import type { KvResult, KvStep, ScriptHost } from '@smalti/keyspace';
 import type { CommandOptions } from '@smalti/raft';
 import type { ConnectionState } from '../connection-state.ts';
 import type { Reply } from '../reply.ts';
@@ -35,6 +35,8 @@ export interface Call {
   hangUp(): void;
   /** Collects the command as a step of a transaction. Absent if the command is sent on its own. */
   collect?(step: KvStep, render: Render): void;
+  /** Set if a script calls the command. It must then reply before `run` returns. */
+  readonly script?: ScriptHost;
 }
 
 /** A command of the Redis protocol. */

@@ -257,6 +257,7 @@ function scan(call: Call): string | null {
   if (typeof options === 'string') return options;
   call.weigh(Math.min(options.count * KEY_BYTES, PAGE_BYTES));
   return readMachine(call, (machine, db) => {
+    while (call.script !== undefined && !machine.prepareScan(KEYS_A_LOOK, db)) call.script.checkTime();
     if (machine.prepareScan(KEYS_A_LOOK, db)) return page(call, options, db);
     void prepared(machine, db).then(() => call.reply(page(call, options, db)));
     return null;

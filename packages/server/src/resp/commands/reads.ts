@@ -73,6 +73,11 @@ export function readMachine(
 /** Runs the query after all writes that were acknowledged anywhere; after `READONLY`, only after those of the connection. */
 function runQuery(call: Call, query: KvQuery, render: (result: KvResult) => Reply | null): null | string {
   const { connection } = call;
+  if (call.script !== undefined) {
+    const reply = render(call.script.machine.query(query));
+    if (reply !== null) call.reply(reply);
+    return null;
+  }
   const { handle } = connection;
   if (handle === null) return LOADING;
   if (!connection.readonly) {

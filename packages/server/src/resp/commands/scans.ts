@@ -81,6 +81,7 @@ function scan(call: Call, type: Type): string | null {
       if (next === null) scans.close(key);
       return pageOf(next, keys);
     };
+    while (call.script !== undefined && !order.grow(MEMBERS_A_LOOK)) call.script.checkTime();
     if (order.grow(MEMBERS_A_LOOK)) return answer();
     void inSlices(() => order.grow(MEMBERS_A_LOOK)).then(() => call.reply(answer()));
     return null;

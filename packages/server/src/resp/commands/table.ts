@@ -13,6 +13,7 @@ import { keyspaceCommands } from './keyspace.ts';
 import { listCommands } from './lists.ts';
 import { NO_AUTH, refusalOf } from './refuse-command.ts';
 import { scanCommands } from './scans.ts';
+import { scriptCommands } from './scripts.ts';
 import { serverCommands } from './server.ts';
 import { sessionCommands } from './sessions.ts';
 import { setCommands } from './sets.ts';
@@ -45,6 +46,7 @@ export const TABLE: ReadonlyMap<string, RespCommand> = new Map(
     ...streamReadCommands,
     ...streamGroupCommands,
     ...transactionCommands,
+    ...scriptCommands,
     ...connectionCommands,
     ...serverCommands(() => TABLE),
     ...sessionCommands(() => TABLE),

@@ -1,0 +1,87 @@
+import type { Draft } from '../entries/types.ts';
+import { contentAt, type Database } from '../machine/database.ts';
+import { textOf } from '../machine/item.ts';
+import { OK } from '../machine/result.ts';
+
+/*
+ * The script cache is one hash in the system database, so it is replicated, and FLUSHALL leaves it alone. Its limits are part of machine
+ * version 4. A script that SCRIPT LOAD added is never evicted, because a client cannot recover from NOSCRIPT inside MULTI.
+ */
+
+const CACHE_KEY = '#scripts';
+/** This field holds the bytes that all scripts count for. */
+const BYTES_FIELD = 'bytes';
+/** This prefix and a hash name the field with a script's place and source. */
+const SOURCE = 's';
+/** This prefix, a place and a hash name a field for each script that may be evicted. They sort oldest first, before all other fields. */
+const EVICTABLE = '!';
+/** A place is the index of the entry that added the script, or this for a script that is never evicted. */
+const PINNED = '-'.repeat(16);
+
+export const MAX_CACHE_BYTES = 32 * 1024 * 1024;
+/** The number of scripts that are kept for EVAL, as in Redis 7.4. */
+export const MAX_EVICTABLE_SCRIPTS = 500;
+/** Each script counts for this much besides its source. */
+const SCRIPT_OVERHEAD_BYTES = 256;
+
+/** A script in the cache. */
+export interface CachedScript {
+  readonly source: string;
+  /** True if SCRIPT LOAD added it. */
+  readonly pinned: boolean;
+}
+
+/** Returns the script with this SHA-1 hash, or null. */
+export function cachedScript({ system }: Database, sha: string): CachedScript | null {
+  const item = contentAt(system, CACHE_KEY, 'hash')?.get(SOURCE + sha);
+  if (item === undefined) return null;
+  return { source: textOf(item).slice(PINNED.length), pinned: textOf(item).startsWith(PINNED) };
+}
+
+/** Returns the bytes that a script counts for. */
+export function scriptBytes(source: string): number {
+  return source.length + SCRIPT_OVERHEAD_BYTES;
+}
+
+/** Adds a script, or pins one that is there. Returns false if it does not fit even after evicting all that may be evicted. */
+export function cacheScript(
+  { system, index }: Database,
+  sha: string,
+  { source, pinned }: CachedScript,
+): boolean {
+  let fits = false;
+  system.change(CACHE_KEY, 'hash', (cache) => {
+    remove(cache, sha);
+    const excess = (): boolean => bytesIn(cache) + scriptBytes(source) > MAX_CACHE_BYTES;
+    for (let count = cache.rank(BYTES_FIELD); count > 0; count--) {
+      if (!excess() && (pinned || count < MAX_EVICTABLE_SCRIPTS)) break;
+      remove(cache, cache.at(0)?.[0].slice(EVICTABLE.length + PINNED.length) ?? '');
+    }
+    fits = !excess();
+    if (!fits) return OK;
+    const place = pinned ? PINNED : String(index).padStart(PINNED.length, '0');
+    cache.set(SOURCE + sha, place + source);
+    if (!pinned) cache.set(EVICTABLE + place + sha, '');
+    cache.set(BYTES_FIELD, String(bytesIn(cache) + scriptBytes(source)));
+    return OK;
+  });
+  return fits;
+}
+
+/** Removes all scripts. */
+export function flushScripts({ system }: Database): void {
+  system.remove(CACHE_KEY);
+}
+
+function remove(cache: Draft, sha: string): void {
+  const item = cache.get(SOURCE + sha);
+  if (item === undefined) return;
+  const text = textOf(item);
+  cache.delete(SOURCE + sha);
+  cache.delete(EVICTABLE + text.slice(0, PINNED.length) + sha);
+  cache.set(BYTES_FIELD, String(bytesIn(cache) - scriptBytes(text.slice(PINNED.length))));
+}
+
+function bytesIn(cache: Draft): number {
+  return Number(textOf(cache.get(BYTES_FIELD) ?? ''));
+}

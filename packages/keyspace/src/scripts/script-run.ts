@@ -1,0 +1,142 @@
+import { Budget, type KvLimits, OUT_OF_MEMORY, TOO_MUCH_WORK } from '../machine/budget.ts';
+import type { Cost } from '../machine/cost.ts';
+import type { Database } from '../machine/database.ts';
+import { demandsOf } from '../machine/demands.ts';
+import { spentBytes, spentSince } from '../machine/ledger.ts';
+import type { KvMachine } from '../machine/machine.ts';
+import { encodeOperation, isQueryNumber, operationOf } from '../machine/operations.ts';
+import type { KvError, KvResult } from '../machine/result.ts';
+import type { KvStep } from '../machine/types.ts';
+import { cachedScript, scriptBytes } from './cache.ts';
+import { type Script, ScriptAborted, type ScriptEngine, type ScriptHost } from './engine.ts';
+import type { ScriptEffects, ScriptRequest } from './operations.ts';
+
+const NO_SCRIPT = '-NOSCRIPT No matching script. Please use EVAL.\r\n';
+/** An upper bound on the bytes of effects besides their steps, source and reply. */
+const EFFECTS_BYTES = 128;
+/** The most bytes that the length of a step takes. */
+const LENGTH_BYTES = 5;
+
+/** The access to a fork that the machine grants while it prepares a script. */
+export interface ScriptTarget {
+  readonly machine: KvMachine;
+  readonly database: Database;
+  /** Runs a step in the way that replicas replay it. */
+  run(step: KvStep): KvResult;
+  charge(budget: Budget, step: KvStep): Cost | KvError;
+}
+
+/** The limits that all scripts of one command share. */
+export interface ScriptLimits extends KvLimits {
+  readonly maxMs: number;
+  readonly maxCommandBytes: number;
+  /** Returns true once `maxMs` have passed. */
+  isLate(): boolean;
+  /** The work and the bytes of the log entry that are left. */
+  work: number;
+  entryBytes: number;
+}
+
+/** One script on the leader's fork. It enforces the limits, and records the writes. */
+export class ScriptRun implements ScriptHost {
+  readonly machine: KvMachine;
+  readonly #target: ScriptTarget;
+  readonly #limits: ScriptLimits;
+  readonly #steps: KvStep[] = [];
+  readonly #memoryBefore: number;
+  /** The bytes by which the state may have grown when the script ends. */
+  readonly #allowance: number;
+
+  constructor(target: ScriptTarget, limits: ScriptLimits) {
+    this.machine = target.machine;
+    this.#target = target;
+    this.#limits = limits;
+    this.#memoryBefore = target.machine.memory;
+    this.#allowance = Math.max(0, limits.allowance - spentSince(target.database, limits.spent));
+  }
+
+  get isFull(): boolean {
+    return this.#allowance === 0;
+  }
+
+  get maxMs(): number {
+    return this.#limits.maxMs;
+  }
+
+  get #grownBytes(): number {
+    return Math.max(0, this.machine.memory - this.#memoryBefore);
+  }
+
+  /** Runs or loads the script, and returns its effects. The writes have then been made on the fork. @throws ScriptAborted */
+  evaluate(
+    { mode, sha, source: given, keys, args, db = 0 }: ScriptRequest,
+    engine: ScriptEngine,
+  ): ScriptEffects {
+    const cached = cachedScript(this.#target.database, sha);
+    const source = given ?? cached?.source;
+    if (source === undefined) return this.#effects(NO_SCRIPT);
+    const script: Script = { sha, source, keys, args, db, readOnly: mode === 'read' };
+    const problem = engine.compile(script, this);
+    if (problem !== null) return this.#effects(problem);
+    if (mode === 'load') {
+      if (cached === null && scriptBytes(source) > this.#allowance)
+        return this.#effects(`-${OUT_OF_MEMORY.message}\r\n`);
+      return this.#effects(`$${sha.length}\r\n${sha}\r\n`, cached?.pinned ? null : [sha, source, true]);
+    }
+    const reply = engine.run(script, this);
+    if (this.#grownBytes > this.#allowance) throw new ScriptAborted(OUT_OF_MEMORY.message);
+    // Caching is optional, so it never makes a script fail.
+    const room = Math.min(this.#allowance - this.#grownBytes, this.#limits.entryBytes - reply.length);
+    return this.#effects(reply, cached === null && scriptBytes(source) <= room ? [sha, source, false] : null);
+  }
+
+  run(step: KvStep): KvResult {
+    const isWrite = !isQueryNumber(operationOf(step.op).number);
+    const { bytes, elements, dependsOnState } = demandsOf(step as Parameters<typeof demandsOf>[0]);
+    // As in Redis, only a script that has not written yet gets an error that it can handle.
+    if (bytes > 0 && this.isFull && this.#steps.length === 0) return OUT_OF_MEMORY;
+    const room = this.#allowance + this.#limits.spare - this.#grownBytes - bytes;
+    if (room < 0) throw new ScriptAborted(OUT_OF_MEMORY.message);
+    this.#limits.work -= elements;
+    if (dependsOnState) this.#charge(step, room);
+    if (this.#limits.work < 0) throw new ScriptAborted(TOO_MUCH_WORK.message);
+    // Encoding comes first, so that the fork never holds a write that cannot be logged.
+    const encoded = isWrite ? encodeOperation(step).length + LENGTH_BYTES : 0;
+    const result = this.#target.run(step);
+    if (isWrite && result.kind !== 'error') {
+      this.#reserveEntry(encoded);
+      this.#steps.push(step);
+    }
+    return result;
+  }
+
+  checkTime(): void {
+    if (!this.#limits.isLate()) return;
+    throw new ScriptAborted(
+      `ERR the script was stopped and has no effect: it timed out after ${this.maxMs} ms, a quarter of the election timeout`,
+    );
+  }
+
+  #charge(step: KvStep, allowance: number): void {
+    const { database } = this.#target;
+    const limits = { work: this.#limits.work, allowance, spent: spentBytes(database), spare: 0 };
+    const cost = this.#target.charge(new Budget(database, limits), step);
+    if ('kind' in cost) throw new ScriptAborted(cost.message);
+    this.#limits.work -= cost.work;
+  }
+
+  #reserveEntry(bytes: number): void {
+    this.#limits.entryBytes -= bytes;
+    if (this.#limits.entryBytes >= 0) return;
+    throw new ScriptAborted(
+      `ERR the script was stopped and has no effect: its writes and its reply exceed maxCommandBytes, ${this.#limits.maxCommandBytes}`,
+    );
+  }
+
+  #effects(reply: string, cache: ScriptEffects['cache'] = null): ScriptEffects {
+    this.#reserveEntry(EFFECTS_BYTES + reply.length + (cache?.[1].length ?? 0));
+    const { index, time } = this.#target.database;
+    const grownBytes = this.#grownBytes + (cache === null ? 0 : scriptBytes(cache[1]));
+    return { op: 'effects', index, time, steps: this.#steps, grownBytes, cache, aborted: false, reply };
+  }
+}

@@ -1,0 +1,126 @@
+import { createHash } from 'node:crypto';
+import { parseInteger } from '@smalti/keyspace';
+import { array, failure, integer, simple } from '../reply.ts';
+import { toResp2 } from '../resp-tokens.ts';
+import { submit } from './calls.ts';
+import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from './command.ts';
+import { NOT_AN_INTEGER } from './integers.ts';
+import { ask } from './reads.ts';
+
+const SHA_LENGTH = 40;
+const NO_SCRIPT = failure('NOSCRIPT No matching script. Please use EVAL.');
+
+const HELP = [
+  'SCRIPT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
+  'EXISTS <sha1> [<sha1> ...]',
+  '    Return for each hash whether its script is in the cache.',
+  'FLUSH [ASYNC|SYNC]',
+  '    Remove all scripts from the cache.',
+  'KILL',
+  '    Return NOTBUSY: a script that runs for too long is stopped without it.',
+  'LOAD <script>',
+  '    Add a script to the cache without running it.',
+];
+
+const common = { keys: [0, 0, 0], group: 'scripting', since: 4 } as const;
+const running = { ...common, arity: -3, differs: 'See [scripts](#lua-scripts).' } as const;
+const flags = ['noscript', 'stale', 'skip_monitor', 'no_mandatory_keys', 'movablekeys'];
+
+/** The commands of Lua scripts. The leader runs a script, and the log holds its effects: see `src/scripts`. */
+export const scriptCommands: readonly RespCommand[] = [
+  {
+    ...running,
+    name: 'eval',
+    flags,
+    summary: 'Runs a Lua script.',
+    run: (call) => evaluate(call, 'write', 'source'),
+  },
+  {
+    ...running,
+    name: 'evalsha',
+    flags,
+    summary: 'Runs a cached Lua script.',
+    run: (call) => evaluate(call, 'write', 'sha'),
+  },
+  {
+    ...running,
+    name: 'eval_ro',
+    flags: ['readonly', ...flags],
+    summary: 'Runs a Lua script that does not write.',
+    run: (call) => evaluate(call, 'read', 'source'),
+  },
+  {
+    ...running,
+    name: 'evalsha_ro',
+    flags: ['readonly', ...flags],
+    summary: 'Runs a cached Lua script that does not write.',
+    run: (call) => evaluate(call, 'read', 'sha'),
+  },
+  {
+    ...common,
+    name: 'script',
+    arity: -2,
+    flags: ['noscript'],
+    summary: 'Manages the script cache.',
+    differs: 'Supports `LOAD`, `EXISTS`, `FLUSH` and `KILL`. The cache is replicated, and survives restarts.',
+    run: manage,
+  },
+];
+
+function evaluate(call: Call, mode: 'write' | 'read', by: 'source' | 'sha'): string | null {
+  const { words } = call;
+  const script = word(call, 1);
+  if (by === 'sha' && script.length !== SHA_LENGTH) return NO_SCRIPT;
+  const count = parseInteger(word(call, 2));
+  if (count === null) return NOT_AN_INTEGER;
+  if (count > words.length - 3) return failure("ERR Number of keys can't be greater than number of args");
+  if (count < 0) return failure("ERR Number of keys can't be negative");
+  const [sha, source] = by === 'sha' ? [script.toLowerCase(), null] : [shaOf(script), script];
+  const end = 3 + Number(count);
+  return send(call, { op: 'eval', mode, sha, source, keys: words.slice(3, end), args: words.slice(end) });
+}
+
+function send(call: Call, request: Extract<Parameters<typeof submit>[1], { op: 'eval' }>): string | null {
+  const { protocol } = call.connection;
+  return submit(call, request, (result, plain) => {
+    if (result.kind !== 'values') return plain(result);
+    const reply = result.values[0] ?? '';
+    return protocol === 3 ? reply : toResp2(reply);
+  });
+}
+
+function manage(call: Call): string | null {
+  const subcommand = word(call, 1).toLowerCase();
+  const args = call.words.slice(2);
+  const badArity = failure(wrongArity(`script|${subcommand}`));
+  switch (subcommand) {
+    case 'load': {
+      const [source] = args;
+      if (source === undefined || args.length > 1) return badArity;
+      return send(call, { op: 'eval', mode: 'load', sha: shaOf(source), source, keys: [], args: [] });
+    }
+    case 'exists':
+      if (args.length === 0) return badArity;
+      return ask(call, { op: 'scriptexists', shas: args.map((sha) => sha.toLowerCase()) }, (result, plain) =>
+        result.kind === 'values'
+          ? array(result.values.map((found) => integer(found === null ? 0 : 1)))
+          : plain(result),
+      );
+    case 'flush':
+      if (args.length > 1 || !/^a?sync$/i.test(args[0] ?? 'sync'))
+        return failure('ERR SCRIPT FLUSH only support SYNC|ASYNC option');
+      return submit(call, { op: 'scriptflush' });
+    case 'kill':
+      return args.length > 0 ? badArity : failure('NOTBUSY No scripts in execution right now.');
+    case 'debug':
+      return failure('ERR SCRIPT DEBUG is not supported: debug the script on a redis-server');
+    case 'help':
+      return array(HELP.map(simple));
+    default:
+      return failure(unknownSubcommand(call));
+  }
+}
+
+function shaOf(source: string): string {
+  return createHash('sha1').update(source, 'latin1').digest('hex');
+}

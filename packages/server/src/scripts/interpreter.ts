@@ -1,0 +1,201 @@
+import { createHash, randomInt } from 'node:crypto';
+import { brotliDecompressSync } from 'node:zlib';
+import { ScriptAborted } from '@smalti/keyspace';
+import type { Protocol } from '../resp/reply.ts';
+import { LUA_BINARY } from './generated/lua-binary.ts';
+import { PRELUDE } from './prelude.ts';
+import { writeReply } from './reply-bytes.ts';
+
+/** The interpreter reports to its host after this much fuel, which lasts about a millisecond. */
+export const FUEL_PER_SLICE = 100_000;
+/** The module's own C stack has 64 KiB and no guard. This one outlasts the native stack, whose overflow throws. */
+const STACK_BYTES = 8 * 1024 * 1024;
+/** The argument of `exit` when the fuel has run out. */
+const OUT_OF_FUEL = -1;
+/** The tags of the module's replies: a string, and no value. */
+const [BULK, NULL] = [2, 0];
+/** The bytes of a reply's tag and length. */
+const HEAD_BYTES = 5;
+
+const OUT_OF_MEMORY = 'ERR the script was stopped and has no effect: it needs more than 56 MiB of Lua memory';
+
+/** The calls that a running script makes. An exception ends the script: Lua cannot catch it. */
+export interface LuaHost {
+  /** Runs a command, and returns its reply in RESP. */
+  call(words: string[]): string;
+  setProtocol(protocol: Protocol): void;
+  /** @param level from 0, debug, to 3, warning. */
+  log(level: number, message: string): void;
+  /** Called each time the script has used {@link FUEL_PER_SLICE}. */
+  usedSlice(): void;
+}
+
+/** The exports of lua-redis-wasm. A function that returns a pointer and a length stores them at `result`. */
+interface Exports {
+  readonly memory: { readonly buffer: ArrayBuffer };
+  readonly fuel: { value: number };
+  readonly __indirect_function_table: { get(index: number): (a: number, b: number) => void };
+  __wasm_call_ctors(): void;
+  init(): number;
+  set_compat(flags: number): void;
+  set_limits(instructions: number, replyBytes: number, argumentBytes: number): void;
+  eval_with_args(
+    result: number,
+    code: number,
+    codeBytes: number,
+    args: number,
+    argBytes: number,
+    keys: number,
+  ): void;
+  alloc(bytes: number): number;
+  free_mem(pointer: number): void;
+  setThrew(threw: number, value: number): void;
+  emscripten_stack_get_current(): number;
+  _emscripten_stack_restore(pointer: number): void;
+}
+
+/** The types of Node.js do not declare WebAssembly. */
+declare const WebAssembly: {
+  Module: (new (
+    bytes: Uint8Array,
+  ) => object) & { imports(module: object): { module: string; name: string }[] };
+  Instance: new (module: object, imports: object) => { readonly exports: Exports };
+};
+
+/** Unwinds the WebAssembly stack for a Lua error, as `longjmp` does. It is not an `Error`, because a stack trace would be slow. */
+const LONG_JUMP = Symbol('longjmp');
+
+let compiledModule: object | null = null;
+
+const IDLE: LuaHost = { call: () => '_\r\n', setProtocol() {}, log() {}, usedSlice() {} };
+
+/**
+ * One instance of Redis's Lua 5.1, in 64 MiB of WebAssembly memory. It can reach only its {@link LuaHost}: every system call throws. After
+ * a method has thrown, the instance must not be used again.
+ */
+export class Interpreter {
+  readonly #wasm: Exports;
+  readonly #memory: Buffer;
+  /** Receives the results of `eval_with_args`. */
+  readonly #result: number;
+  #host = IDLE;
+
+  constructor() {
+    compiledModule ??= new WebAssembly.Module(brotliDecompressSync(Buffer.from(LUA_BINARY, 'base64')));
+    const imports = this.#imports();
+    for (const { name } of WebAssembly.Module.imports(compiledModule)) {
+      imports[name] ??= () => {
+        throw new Error(`the interpreter called ${name}`);
+      };
+    }
+    const wasm = new WebAssembly.Instance(compiledModule, { env: imports, wasi_snapshot_preview1: imports })
+      .exports;
+    this.#wasm = wasm;
+    this.#memory = Buffer.from(wasm.memory.buffer);
+    wasm.__wasm_call_ctors();
+    wasm._emscripten_stack_restore((this.#allocate(STACK_BYTES) + STACK_BYTES) & ~15);
+    this.#result = this.#allocate(8);
+    // Redis 7.0 has no `os` and no `print`. The module's own instruction limit is lifted, because `pcall` can catch it.
+    wasm.set_compat(0);
+    wasm.set_limits(2 ** 32 - 1, 0, 0);
+    if (wasm.init() !== 0) throw new Error('the Lua interpreter did not start');
+  }
+
+  /** Compiles a script, and keeps it under its hash. Returns a syntax error, or null. */
+  compile(sha: string, source: string, host: LuaHost): string | null {
+    return this.#evaluate(`return __redis__compile'${sha}'`, [], [source], host);
+  }
+
+  /** Runs a compiled script. See {@link PRELUDE} for the result. */
+  run(sha: string, keys: readonly string[], args: readonly string[], host: LuaHost): string {
+    return this.#evaluate(`return __redis__run'${sha}'`, keys, args, host) ?? '';
+  }
+
+  #evaluate(code: string, keys: readonly string[], args: readonly string[], host: LuaHost): string | null {
+    const [wasm, memory] = [this.#wasm, this.#memory];
+    this.#host = host;
+    wasm.fuel.value = FUEL_PER_SLICE;
+    const words = [...keys, ...args];
+    const wordBytes = words.reduce((sum, word) => sum + 4 + word.length, 4);
+    const start = this.#allocate(code.length + wordBytes);
+    let at = memory.writeUInt32LE(words.length, start + memory.write(code, start, 'latin1'));
+    for (const word of words) at += 4 + memory.write(word, memory.writeUInt32LE(word.length, at), 'latin1');
+    wasm.eval_with_args(this.#result, start, code.length, start + code.length, wordBytes, keys.length);
+    const reply = memory.readUInt32LE(this.#result);
+    const tag = memory[reply];
+    const text = memory.toString('latin1', reply + HEAD_BYTES, reply + memory.readUInt32LE(this.#result + 4));
+    wasm.free_mem(start);
+    wasm.free_mem(reply);
+    this.#host = IDLE;
+    if (tag !== BULK && tag !== NULL) throw new Error(`the interpreter failed: ${text}`);
+    return tag === BULK ? text : null;
+  }
+
+  #allocate(bytes: number): number {
+    const pointer = this.#wasm.alloc(bytes);
+    if (pointer === 0) throw new ScriptAborted(OUT_OF_MEMORY);
+    return pointer;
+  }
+
+  /** Hands bytes over to the module, which frees them. */
+  #give(result: number, bytes: string): void {
+    const pointer = this.#allocate(bytes.length);
+    this.#memory.write(bytes, pointer, 'latin1');
+    this.#memory.writeUInt32LE(bytes.length, this.#memory.writeUInt32LE(pointer, result));
+  }
+
+  #wordsAt(pointer: number): string[] {
+    const memory = this.#memory;
+    const words: string[] = [];
+    for (let left = memory.readUInt32LE(pointer), at = pointer + 4; left > 0; left--) {
+      const end = at + 4 + memory.readUInt32LE(at);
+      words.push(memory.toString('latin1', at + 4, end));
+      at = end;
+    }
+    return words;
+  }
+
+  #imports(): Record<string, (...args: never[]) => void> {
+    return {
+      // The module asks for constants while its globals are still writable, which is the moment to run the prelude.
+      host_redis_props: (result: number) => {
+        const code = `math.randomseed(${randomInt(2 ** 31)}) assert(loadstring(ARGV[1], '=redis'))()`;
+        this.#evaluate(code, [], [PRELUDE], IDLE);
+        this.#memory.fill(0, result, result + 8);
+      },
+      host_redis_pcall: (result: number, words: number) =>
+        this.#give(result, writeReply(this.#host.call(this.#wordsAt(words)))),
+      host_sha1hex: (result: number, start: number, length: number) => {
+        this.#wasm.fuel.value -= length;
+        const hash = createHash('sha1').update(this.#memory.subarray(start, start + length));
+        this.#give(result, hash.digest('hex'));
+      },
+      host_redis_log: (level: number, start: number, length: number) =>
+        this.#host.log(level, this.#memory.toString('utf8', start, start + length)),
+      host_redis_setresp: (protocol: Protocol) => this.#host.setProtocol(protocol),
+      exit: (code: number) => {
+        if (code !== OUT_OF_FUEL) throw new Error(`the interpreter exited with ${code}`);
+        this.#host.usedSlice();
+        this.#wasm.fuel.value = FUEL_PER_SLICE;
+      },
+      emscripten_resize_heap: () => {
+        throw new ScriptAborted(OUT_OF_MEMORY);
+      },
+      _emscripten_throw_longjmp: () => {
+        throw LONG_JUMP;
+      },
+      // Every protected call of Lua passes through here. Only Lua's own errors are caught.
+      invoke_vii: (index: number, a: number, b: number) => {
+        const wasm = this.#wasm;
+        const stack = wasm.emscripten_stack_get_current();
+        try {
+          wasm.__indirect_function_table.get(index)(a, b);
+        } catch (error) {
+          if (error !== LONG_JUMP) throw error;
+          wasm._emscripten_stack_restore(stack);
+          wasm.setThrew(1, 0);
+        }
+      },
+    };
+  }
+}

@@ -1,0 +1,135 @@
+import type { Logger } from '@smalti/core';
+import {
+  OUT_OF_MEMORY,
+  type Script,
+  ScriptAborted,
+  type ScriptEngine,
+  type ScriptHost,
+} from '@smalti/keyspace';
+import { failure } from '../resp/reply.ts';
+import { FUEL_PER_SLICE, Interpreter, type LuaHost } from './interpreter.ts';
+import { ScriptClient } from './script-client.ts';
+
+/** A script gets this much fuel for each millisecond of its time limit. A Lua instruction takes one or two units. */
+const FUEL_PER_MS = 200_000;
+/** A short script is not stopped because the process was paused. This much fuel lasts about 10 ms. */
+const UNTIMED_FUEL = 1_000_000;
+/** The interpreter is replaced when the scripts that it has compiled count for more than this. Each counts for 1 KiB besides its source. */
+const MAX_COMPILED_BYTES = 4 * 1024 * 1024;
+const COMPILED_OVERHEAD_BYTES = 1024;
+/** The most messages, and characters of each, that one script writes to the node's log. */
+const MAX_LOG_MESSAGES = 100;
+const MAX_LOG_LENGTH = 1024;
+
+const LOG_LEVELS = ['debug', 'debug', 'info', 'warn'] as const;
+const FLAGS = ['no-writes', 'allow-oom', 'allow-stale', 'no-cluster', 'allow-cross-slot-keys'];
+
+/** Runs Lua scripts as Redis 7.0 does. */
+export class LuaEngine implements ScriptEngine {
+  readonly #logger: Logger;
+  #interpreter: Interpreter | null = new Interpreter();
+  /** The shebang flags of each compiled script; null if it has no shebang. The replicated cache, not this, decides whether a script exists. */
+  readonly #compiled = new Map<string, readonly string[] | null>();
+  #compiledBytes = 0;
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  compile(script: Script, host: ScriptHost): string | null {
+    const { sha, source } = script;
+    if (this.#compiled.has(sha)) return null;
+    const shebang = parseShebang(source);
+    if (typeof shebang === 'string') return failure(shebang);
+    if (this.#compiledBytes > MAX_COMPILED_BYTES) this.#discard();
+    const problem = this.#use((lua) => lua.compile(sha, shebang.code, this.#hostOf(script, host, true)));
+    if (problem !== null) return failure(`ERR Error compiling script (new function): ${problem}`);
+    this.#compiled.set(sha, shebang.flags);
+    this.#compiledBytes += source.length + COMPILED_OVERHEAD_BYTES;
+    return null;
+  }
+
+  run(script: Script, host: ScriptHost): string {
+    const { sha, keys, args } = script;
+    const flags = this.#compiled.get(sha) ?? null;
+    const noWrites = flags?.includes('no-writes') ?? false;
+    if (flags !== null && !noWrites) {
+      if (script.readOnly) return failure('ERR Can not execute a script with write flag using *_ro command.');
+      if (host.isFull && !flags.includes('allow-oom')) return failure(OUT_OF_MEMORY.message);
+    }
+    const result = this.#use((lua) =>
+      lua.run(sha, keys, args, this.#hostOf(script, host, script.readOnly || noWrites)),
+    );
+    if (!result.startsWith('E')) return result;
+    const space = result.indexOf(' ');
+    const line = Number(result.slice(1, space)) || lineOfTailCall(script.source);
+    const message = result.slice(space + 1).replace('user_script:0:', `user_script:${line}:`);
+    return failure(`${message} script: ${sha}, on @user_script:${line}.`);
+  }
+
+  /** An exception leaves the interpreter in the middle of its work, so it is discarded. */
+  #use<Result>(work: (lua: Interpreter) => Result): Result {
+    try {
+      this.#interpreter ??= new Interpreter();
+      return work(this.#interpreter);
+    } catch (error) {
+      this.#discard();
+      if (error instanceof ScriptAborted) throw error;
+      const reason = String(error)
+        .slice(0, MAX_LOG_LENGTH)
+        .replace(/[^ -~]+/g, ' ');
+      throw new ScriptAborted(`ERR the script was stopped and has no effect: ${reason}`);
+    }
+  }
+
+  #discard(): void {
+    this.#interpreter = null;
+    this.#compiled.clear();
+    this.#compiledBytes = 0;
+  }
+
+  #hostOf({ sha, db }: Script, host: ScriptHost, readOnly: boolean): LuaHost {
+    const client = new ScriptClient(host, db, readOnly);
+    let [fuel, messages] = [0, 0];
+    return {
+      call: (words) => client.call(words),
+      setProtocol: (protocol) => client.setProtocol(protocol),
+      log: (level, message) => {
+        if (++messages > MAX_LOG_MESSAGES) return;
+        this.#logger[LOG_LEVELS[level] ?? 'warn'](message.slice(0, MAX_LOG_LENGTH), { script: sha });
+      },
+      usedSlice() {
+        fuel += FUEL_PER_SLICE;
+        if (fuel > UNTIMED_FUEL) host.checkTime();
+        if (fuel < host.maxMs * FUEL_PER_MS) return;
+        throw new ScriptAborted(
+          'ERR the script was stopped and has no effect: it exceeded the instruction limit',
+        );
+      },
+    };
+  }
+}
+
+/** Splits off a first line such as `#!lua flags=no-writes`, or returns Redis's error for it. The line break stays, for line numbers. */
+function parseShebang(source: string): { code: string; flags: readonly string[] | null } | string {
+  if (!source.startsWith('#!')) return { code: source, flags: null };
+  const end = source.indexOf('\n');
+  if (end < 0) return 'ERR Invalid script shebang';
+  const [engine, ...options] = source.slice(0, end).trim().split(/\s+/);
+  if (engine !== '#!lua') return `ERR Unexpected engine in script shebang: ${engine}`;
+  const unknownOption = options.find((option) => !option.startsWith('flags='));
+  if (unknownOption !== undefined) return `ERR Unknown lua shebang option: ${unknownOption}`;
+  const flags = options.flatMap((option) =>
+    option === 'flags=' ? [] : option.slice('flags='.length).split(','),
+  );
+  const unknownFlag = flags.find((flag) => !FLAGS.includes(flag));
+  if (unknownFlag !== undefined) return `ERR Unexpected flag in script shebang: ${unknownFlag}`;
+  return { code: source.slice(end), flags };
+}
+
+/** Lua drops the frame of a function that ends in `return redis.call(...)`, so an error there is reported at the first such line. */
+function lineOfTailCall(source: string): number {
+  return source
+    .slice(0, Math.max(0, source.search(/return\s+(redis\.|string\.format|struct\.|tonumber)/)))
+    .split('\n').length;
+}

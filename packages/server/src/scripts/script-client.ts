@@ -1,0 +1,121 @@
+import type { KvStep, ScriptHost } from '@smalti/keyspace';
+import { rendererOf } from '../resp/commands/calls.ts';
+import type { Call, Render, RespCommand } from '../resp/commands/command.ts';
+import { TABLE } from '../resp/commands/table.ts';
+import type { ConnectionState } from '../resp/connection-state.ts';
+import { DEFAULT_RESP_LIMITS } from '../resp/limits.ts';
+import { failure, type Protocol, type Reply } from '../resp/reply.ts';
+
+const NOT_ALLOWED = failure('ERR This Redis command is not allowed from script');
+
+/** A short script is not stopped because the process was paused. The work limit bounds these calls. */
+const UNTIMED_CALLS = 64;
+
+/** Besides the commands that read or write keys, scripts may call these. The others need a client's connection or a server. */
+const KEYLESS_COMMANDS: ReadonlySet<string> = new Set(['ping', 'echo', 'select', 'time', 'command']);
+
+/** The part of a connection that the commands of a script use. */
+type ScriptConnection = Pick<ConnectionState, 'protocol' | 'db'> & {
+  readonly transaction: { readonly open: false };
+  readonly server: Pick<ConnectionState['server'], 'machineVersion' | 'maxReplyBytes'>;
+  readonly service: Pick<ConnectionState['service'], 'machine'> & {
+    readonly group: { readonly time: number };
+  };
+};
+
+/** Runs the commands that one script calls, on the leader's fork, with the same code that serves clients. */
+export class ScriptClient {
+  readonly #host: ScriptHost;
+  readonly #readOnly: boolean;
+  readonly #connection: ScriptConnection;
+  #calls = 0;
+
+  constructor(host: ScriptHost, db: number, readOnly: boolean) {
+    const { machine } = host;
+    this.#host = host;
+    this.#readOnly = readOnly;
+    this.#connection = {
+      protocol: 2,
+      db,
+      transaction: { open: false },
+      server: { machineVersion: machine.version, maxReplyBytes: DEFAULT_RESP_LIMITS.maxReplyBytes },
+      // Time stands still while a script runs.
+      service: { machine, group: { time: machine.time } },
+    };
+  }
+
+  setProtocol(protocol: Protocol): void {
+    this.#connection.protocol = protocol;
+  }
+
+  /** Returns the reply to a command. @throws ScriptAborted */
+  call(words: readonly string[]): string {
+    if (++this.#calls > UNTIMED_CALLS) this.#host.checkTime();
+    const [name] = words;
+    if (name === undefined)
+      return failure('ERR Please specify at least one argument for this redis lib call');
+    const command = TABLE.get(name.toLowerCase());
+    if (command === undefined) return failure('ERR Unknown Redis command called from script');
+    const { arity, flags } = command;
+    if (arity < 0 ? words.length < -arity : words.length !== arity)
+      return failure('ERR Wrong number of args calling Redis command from script');
+    if (!isAllowed(command)) return NOT_ALLOWED;
+    if (this.#readOnly && (flags.includes('write') || flags.includes('may_replicate')))
+      return failure('ERR Write commands are not allowed from read-only scripts.');
+    if (flags.includes('blocking') && asksToBlock(words))
+      return failure(`ERR ${command.name} command is not allowed with BLOCK option from scripts`);
+    return this.#run(command, words);
+  }
+
+  #run(command: RespCommand, words: readonly string[]): string {
+    const host = this.#host;
+    let later = NOT_ALLOWED;
+    const call: Call = {
+      words,
+      connection: this.#connection as unknown as ConnectionState,
+      script: host,
+      weigh() {},
+      hold() {},
+      hangUp() {},
+      reply: (reply) => {
+        later = this.#whole(reply);
+      },
+      collect(step: KvStep, render: Render) {
+        later = render(host.run(step), rendererOf(call)) ?? later;
+      },
+    };
+    return command.run(call) ?? later;
+  }
+
+  #whole(reply: Reply): string {
+    if (typeof reply === 'string') return reply;
+    try {
+      let whole = '';
+      for (let piece = reply.pieces.next(); piece.done !== true; piece = reply.pieces.next()) {
+        this.#host.checkTime();
+        whole += piece.value;
+        if (whole.length > this.#connection.server.maxReplyBytes)
+          return failure('ERR the reply is too long for a script');
+      }
+      return whole;
+    } finally {
+      reply.release();
+    }
+  }
+}
+
+/** Returns true for a stream read with the option BLOCK. The names of a group and a consumer are not options. */
+function asksToBlock(words: readonly string[]): boolean {
+  for (let at = 1; at < words.length; at++) {
+    const option = words[at]?.toLowerCase();
+    if (option === 'block' || option === 'streams') return option === 'block';
+    if (option === 'group') at += 2;
+  }
+  return false;
+}
+
+function isAllowed({ name, flags, keys, group }: RespCommand): boolean {
+  // As in Redis 7.0, stream reads are the only blocking commands that a script may call.
+  if (flags.includes('noscript') || (flags.includes('blocking') && group !== 'stream')) return false;
+  return flags.includes('write') || flags.includes('readonly') || keys[0] > 0 || KEYLESS_COMMANDS.has(name);
+}

@@ -1,0 +1,133 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { freePort } from '@smalti/config/free-port';
+import { silentLogger } from '@smalti/core';
+import { type WsTransportOptions, wsTransport } from '@smalti/transport-ws';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { type Member, openMember } from '../../src/index.ts';
+import { RawClient, request } from '../support/raw-client.ts';
+import { type RedisServer, startRedis } from '../support/redis-server.ts';
+import { readReplies } from '../support/replies.ts';
+import { SCRIPT_CALLS, shaOf } from './script-calls.ts';
+
+const dir = mkdtempSync(join(tmpdir(), 'smalti-scripts-'));
+const warn = vi.fn();
+let redis: RedisServer | null;
+let member: Member;
+let port: number;
+
+beforeAll(async () => {
+  const listen = `127.0.0.1:${await freePort()}`;
+  const options = {
+    data: dir,
+    listen,
+    key: 'k'.repeat(32),
+    redis: '127.0.0.1:0',
+    logger: { ...silentLogger, warn },
+  };
+  // A lone node listens for one redial interval before it bootstraps.
+  const plugins = {
+    transport: (given: WsTransportOptions) => wsTransport({ ...given, limits: { redialMaxMs: 50 } }),
+  };
+  // Scripts get 2 s, so that a busy machine stops none of them.
+  [redis, member] = await Promise.all([
+    startRedis(),
+    openMember({ ...options, plugins, timing: { electionMinMs: 8_000 } }),
+  ]);
+  port = Number(member.node.resp.split(':')[1]);
+  await vi.waitFor(async () => expect(await send([['EVAL', 'return 1', '0']])).toEqual([':1']), 20_000);
+}, 40_000);
+
+afterAll(async () => {
+  await Promise.all([member.close(), redis?.stop()]);
+  rmSync(dir, { recursive: true, force: true });
+});
+
+/** Sends the calls as one pipeline to an empty server, and returns their replies. */
+async function send(calls: readonly (readonly string[])[], at = port, protocol = 2): Promise<string[]> {
+  const client = new RawClient(at);
+  client.send(
+    [['FLUSHALL'], ['HELLO', String(protocol)], ...calls, ['QUIT']].map((call) => request(...call)).join(''),
+  );
+  return readReplies(await client.rest()).slice(2, -1);
+}
+
+const evaluate = (source: string): string[] => ['EVAL', source, '0'];
+
+describe.for([2, 3])('in RESP%i, scripts get the replies of redis-server', (protocol) => {
+  it.for(Object.entries(SCRIPT_CALLS))('%s', async ([, calls], context) => {
+    if (redis === null) return context.skip('no redis-server is installed here');
+    const labelled = (replies: readonly string[]): string[] =>
+      calls.map((call, at) => `${call.join(' ')} => ${replies[at]}`);
+    expect(labelled(await send(calls, port, protocol))).toEqual(
+      labelled(await send(calls, redis.port, protocol)),
+    );
+  });
+});
+
+it('a script that exceeds a limit has no effect, nor has the transaction around it', async () => {
+  const greedy = evaluate("redis.call('set', 'a', 1) pcall(string.rep, 'x', 2^30)");
+  const large = evaluate("for i = 1, 5 do redis.pcall('set', 'a', string.rep('x', 2^20)) end");
+  const replies = await send([
+    greedy,
+    large,
+    ['MULTI'],
+    ['SET', 'b', '1'],
+    greedy,
+    ['EXEC'],
+    ['DBSIZE'],
+    evaluate('return 2'),
+  ]);
+  expect(replies).toEqual([
+    expect.stringMatching(/^-ERR the script was stopped and has no effect: .* Lua memory/),
+    expect.stringMatching(/^-ERR .* exceed maxCommandBytes, 4194304/),
+    '+OK',
+    '+QUEUED',
+    '+QUEUED',
+    expect.stringMatching(/^-EXECABORT .* Lua memory/),
+    ':0',
+    ':2',
+  ]);
+});
+
+it('time stands still in a script', async () => {
+  const source = `
+    redis.call('set', 'k', 1, 'px', 1)
+    local before = redis.call('time')
+    for i = 1, 1e6 do end
+    return {redis.call('pttl', 'k'), redis.call('time')[2] - before[2]}`;
+  expect(await send([evaluate(source)])).toEqual(['*2\n:1\n:0']);
+});
+
+it('a script leaves no settings behind', async () => {
+  const third = 'return cjson.encode(1/3)';
+  const replies = await send([
+    evaluate(`redis.setresp(3) redis.call('select', 1) cjson.encode_number_precision(2) ${third}`),
+    evaluate(third),
+    evaluate("redis.call('set', 'k', 1) return type(redis.call('get', 'none'))"),
+    ['GET', 'k'],
+  ]);
+  expect(replies).toEqual(['"0.33"', '"0.33333333333333"', '"boolean"', '"1"']);
+});
+
+it('deeply nested data gets an error, and the next script runs', async () => {
+  const replies = await send([
+    evaluate('local t = {} t[1] = t return t'),
+    evaluate("return cjson.decode(string.rep('[', 5000))"),
+    evaluate("local function f() return (('a'):gsub('a', f)) end return f()"),
+    evaluate('return 1'),
+  ]);
+  expect(replies).toEqual([
+    expect.stringContaining('-ERR reached lua stack limit'),
+    expect.stringContaining('too many nested data structures'),
+    expect.stringContaining('C stack overflow'),
+    ':1',
+  ]);
+});
+
+it('redis.log writes to the log of the leader', async () => {
+  const source = "redis.log(redis.LOG_WARNING, 'low stock:', 3)";
+  await send([evaluate(source)]);
+  expect(warn).toHaveBeenCalledWith('low stock: 3', { script: shaOf(source) });
+});
