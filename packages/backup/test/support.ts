@@ -35,7 +35,7 @@ export function header(index: number, format = SMALL): CheckpointHeader {
   };
 }
 
-/** So many items, of which each tenth is a long one, and all long ones of a kind are equal. */
+/** Returns `count` items. Every tenth item is long, and the long items of one kind are equal. */
 export function items(count: number, seed = 'a'): SnapshotItem[] {
   return Array.from({ length: count }, (_, i) => {
     const random = new SimRandom(i % 10 === 9 ? `long ${i % 20}` : `${seed} ${i}`);

@@ -27,12 +27,12 @@ export class Bench extends SyncBench<LogReplayMessage> {
     return logReplay(this.options);
   }
 
-  /** It has the source up to `last`, committed, pruned before `first`. */
+  /** Creates a provider that has committed the source up to `last` and pruned it before `first`. */
   protected make(name: string, part: ProviderPart = {}): BenchProvider<LogReplayMessage> {
     return new BenchProvider(this, name, part);
   }
 
-  /** Runs until the joiner holds so many entries. */
+  /** Runs until the joiner's log reaches `index`. */
   runTo(index: number, ms = 60_000): void {
     this.runUntil(() => this.joiner.verified.index >= index, ms);
   }

@@ -8,11 +8,11 @@ import { Joiner } from './joiner.ts';
 import { Provider, type ProviderPart } from './provider.ts';
 
 export interface JoinerOptions extends Entries {
-  /** Checkpoints that are whole there already. */
+  /** The complete checkpoints that the joiner already has. */
   readonly own?: readonly Checkpoint[];
 }
 
-/** A checkpoint has to be installed unless it is told otherwise. */
+/** By default, the joiner must install a checkpoint. */
 export type BenchOptions = SyncBenchOptions &
   JoinerOptions & {
     readonly checkpoints?: readonly Checkpoint[];
@@ -39,7 +39,7 @@ export class Bench extends SyncBench<SnapshotSyncMessage, Provider, ProviderPart
     return snapshotSync(this.options);
   }
 
-  /** It has all checkpoints, and the source pruned up to the last one's anchor, unless it is told otherwise. */
+  /** By default, a provider has all checkpoints, and the source pruned up to the last one's anchor. */
   protected make(name: string, part: ProviderPart = {}): Provider {
     return new Provider(this, name, part);
   }
@@ -61,7 +61,7 @@ export class Bench extends SyncBench<SnapshotSyncMessage, Provider, ProviderPart
     store.data.manifests = [...store.data.manifests, manifest];
   }
 
-  /** Bytes of parts that were delivered, or of those of one peer. */
+  /** Returns the chunk bytes delivered, in total or from one peer. */
   partBytes(from?: PeerId | string): number {
     return this.delivered
       .filter((each) => from === undefined || each.from === from)
@@ -69,7 +69,7 @@ export class Bench extends SyncBench<SnapshotSyncMessage, Provider, ProviderPart
       .reduce((sum, { length }) => sum + length, 0);
   }
 
-  /** Runs until such a share of the checkpoint's bytes is durable on the joiner. */
+  /** Runs until `share` of the checkpoint's bytes are durable on the joiner. */
   runTo(share: number, ms = 60_000): void {
     const { bytes = 0 } = this.checkpoints.at(-1) ?? {};
     this.runUntil(() => this.joiner.storedBytes >= share * bytes, ms);

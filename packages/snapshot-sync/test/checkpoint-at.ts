@@ -11,17 +11,19 @@ import {
 import { SimRandom, simHasher } from '@smalti/simulator';
 import { cluster, group } from '@smalti/sync-harness';
 
-/** A checkpoint as it lies in a store. */
+/** A checkpoint in its stored form. */
 export interface Checkpoint {
   readonly at: Cursor;
   readonly root: PartName;
   readonly manifest: Manifest;
   readonly parts: ReadonlyMap<PartName, Uint8Array>;
-  /** Bytes of all different parts. */
+  /** The total size of the distinct chunks. */
   readonly bytes: number;
 }
 
-/** The state at an index: so many items of 100 bytes, of which those that `changed` names are of that index alone, and a long one. */
+/**
+ * Builds the checkpoint at an index from items of 100 bytes and one long item. The items that `changed` selects are unique to that index.
+ */
 export function checkpointAt(
   entry: Entry | undefined,
   count: number,

@@ -16,28 +16,28 @@ import { BenchJoiner } from '@smalti/sync-harness';
 import type { SnapshotSyncMessage } from '../src/index.ts';
 import type { Bench, JoinerOptions } from './bench.ts';
 
-/** What a runtime lets one session have under way. */
+/** The runtime's limit on one session's bytes in flight. */
 const MAX_PUT_BYTES = 16 * 1024 * 1024;
-/** Leases that have not ended, of one session. */
+/** The limit on one session's active leases. */
 const MAX_LEASES = 16;
 
-/** The node that lags, with a store of checkpoints, and with the checks that its runtime makes. */
+/** The lagging node, with a checkpoint store and the checks that the runtime makes. */
 export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
   store: MemorySnapshotStore;
-  /** Refuses the next installs, with that error. */
+  /** The errors with which the next installs fail. */
   refuseInstalls: SmaltiError[] = [];
-  /** Checkpoints before this one are no good any more. */
+  /** Checkpoints before this index are obsolete. */
   oldestGood = 0;
   /** How long an install takes, in milliseconds. */
   installMs = 5;
-  /** How long a put takes besides. */
+  /** The additional latency of a put, in milliseconds. */
   putMs = 0;
-  /** The most bytes of parts that came and were not durable. */
+  /** The peak number of chunk bytes that were received but not yet durable. */
   mostPutting = 0;
   /** Called at each put. */
   onPut = (): void => {};
   #putting = 0;
-  /** Leases of the session, and when they end. */
+  /** The session's leases and their expiry times. */
   #leases = new Map<SnapshotLease, number>();
   readonly #bench: Bench;
 
@@ -51,12 +51,12 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
     return [...this.store.data.parts.values()].reduce((sum, { length }) => sum + length, 0);
   }
 
-  /** Until when the first of the session's leases ends. */
+  /** The time at which the session's first lease expires. */
   get leasedUntil(): number {
     return Math.min(...this.#leases.values());
   }
 
-  /** What was not durable is lost. Another process opens what is left. */
+  /** Loses all data that was not durable. A new process opens the rest. */
   override crash(): void {
     super.crash();
     this.store.crash();
@@ -127,7 +127,7 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
     });
   }
 
-  /** What a runtime says against it, after it has looked at all parts. */
+  /** Checks all chunks, and returns the error that the runtime would report, or null. */
   #faultOf(anchor: Anchor): SmaltiError | null {
     if (anchor.at.index < this.oldestGood) return new SmaltiError('SYNC_REFUSED', 'it is too old');
     const { parts } = this.store.data;
@@ -141,7 +141,7 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
       }
     } catch (error) {
       if (!(error instanceof DamagedPart)) throw error;
-      // As any store that finds damage when a part is read.
+      // Delete the chunk, as any store does when a read finds it corrupt.
       parts.delete(error.part);
       return new SmaltiError('SYNC_REFUSED', error.message, { details: { part: error.part } });
     }

@@ -23,14 +23,14 @@ export class Provider extends BenchProvider<SnapshotSyncMessage> {
     this.store = store;
   }
 
-  /** It loses its checkpoints as well. */
+  /** Also deletes the provider's checkpoints. */
   override wipe(): void {
     this.store.data.parts.clear();
     this.store.data.manifests = [];
     super.wipe();
   }
 
-  /** Another checkpoint is whole here, and older ones are dropped. */
+  /** Adds a complete checkpoint and drops older ones. */
   replace(checkpoint: Checkpoint, keep = 0): void {
     this.store.data.manifests = keep === 0 ? [] : this.store.data.manifests.slice(-keep);
     this.#bench.keep(this.store, checkpoint.parts, checkpoint.manifest);

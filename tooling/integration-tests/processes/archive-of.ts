@@ -13,11 +13,11 @@ import {
 } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 
-/** Writes a backup of a group that never was, with so many keys of a KiB each. */
+/** Writes a backup of a fictitious group with `keys` keys of 1 KiB each. */
 export async function writeBackup(file: string, keys: number): Promise<void> {
   const items = Array.from({ length: keys }, (_, i) => ({
     key: textCodec.encode(`\u0001key ${String(i).padStart(8, '0')}`),
-    // What does not expire: a zero, and the value.
+    // A value without expiry is a zero byte followed by the data.
     value: textCodec.encode(`\u0000${`${i} `.repeat(300).slice(0, 1_024)}`),
   }));
   const cutter = new CheckpointCutter({

@@ -5,7 +5,7 @@ import { ErrorReply, RespClient } from './resp-client.ts';
 
 const AT_ONCE = 200;
 
-/** What a node answers to strong reads of these keys. */
+/** Reads these keys from a node with linearizable reads. */
 export async function readAll(
   node: Pick<ClusterNode, 'resp'>,
   keys: readonly string[],
@@ -28,7 +28,7 @@ export async function readAll(
   }
 }
 
-/** Every acknowledged write is on every node, nothing else is, and the replicas are equal. Gives what is wrong. */
+/** Checks that every node has all acknowledged writes and no unexpected ones, and that the replicas are equal. Returns the violations. */
 export async function auditCluster(cluster: Cluster, writes: KnownWrites): Promise<string[]> {
   const names = [...writes.keys.map(({ name }) => name), writes.counter];
   const faults: string[] = [];

@@ -6,12 +6,12 @@ import { residentBytes } from './resident-bytes.ts';
 const PLACES = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
-/** Where this machine has Chromium, if it does; `SMALTI_CHROMIUM` names another. */
+/** The path of Chromium, if it is installed. `SMALTI_CHROMIUM` overrides it. */
 export const CHROMIUM = process.env.SMALTI_CHROMIUM ?? PLACES.find((place) => existsSync(place));
 
-/** What an open page has, once all is collected that it does not need any more. */
+/** The resource usage of an open page after garbage collection. */
 export interface PageUsage {
-  /** Of the processes that show pages. */
+  /** The memory of the renderer processes. */
   readonly memoryBytes: number;
   readonly heapBytes: number;
   readonly elements: number;
@@ -21,7 +21,7 @@ export interface PageUsage {
 /** A browser for one test. */
 export class TestBrowser implements AsyncDisposable {
   readonly #browser: Browser;
-  /** What pages have complained about: errors of scripts, and all that their policy forbids. */
+  /** The script errors and Content Security Policy violations that pages have reported. */
   readonly complaints: string[] = [];
 
   private constructor(browser: Browser) {
@@ -29,7 +29,7 @@ export class TestBrowser implements AsyncDisposable {
   }
 
   static async open(): Promise<TestBrowser> {
-    // Tests in containers run as root, for whom Chromium has no sandbox.
+    // Tests in containers run as root, and Chromium has no sandbox for root.
     const options = {
       args: ['--no-sandbox'],
       ...(CHROMIUM === undefined ? {} : { executablePath: CHROMIUM }),
@@ -42,7 +42,7 @@ export class TestBrowser implements AsyncDisposable {
     const page = await context.newPage();
     page.on('pageerror', (error) => this.complaints.push(error.message));
     page.on('console', (message) => {
-      // A node that is gone is asked all the same.
+      // The page also sends requests to nodes that are down.
       const isExpected =
         message.text().includes('net::ERR') || message.text().includes('Failed to load resource');
       if (message.type() === 'error' && !isExpected) this.complaints.push(message.text());
@@ -74,9 +74,9 @@ export class TestBrowser implements AsyncDisposable {
   }
 }
 
-/** What axe finds wrong for those who see, hear or move otherwise, a line each. */
+/** Returns the accessibility violations that axe finds, one per line. */
 export async function barriersIn(page: Page): Promise<string[]> {
-  // Not as a script of the page, whose policy allows none but its own.
+  // Evaluate axe directly, because the page's Content Security Policy allows only its own scripts.
   await page.evaluate(AXE);
   const found = await page.evaluate(async () => {
     const { axe } = globalThis as unknown as { axe: { run(): Promise<{ violations: Violation[] }> } };

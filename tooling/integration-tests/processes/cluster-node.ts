@@ -3,7 +3,7 @@ import { http } from './http.ts';
 import { type Exit, PROGRAM, Program } from './program.ts';
 import { until } from './until.ts';
 
-/** Where a node lives. */
+/** A node's addresses and directories. */
 export interface NodePlace {
   readonly id: string;
   readonly host: string;
@@ -14,7 +14,7 @@ export interface NodePlace {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** What the tests look at in `GET /status`. */
+/** The fields of `GET /status` that tests use. */
 export interface NodeStatus {
   readonly id: string;
   readonly incarnation: string;
@@ -38,7 +38,7 @@ export interface NodeStatus {
     readonly id: string;
     readonly incarnation: string;
     readonly role: string;
-    /** On the leader: what is known to be on its disk. */
+    /** On the leader: the highest index known to be durable on this member. */
     readonly match: number | null;
   }[];
   readonly sync: {
@@ -54,15 +54,15 @@ export interface NodeStatus {
   readonly digest: { readonly index: number; readonly sha256: string } | null;
 }
 
-/** One node: its place, and the process that runs there now. */
+/** One node: its addresses and directories, and its current process. */
 export class ClusterNode {
   readonly place: NodePlace;
-  /** What it is launched with: another build or release, for groups in which several are at work. */
+  /** The program to launch. Mixed-version tests set another build or release. */
   program = PROGRAM;
   readonly #flags: readonly string[];
   #program: Program | null = null;
 
-  /** @param flags those besides the addresses and directories of the place. */
+  /** @param flags the flags other than the addresses and directories in `place`. */
   constructor(place: NodePlace, flags: readonly string[]) {
     this.place = place;
     this.#flags = flags;
@@ -92,7 +92,7 @@ export class ClusterNode {
     return this.#running.pid;
   }
 
-  /** What all its processes said. */
+  /** The output of all of the node's processes. */
   get said(): string {
     return this.#running.said;
   }
@@ -115,7 +115,7 @@ export class ClusterNode {
     this.#program = new Program(args, { program: this.program, log, namespace, env });
   }
 
-  /** SIGKILL, and gone. */
+  /** Sends SIGKILL and waits for the process to exit. */
   async kill(): Promise<void> {
     if (this.alive) await this.#running.kill();
   }
@@ -128,13 +128,13 @@ export class ClusterNode {
     this.#running.signal('SIGCONT');
   }
 
-  /** SIGTERM, and gone; gives what it ended with. */
+  /** Sends SIGTERM and returns the exit status. */
   async stop(): Promise<Exit> {
     this.#running.signal('SIGTERM');
     return this.#running.ended;
   }
 
-  /** Takes its disk away. */
+  /** Deletes the node's data. */
   wipe(): void {
     if (this.alive) throw new Error(`${this.id} is running`);
     rmSync(this.place.data, { recursive: true });
@@ -146,7 +146,7 @@ export class ClusterNode {
     return JSON.parse(body) as NodeStatus;
   }
 
-  /** Resolves when `/readyz` says that the node is in its group. */
+  /** Resolves when `/readyz` reports that the node is in its group. */
   async ready(patienceMs?: number): Promise<void> {
     await until(
       `${this.id} is ready`,

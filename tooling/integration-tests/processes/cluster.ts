@@ -8,24 +8,24 @@ import { until } from './until.ts';
 
 export interface ClusterOptions {
   readonly nodes?: number;
-  /** Of the configuration file. */
+  /** The timing section of the configuration file. */
   readonly timing?: Readonly<Record<string, number>>;
   readonly limits?: Readonly<Record<string, number>>;
   readonly checkpoints?: Readonly<Record<string, number>>;
-  /** True for a group that begins with one node, and that the others join. Default: all are named from the beginning. */
+  /** If true, one node bootstraps the group and the others join it. By default, all nodes are initial members. */
   readonly joining?: boolean;
   /** Flags that every node is started with. */
   readonly flags?: readonly string[];
-  /** Where each node runs; without them all run where this process does. */
+  /** The network namespace of each node. By default, all nodes run in this process's namespace. */
   readonly namespaces?: Namespaces;
-  /** Variables that a node is started with, given its name and the directory of the cluster. */
+  /** Returns a node's environment variables, given its name and the cluster's directory. */
   readonly env?: (id: string, directory: string) => Readonly<Record<string, string>>;
 }
 
-/** Elections after a third of a second: for tests that need many. */
+/** An election timeout of a third of a second, for tests that need many elections. */
 export const QUICK = Object.freeze({ heartbeatMs: 50, electionMinMs: 300, electionMaxMs: 600 });
 
-/** Only after seconds without a leader: for tests in which a busy machine must not cause an election. */
+/** An election timeout of several seconds, for tests in which a busy machine must not cause an election. */
 export const PATIENT = Object.freeze({ electionMinMs: 3_000, electionMaxMs: 6_000 });
 
 /** A cluster of real processes, each started with `smalti node`. Disposing of it leaves nothing behind. */
@@ -35,7 +35,7 @@ export class Cluster implements AsyncDisposable {
   /** The configuration file of all nodes, which they read when they start. */
   readonly config: string;
   readonly nodes: readonly ClusterNode[];
-  /** Whether the directory, with the logs, stays for whoever looks for what went wrong. */
+  /** Whether to keep the directory, including the logs, for debugging. */
   keep = process.env.SMALTI_KEEP !== undefined;
 
   private constructor(directory: string, keyFile: string, config: string, nodes: readonly ClusterNode[]) {
@@ -45,7 +45,7 @@ export class Cluster implements AsyncDisposable {
     this.nodes = nodes;
   }
 
-  /** Makes the places, and starts nothing. */
+  /** Allocates addresses and directories, but starts no process. */
   static async plan(options: ClusterOptions = {}): Promise<Cluster> {
     const { nodes: count = 3, timing = {}, limits = {}, checkpoints = {} } = options;
     const { flags: more = [], namespaces, env } = options;
@@ -75,7 +75,7 @@ export class Cluster implements AsyncDisposable {
     );
   }
 
-  /** A cluster that is born, and whose nodes are all ready. */
+  /** Bootstraps a cluster and waits until all nodes are ready. */
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
     const cluster = await Cluster.plan(options);
     try {
@@ -88,14 +88,14 @@ export class Cluster implements AsyncDisposable {
     }
   }
 
-  /** Starts what does not run. The first node founds the group, which means nothing later. */
+  /** Starts the nodes that are not running. The first node bootstraps the group, which has no effect on later starts. */
   launch(): void {
     for (const [i, node] of this.nodes.entries()) {
       if (!node.alive) node.launch(i === 0 ? ['--bootstrap'] : []);
     }
   }
 
-  /** Resolves when every node applies commands by the newest version of the state machine. */
+  /** Resolves when the newest machine version is in force on every node. */
   async upgraded(): Promise<void> {
     await until('the newest version of the state machine is in force', async () => {
       const said = await Promise.all(this.nodes.map((node) => node.status()));
@@ -109,7 +109,7 @@ export class Cluster implements AsyncDisposable {
     return found;
   }
 
-  /** All but one. */
+  /** Returns all nodes except `than`. */
   others(than: ClusterNode): ClusterNode[] {
     return this.nodes.filter((node) => node !== than);
   }
@@ -118,7 +118,7 @@ export class Cluster implements AsyncDisposable {
     await Promise.all(this.nodes.map((node) => node.ready(patienceMs)));
   }
 
-  /** The node that leads, as it says itself; the newest, while one that was deposed does not know it yet. */
+  /** Returns the node that reports itself as leader. If a deposed leader still does too, returns the newer one. */
   async leader(among: readonly ClusterNode[] = this.nodes): Promise<ClusterNode> {
     return until('one leads', async () => {
       const said = await Promise.allSettled(among.map((node) => node.status('', 500)));
@@ -130,7 +130,7 @@ export class Cluster implements AsyncDisposable {
     });
   }
 
-  /** Resolves when all have applied the same, and gives what each says then. Rejects if their digests differ. */
+  /** Waits until all nodes have applied the same index, and returns their statuses. Rejects if their digests differ. */
   async agree(among: readonly ClusterNode[] = this.nodes): Promise<readonly NodeStatus[]> {
     const statuses = await until('all have applied as much', async () => {
       const found = await Promise.all(among.map((node) => node.status()));
@@ -142,7 +142,7 @@ export class Cluster implements AsyncDisposable {
     return statuses;
   }
 
-  /** Asks all for the digest of an index that they have not reached yet. Rejects if they differ. */
+  /** Asks all nodes for their digest at a future index. Rejects if the digests differ. */
   async agreeAt(index: number): Promise<void> {
     const query = `?digest=${index}&timeout=20000`;
     const said = await Promise.all(this.nodes.map((node) => node.status(query, 21_000)));

@@ -1,17 +1,17 @@
 /**
- * A process with one collection of each kind, which does what it is told: a line of JSON for each call comes in, and one with what it
- * gave goes out. `OPTIONS` is what `openSmalti` is given.
+ * A process with one collection of each kind. It reads one line of JSON per call and writes one line with the result. `OPTIONS` holds the
+ * options for `openSmalti`.
  */
 import { createInterface } from 'node:readline';
 import { openSmalti } from 'smalti';
 import { FourCollections, hashOf, itemsOf, type Way } from '../src/four-collections.ts';
 
-/** What it can be told to do. */
+/** The calls that the process accepts. */
 export type MemberCall =
   | { readonly do: 'add'; readonly count: number; readonly first: number; readonly way: Way }
-  /** Two checkpoints are taken, so that the log may be cut. */
+  /** Takes two checkpoints, so that the log can be compacted. */
   | { readonly do: 'freeze' }
-  /** Waits until this process has all that was acknowledged, and gives a hash of what is in the collections. */
+  /** Waits until this process has all acknowledged writes, and returns a hash of the collections' contents. */
   | { readonly do: 'hash' };
 
 async function serve(): Promise<void> {

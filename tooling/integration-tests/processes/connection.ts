@@ -1,7 +1,7 @@
 import { Redis, ReplyError } from 'ioredis';
 import { ErrorReply, type Reply, RespClient } from './resp-client.ts';
 
-/** What a client knows of a command: its reply; that it did not happen; or nothing. */
+/** The outcome of a command as a client sees it: a reply, a definite failure, or unknown. */
 export type Answer =
   | { readonly outcome: 'done'; readonly reply: Reply }
   | { readonly outcome: 'refused' | 'unknown'; readonly why: string };
@@ -9,14 +9,14 @@ export type Answer =
 /** A client's connection to one node. */
 export interface Connection {
   readonly open: boolean;
-  /** All are sent at once. Each gets its answer, at the deadline at the latest; then the connection is given up. */
+  /** Sends all commands at once. Each has an outcome by the deadline; if the deadline passes, the connection is closed. */
   run(commands: readonly (readonly string[])[], deadlineMs: number): Promise<readonly Answer[]>;
   close(): void;
 }
 
 export type Connect = (address: string) => Promise<Connection>;
 
-/** What an error reply says about the command. What these servers never say is thrown. */
+/** Classifies an error reply. Throws for a reply that these servers should never send. */
 export function answerTo(message: string): Answer {
   const word = message.split(' ')[0];
   if (word === 'TRYAGAIN' || word === 'LOADING') return { outcome: 'refused', why: message };
@@ -24,7 +24,7 @@ export function answerTo(message: string): Answer {
   throw new Error(`an unexpected error reply: ${message}`);
 }
 
-/** Ends the connection if not all are settled in time, which settles them. */
+/** Closes the connection if any call is still pending at the deadline, which settles the calls. */
 async function inTime<T>(calls: readonly Promise<T>[], deadlineMs: number, close: () => void) {
   const timer = setTimeout(close, deadlineMs);
   try {
@@ -53,7 +53,7 @@ export const rawConnection: Connect = async (address) => {
   };
 };
 
-/** ioredis, told to do nothing by itself: it must neither send again nor connect again. */
+/** Connects with ioredis, with automatic resending and reconnection disabled. */
 export const ioredisConnection: Connect = async (address) => {
   const [host = '', port] = address.split(':');
   const redis = new Redis({
@@ -67,7 +67,7 @@ export const ioredisConnection: Connect = async (address) => {
     autoResendUnfulfilledCommands: false,
     retryStrategy: () => null,
   });
-  // Each command tells what happened to it.
+  // Each command reports its own error.
   redis.on('error', () => {});
   await redis.connect();
   return {

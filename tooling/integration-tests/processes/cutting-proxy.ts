@@ -1,15 +1,15 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
 /**
- * Stands between a client and a server, and cuts each connection as soon as so many requests have gone through: their
- * replies are lost, and nobody knows what became of them. One write of the client is taken for one request.
+ * A proxy that closes each connection after a given number of requests. The reply is lost, so the client does not know the outcome. Each
+ * write from the client counts as one request.
  */
 export class CuttingProxy implements AsyncDisposable {
   /** Connections that were cut. */
   cuts = 0;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
-  /** Requests of a connection that are answered before the one whose reply is lost. */
+  /** The number of requests that are answered on a connection before a reply is dropped. */
   readonly #spared: number;
   #target: string;
 
@@ -32,7 +32,7 @@ export class CuttingProxy implements AsyncDisposable {
     return typeof address === 'object' && address !== null ? `127.0.0.1:${address.port}` : '';
   }
 
-  /** Where the next connections lead. */
+  /** Sets the target of future connections. */
   lead(target: string): void {
     this.#target = target;
   }
@@ -60,7 +60,7 @@ export class CuttingProxy implements AsyncDisposable {
         return;
       }
       this.cuts += 1;
-      // The request leaves, with the end of the connection right after it.
+      // Forward the request, and close the connection right after it.
       client.destroy();
       server.end(chunk);
     });

@@ -3,7 +3,10 @@ import { RespClient } from './resp-client.ts';
 
 const DEPTH = 500;
 
-/** Sets so many keys, in pipelines. @throws Error if one of them is not acknowledged. */
+/**
+ * Sets `count` keys, in pipelines.
+ * @throws Error if a write is not acknowledged.
+ */
 export async function fill(node: ClusterNode, count: number, value: string): Promise<void> {
   const client = await RespClient.connect(node.resp);
   for (let from = 0; from < count; from += DEPTH) {

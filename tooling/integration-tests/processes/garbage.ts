@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net';
 
-/** What a server did about something that was sent to it. */
+/** A server's reaction to a payload. */
 export interface Treated {
   /** The first bytes of its answer. */
   readonly answer: string;
@@ -9,7 +9,7 @@ export interface Treated {
 
 const SHOWN = 200;
 
-/** Numbers that look like chance and are the same each time. */
+/** Returns deterministic pseudorandom bytes. */
 export function noise(length: number, seed = 7): Buffer {
   let state = seed;
   return Buffer.from(
@@ -32,7 +32,7 @@ const CLIENT_HELLO = Buffer.concat([
 const HTTP = 'GET /status HTTP/1.1\r\nHost: x\r\n\r\n';
 const RESP = '*2\r\n$3\r\nGET\r\n$1\r\na\r\n';
 
-/** What no server here expects. */
+/** Payloads that none of our servers expects. */
 export const FOREIGN: Readonly<Record<string, Buffer | string>> = {
   'random bytes': noise(100_000),
   zeros: Buffer.alloc(100_000),
@@ -69,7 +69,7 @@ const UPGRADE = (path: string): string =>
   `GET ${path} HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n` +
   'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n';
 
-/** A frame of a client: its head, a mask of zeros, and what follows. */
+/** Builds a client WebSocket frame: the header, a zero mask and the body. */
 function frame(first: number, length: string, body: Buffer): Buffer {
   return Buffer.concat([Buffer.from([first]), Buffer.from(length, 'hex'), Buffer.alloc(4), body]);
 }
@@ -98,7 +98,7 @@ export const TO_GROUP: Readonly<Record<string, Buffer | string>> = {
   'half a frame': behindUpgrade(Buffer.from('82fe', 'hex')),
 };
 
-/** Sends it on a connection of its own, and waits for its end, up to the deadline. */
+/** Sends the payload on a new connection, and waits until the connection closes or the deadline passes. */
 export function send(address: string, payload: Buffer | string, deadlineMs: number): Promise<Treated> {
   return new Promise((resolve) => {
     const socket = open(address);
@@ -117,7 +117,7 @@ export function send(address: string, payload: Buffer | string, deadlineMs: numb
   });
 }
 
-/** Sends a byte now and then, and never comes to an end. Resolves with the milliseconds until it was cut off. */
+/** Sends one byte at a time and never finishes. Resolves with the milliseconds until the server closed the connection. */
 export function dribble(address: string, text: string, deadlineMs: number): Promise<number | null> {
   return new Promise((resolve) => {
     const socket = open(address);
@@ -136,7 +136,7 @@ export function dribble(address: string, text: string, deadlineMs: number): Prom
   });
 }
 
-/** A connection whose errors are its end, and nothing else. */
+/** Opens a connection on which an error only closes the socket. */
 export function open(address: string): Socket {
   const [host, port] = address.split(':');
   const socket = connect({ host, port: Number(port) });

@@ -3,11 +3,11 @@ import { request } from 'node:http';
 export interface HttpAnswer {
   readonly status: number;
   readonly body: string;
-  /** The time of day at the server, in whole seconds; null if it does not say. */
+  /** The server's time in whole seconds, or null if the response has none. */
   readonly date: Date | null;
 }
 
-/** One request on a connection of its own: what an earlier process left in a pool must not decide. */
+/** Sends one request on a new connection, so that a pooled connection to an earlier process cannot affect the result. */
 export function http(
   address: string,
   path: string,

@@ -1,10 +1,10 @@
-/** A key that one writer alone sets, to growing numbers. */
+/** A key that a single writer sets to increasing numbers. */
 export class OwnKey {
   readonly name: string;
   /** The last number that was acknowledged; 0 for none. */
   acked = 0;
   sent = 0;
-  /** Numbers whose outcome nobody knows. */
+  /** Numbers whose outcome is unknown. */
   readonly unknown = new Set<number>();
   /** Numbers that were refused: they must never be seen. */
   readonly refused = new Set<number>();
@@ -13,7 +13,7 @@ export class OwnKey {
     this.name = name;
   }
 
-  /** Why the group may not hold that number now, or null if it may. Numbers of a key never go back. */
+  /** Returns why the group must not hold `seen` now, or null if it may. A key's number never decreases. */
   fault(seen: number | null, atLeast = this.acked): string | null {
     const number = seen ?? 0;
     if (number < atLeast) return `${this.name} is ${seen}, and ${atLeast} was acknowledged: lost`;
@@ -31,13 +31,13 @@ interface Increment {
 
 let made = 0;
 
-/** All that clients know of what they wrote. Each has keys of its own, so that a cluster can have several. */
+/** The clients' record of their writes. Each instance has its own keys, so that several can share a cluster. */
 export class KnownWrites {
   readonly #tag = `${process.pid}-${++made}`;
-  /** The counter that all writers count up. */
+  /** The counter that all writers increment. */
   readonly counter = `counter-${this.#tag}`;
   readonly keys: OwnKey[] = [];
-  /** What no history allows, seen while it ran. */
+  /** Consistency violations observed during the run. */
   readonly faults: string[] = [];
   readonly #increments: Increment[] = [];
   #unknownIncrements = 0;
@@ -52,7 +52,7 @@ export class KnownWrites {
     return key;
   }
 
-  /** Resolves with the time at which that many writes were acknowledged that began after that time. */
+  /** Resolves with the time at which `count` writes that started after `began` had been acknowledged. */
   acknowledgedSince(began: number, count = 1): Promise<number> {
     return new Promise((resolve) => this.#watches.push({ began, left: count, resolve }));
   }
@@ -76,7 +76,7 @@ export class KnownWrites {
     this.unknown++;
   }
 
-  /** What the group holds now, against what it acknowledged. Gives what is wrong. */
+  /** Compares the group's values with the acknowledged writes, and returns the violations. */
   audit(values: ReadonlyMap<string, string | null>): string[] {
     const faults = [...this.faults];
     for (const key of this.keys) {
@@ -87,7 +87,7 @@ export class KnownWrites {
     return [...faults, ...this.#auditCounter(Number(values.get(this.counter) ?? 0))];
   }
 
-  /** Every number was given once, later calls got higher ones, and none was lost or counted twice. */
+  /** Checks that each number was returned once, that later calls got higher ones, and that no increment was lost or duplicated. */
   #auditCounter(counter: number): string[] {
     const faults: string[] = [];
     const count = this.#increments.length;
@@ -115,12 +115,12 @@ export class KnownWrites {
   }
 }
 
-/** Values are a number and something to fill sectors with. */
+/** A value is a number plus padding to fill disk sectors. */
 export function valueFor(number: number): string {
   return `${number}:${'x'.repeat((number * 37) % 400)}`;
 }
 
-/** @throws Error if it is no value of ours. */
+/** @throws Error if the value did not come from `valueFor`. */
 export function numberIn(value: string): number {
   const number = Number(value.split(':')[0]);
   if (valueFor(number) !== value) throw new Error(`not a value that was written: ${value.slice(0, 60)}`);

@@ -13,7 +13,7 @@ import { until } from './until.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
 const TIMING = { heartbeatMs: 50, electionMinMs: 300, electionMaxMs: 600 };
-/** About ten small entries: nearly everything that is missing has to be fetched. */
+/** The window holds about ten small entries, so nearly all missing entries must be fetched. */
 const LIMITS = { windowBytes: 4_096 };
 
 export interface LocalNode {
@@ -66,7 +66,7 @@ export class LocalCluster implements AsyncDisposable {
     this.nodes.delete(id);
   }
 
-  /** The node that leads, once one does. */
+  /** Waits for a leader and returns it. */
   leader(): Promise<LocalNode> {
     const leads = ({ group }: LocalNode): boolean => group.status().role === 'leader';
     return until('one leads', () => [...this.nodes.values()].find(leads));

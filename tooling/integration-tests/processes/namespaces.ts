@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 
-/** More than a packet has, or none would pass a slow line. */
+/** The burst must be larger than a packet, or no packet would pass a throttled link. */
 const BURST_BYTES = 3_000;
 const PREFIX = 'smalti';
 const living = new Set<Namespaces>();
@@ -8,14 +8,14 @@ process.once('exit', () => {
   for (const each of living) each[Symbol.dispose]();
 });
 
-/** True if this process may make network namespaces: that takes Linux, iproute2 and root. */
+/** True if this process can create network namespaces, which requires Linux, iproute2 and root. */
 export function canMakeNamespaces(): boolean {
   return process.platform === 'linux' && process.getuid?.() === 0 && !failed('netns', 'list');
 }
 
 /**
- * Network namespaces on one bridge, each with one address; this process reaches all of them through the bridge. What
- * is cut is dropped without a word, as a broken line does it: nobody gets a reset.
+ * Network namespaces on one bridge, each with one address. This process reaches all of them through the bridge. A cut link drops packets
+ * silently, like a broken cable, and sends no reset.
  */
 export class Namespaces implements Disposable {
   readonly #count: number;
@@ -36,7 +36,7 @@ export class Namespaces implements Disposable {
     }
   }
 
-  /** The name of the namespace number i, from 0. */
+  /** Returns the name of namespace `i`, counted from 0. */
   name(i: number): string {
     return `${PREFIX}-${this.#tag}-${i}`;
   }
@@ -45,17 +45,17 @@ export class Namespaces implements Disposable {
     return `${this.#net}.${i + 1}`;
   }
 
-  /** Nothing that `from` sends reaches `to`; the other way is as it was. */
+  /** Drops packets from `from` to `to`. The reverse direction is unaffected. */
   cut(from: number, to: number): void {
     ip('-n', this.name(from), 'route', 'replace', 'blackhole', `${this.address(to)}/32`);
   }
 
-  /** What `from` sends reaches `to` again. It must have been cut. */
+  /** Restores the link from `from` to `to`, which must have been cut. */
   join(from: number, to: number): void {
     ip('-n', this.name(from), 'route', 'del', 'blackhole', `${this.address(to)}/32`);
   }
 
-  /** No more than so many bytes a second reach that node; null for as many as there are. */
+  /** Limits the bandwidth to a node. Null removes the limit. */
   slow(to: number, bytesPerSecond: number | null): void {
     const device = this.#veth(to);
     if (bytesPerSecond === null) run('tc', 'qdisc', 'del', 'dev', device, 'root');
@@ -66,7 +66,7 @@ export class Namespaces implements Disposable {
     }
   }
 
-  /** Everything reaches everyone again. */
+  /** Restores all links. */
   heal(): void {
     for (let i = 0; i < this.#count; i++) {
       ip('-n', this.name(i), 'route', 'flush', 'type', 'blackhole');
@@ -90,12 +90,12 @@ export class Namespaces implements Disposable {
     }
   }
 
-  /** The end of its line that is not in its namespace. */
+  /** Returns the end of the veth pair that is outside the namespace. */
   #veth(i: number): string {
     return `sv${this.#tag}.${i}`;
   }
 
-  /** Fifteen characters at most. */
+  /** An interface name has at most fifteen characters. */
   get #bridge(): string {
     return `sb${this.#tag}`;
   }
@@ -107,7 +107,7 @@ export class Namespaces implements Disposable {
   }
 }
 
-/** What a process left that could not clean up any more. */
+/** Removes what earlier processes left behind when they died without cleaning up. */
 function removeOrphans(): void {
   const listed = (...args: string[]): string[] =>
     (spawnSync('ip', args, { encoding: 'utf8' }).stdout ?? '').split('\n');
@@ -130,7 +130,7 @@ function runs(pid: number): boolean {
   }
 }
 
-/** Three numbers of a network that this machine has no address in. */
+/** Returns the first three octets of a subnet in which this machine has no address. */
 function freeNet(): string {
   const taken = spawnSync('ip', ['-o', '-4', 'addr'], { encoding: 'utf8' }).stdout;
   for (;;) {

@@ -6,14 +6,14 @@ import type { ClusterNode } from './cluster-node.ts';
 import { PROGRAM } from './program.ts';
 import { until } from './until.ts';
 
-/** What a command came to. */
+/** The result of a CLI command. */
 export interface Said {
   readonly code: number;
   readonly out: string;
   readonly error: string;
 }
 
-/** What `smalti members --json` tells, as far as tests look at it. */
+/** The fields of `smalti members --json` that tests use. */
 export interface MembersSaid {
   readonly id: string;
   readonly leader: string | null;
@@ -26,17 +26,17 @@ export interface MembersSaid {
 }
 
 const TOKEN = 'token-of-the-operator';
-/** No command takes longer, in milliseconds: it ends by itself long before. */
+/** The time limit for a command, in milliseconds. Commands normally exit long before it. */
 const LIMIT_MS = 60_000;
 
-/** Writes the token that the nodes of a cluster and their operator share, and gives the flags for the nodes. */
+/** Writes the admin token that the nodes and the operator share, and returns the flags for the nodes. */
 export function tokenFlags(directory: string): string[] {
   const file = join(directory, 'admin.token');
   writeFileSync(file, `${TOKEN}\n`, { mode: 0o600 });
   return ['--admin-token-file', file];
 }
 
-/** Somebody who has nothing but the command line. */
+/** An operator who uses only the CLI. */
 export class Operator {
   readonly #cluster: Cluster;
   readonly #program: string;
@@ -46,7 +46,7 @@ export class Operator {
     this.#program = program;
   }
 
-  /** Runs a command with these nodes: all that live if nothing is said, and none for an empty list. Never rejects. */
+  /** Runs a command against `nodes`, by default all running nodes. An empty list passes no node. Never rejects. */
   run(words: readonly string[], nodes: readonly ClusterNode[] = this.#living): Promise<Said> {
     const http = nodes.map((node) => node.http).join(',');
     const args = [this.#program, ...words, ...(nodes.length === 0 ? [] : ['--http', http])];
@@ -59,7 +59,7 @@ export class Operator {
     });
   }
 
-  /** @throws Error unless the command ends with 0. */
+  /** @throws Error unless the command exits with 0. */
   async does(...words: string[]): Promise<string> {
     const { code, out, error } = await this.run(words);
     if (code !== 0) throw new Error(`smalti ${words.join(' ')} ended with ${code}: ${error}`);
@@ -70,7 +70,7 @@ export class Operator {
     return JSON.parse(await this.does('members', '--json')) as MembersSaid;
   }
 
-  /** Resolves when the node that is asked first knows exactly these: `n1 voter, n2 learner`. */
+  /** Resolves when the first node queried reports exactly these roles, such as `n1 voter, n2 learner`. */
   async sees(roles: string, patienceMs?: number): Promise<MembersSaid> {
     let last = '';
     const probe = async (): Promise<MembersSaid | false> => {

@@ -1,7 +1,7 @@
 import type { Locator, Page } from 'playwright-core';
 import { until } from './until.ts';
 
-/** What somebody does at the page of a node, and reads there. */
+/** Drives and reads a node's dashboard as a user does. */
 export class PageHand {
   readonly page: Page;
 
@@ -27,13 +27,13 @@ export class PageHand {
     return this.page.getByRole('button', { name, exact: true }).click();
   }
 
-  /** Fills what a dialog asks for, presses its button, and waits until it is done. */
+  /** Fills in a dialog, presses its button, and waits until the action completes. */
   async answer(deed: string, fields: Readonly<Record<string, string>> = {}): Promise<void> {
     await this.#give(deed, fields);
     await this.page.getByRole('dialog').waitFor({ state: 'hidden' });
   }
 
-  /** The same where it is refused: gives what the dialog says then, and closes it. */
+  /** Like `answer`, for an action that is refused. Returns the dialog's message and closes the dialog. */
   async refused(deed: string, fields: Readonly<Record<string, string>> = {}): Promise<string> {
     await this.#give(deed, fields);
     const problem = this.page.getByRole('dialog').getByRole('alert');

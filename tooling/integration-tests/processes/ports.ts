@@ -1,23 +1,23 @@
 import { createServer, type Server } from 'node:net';
 
 /*
- * Ports of 127.0.0.1 that the system gives to nobody by itself: a node that was killed can listen at its own again. Tests run in
- * several processes at once, and a port is free for a while between its choice and its use, or while a node is started again. So each
- * process takes blocks of ports for itself alone, and gives none away twice.
+ * Allocates ports of 127.0.0.1 outside the ephemeral range, so that a killed node can listen on its port again. Tests run in several
+ * processes at once, and a port is briefly free between allocation and use, or during a restart. Each process therefore reserves its own
+ * blocks of ports, and never hands out a port twice.
  */
 
 const LOWEST = 11_000;
-/** Ports come in rows, as `smalti start` has them for each of its nodes: so many, and so far apart. */
+/** Ports are allocated in rows, as `smalti start` uses them for each node. These are a row's length and spacing. */
 const IN_ROW = 3;
 const APART = 1_000;
-/** Rows of a block. Whoever listens at the first port of the first one has the block. */
+/** The number of rows in a block. The process that listens on the block's first port owns the block. */
 const ROWS = 50;
 const BLOCKS = 60;
 const BESIDE = APART / ROWS;
 
 interface Block {
   readonly first: number;
-  /** Rows that were given away. */
+  /** The number of rows allocated. */
   given: number;
 }
 
@@ -37,7 +37,7 @@ export async function freeBase(nodes: number): Promise<number> {
   return (await nextRows(nodes)) - 1;
 }
 
-/** True if nobody listens there at this moment. */
+/** True if the port is free at this moment. */
 export async function isFree(port: number): Promise<boolean> {
   const server = createServer();
   if (!(await listensAt(server, port))) return false;
@@ -45,7 +45,7 @@ export async function isFree(port: number): Promise<boolean> {
   return true;
 }
 
-/** The first port of so many rows that follow each other. */
+/** Allocates `count` consecutive rows and returns the first port. */
 async function nextRows(count: number): Promise<number> {
   for (;;) {
     if (block === null || block.given + count > ROWS) {
@@ -54,7 +54,7 @@ async function nextRows(count: number): Promise<number> {
     }
     const first = block.first + block.given;
     block.given += count;
-    // Other programs know nothing of blocks.
+    // Other programs do not respect the blocks.
     const free = await Promise.all(portsOf(first, count).map(isFree));
     if (free.every((each) => each)) return first;
   }
@@ -64,7 +64,7 @@ function portsOf(first: number, rows: number): number[] {
   return Array.from({ length: IN_ROW * rows }, (_, i) => first + APART * Math.floor(i / rows) + (i % rows));
 }
 
-/** Until this process ends. */
+/** Reserves a block until this process exits. */
 async function takeBlock(): Promise<Block> {
   for (let at = 0; at < BLOCKS; at++) {
     const first = LOWEST + APART * IN_ROW * Math.floor(at / BESIDE) + ROWS * (at % BESIDE);

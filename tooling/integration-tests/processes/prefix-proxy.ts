@@ -1,7 +1,7 @@
 import { createServer, type Server } from 'node:http';
 import { request } from 'node:https';
 
-/** Serves what a node has under a path of its own, as proxies in front of several services do; the node speaks TLS. */
+/** A reverse proxy that serves a node under a path prefix. The node uses TLS. */
 export class PrefixProxy implements AsyncDisposable {
   readonly #server: Server;
   readonly #prefix: string;

@@ -5,7 +5,7 @@ import { type Answer, type Connection, rawConnection } from './connection.ts';
 const DEADLINE_MS = 1_000;
 const PAUSE_MS = 10;
 
-/** Asks one node for writes and strong reads, again and again, and keeps what it answers. */
+/** Repeatedly sends writes and linearizable reads to one node, and records the answers. */
 export class Prober implements AsyncDisposable {
   readonly writes: Answer[] = [];
   readonly reads: Answer[] = [];
@@ -47,7 +47,7 @@ export class Prober implements AsyncDisposable {
   }
 }
 
-/** What there is too much of: answers that say that something was done. */
+/** Returns the answers that report success, which the caller does not expect. */
 export function doneOf(answers: readonly Answer[]): Answer[] {
   return answers.filter(({ outcome }) => outcome === 'done');
 }

@@ -12,29 +12,29 @@ export interface Exit {
 }
 
 export interface ProgramOptions {
-  /** The program that is run; {@link PROGRAM} if nothing is said. */
+  /** The program to run. Default: {@link PROGRAM}. */
   readonly program?: string;
-  /** Where everything that it says is appended. */
+  /** The file to which all output is appended. */
   readonly log: string;
-  /** The network namespace that it runs in; null for this one. */
+  /** The network namespace to run in; null for the current one. */
   readonly namespace?: string | null;
-  /** Variables besides those of this process, for the program alone. */
+  /** Additional environment variables for the program. */
   readonly env?: Readonly<Record<string, string>>;
-  /** How many files and connections it may have open; null for as many as this process. */
+  /** The limit on open file descriptors; null inherits this process's limit. */
   readonly descriptors?: number | null;
-  /** True for a process group of its own, as a terminal gives one to what it runs. */
+  /** True to run in a separate process group, as a program started from a terminal does. */
   readonly ownGroup?: boolean;
 }
 
 const living = new Set<Program>();
 process.once('exit', killAll);
 
-/** Ends what a test left that did not come to its end. */
+/** Kills the processes that an unfinished test left running. */
 export function killAll(): void {
   for (const each of living) each.signal('SIGKILL');
 }
 
-/** A process of the built program. It never outlives this one: its channel ends with it. */
+/** A process of the built program. It never outlives this process, because it exits when its IPC channel closes. */
 export class Program {
   readonly #child: ChildProcess;
   readonly #options: ProgramOptions;
@@ -58,7 +58,7 @@ export class Program {
       closeSync(output);
     }
     living.add(this);
-    // Nobody here waits for its messages, and its channel shall not keep this process.
+    // Ignore its messages, and do not let its channel keep this process alive.
     this.#child.on('message', () => {});
     this.ended = new Promise<Exit>((resolve) => {
       this.#child.once('error', () => resolve({ code: null, signal: null }));
@@ -76,12 +76,12 @@ export class Program {
     return pid;
   }
 
-  /** All that was said, by earlier processes with the same log too. */
+  /** All output, including that of earlier processes with the same log. */
   get said(): string {
     return readFileSync(this.#options.log, 'utf8');
   }
 
-  /** To the process, or to its whole group if it has one of its own. */
+  /** Signals the process, or its whole process group if it has its own. */
   signal(signal: NodeJS.Signals): void {
     if (this.exit !== null) return;
     if (this.#options.ownGroup !== true) {
@@ -91,7 +91,7 @@ export class Program {
     try {
       process.kill(-this.pid, signal);
     } catch {
-      // It has just gone.
+      // The process has just exited.
     }
   }
 
@@ -101,10 +101,10 @@ export class Program {
   }
 }
 
-/** What ends by itself does so within this, in milliseconds. */
+/** The time in which a program that exits by itself must do so, in milliseconds. */
 const END_MS = 15_000;
 
-/** Runs the program to its end. If there is none, it is killed. */
+/** Runs the program until it exits, and kills it on timeout. */
 export async function runToEnd(
   args: readonly string[],
   options: ProgramOptions,

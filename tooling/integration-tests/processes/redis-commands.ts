@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 
-/** Words of one command, latin1. */
+/** The words of one command, in latin1. */
 export type Words = readonly string[];
 
-/** What is done to both servers: commands in one pipeline, or a whole iteration with these options of `SCAN`. */
+/** A step to run on both servers: one pipeline of commands, or a full `SCAN` iteration with these options. */
 export type Step =
   | { readonly type: 'pipeline'; readonly node: number; readonly commands: readonly Words[] }
   | { readonly type: 'scan'; readonly node: number; readonly options: Words };
@@ -31,11 +31,11 @@ const value = fc.oneof(bytes, integer, noInteger);
 const number = fc.oneof({ weight: 4, arbitrary: integer }, { weight: 1, arbitrary: noInteger });
 
 /*
- * Times are far away or past: nothing expires while both servers are asked. Nearly all differ from each other by more
- * than a test takes, so that GT and LT decide alike on both.
+ * Times are far in the future or in the past, so nothing expires during a comparison. Nearly all differ by more than a test's duration,
+ * so that GT and LT give the same result on both servers.
  */
 const far = fc.noBias(fc.integer({ min: 1_000, max: 1_000_000_000 }));
-/** Of the same kind, since 1970: all of them are to come. */
+/** The base for absolute Unix times, which are all in the future. */
 const FUTURE_S = 4_000_000_000;
 const seconds = fc.oneof({ weight: 3, arbitrary: far.map(String) }, { weight: 1, arbitrary: edge() });
 const milliseconds = fc.oneof(
@@ -88,12 +88,12 @@ const pattern = fc.constantFrom(
 );
 const keys = fc.array(key, { minLength: 1, maxLength: 4 });
 
-/** A name, and words that come after it. */
+/** Generates a command from its name and arguments. */
 function call(name: string, ...words: readonly fc.Arbitrary<string | Words>[]): fc.Arbitrary<Words> {
   return fc.tuple(shuffledCase(name), ...words).map((each) => each.flat());
 }
 
-/** What has one answer, which does not depend on when it is asked. */
+/** Commands whose reply is deterministic and does not depend on the time. */
 const timeless = fc.oneof(
   call('get', key),
   call('set', key, value, someOptions),
@@ -146,7 +146,7 @@ const names = [
 ];
 const more = ['pexpire', 'ttl', 'pttl', 'persist', 'exists', 'dbsize', 'keys', 'echo', 'ping', 'flushall'];
 const others = ['setex', 'psetex', 'unlink', 'type', 'flushdb'];
-/** With any number of words: none of them makes anything expire soon. */
+/** Commands with any number of arguments, none of which makes a key expire soon. */
 const anything = fc.tuple(
   fc.constantFrom(...names, ...more, ...others, 'scan', 'command', 'client', 'nonsense', 'Get'),
   fc.array(fc.constantFrom('x', 'a', '-5', 'nx', 'count', 'no-evict', 'getname'), { maxLength: 5 }),
@@ -163,7 +163,7 @@ const command: fc.Arbitrary<Words> = fc.oneof(
   { weight: 1, arbitrary: call('client', fc.constantFrom(['no-evict', 'On'], ['no-evict', 'x'], ['foo'])) },
 );
 
-/** What servers tell of themselves differs, and which cursors they know; what they say of wrong words does not. */
+/** Server information and valid cursors differ between the servers, but errors for invalid arguments do not. */
 function isAlike([name, ...words]: Words): boolean {
   const tells = name === 'command' && (words.length === 0 || (words.length === 1 && words[0] === 'count'));
   return !tells && !(name === 'scan' && words[0] === '-5');
@@ -177,7 +177,7 @@ const wrong = fc.constantFrom<Words[]>(
   ['watch', 'a'],
   ['exec', 'x'],
 );
-/** Each is whole: it leaves no queue and no watched key behind. What was watched is changed for sure, or not at all. */
+/** Each transaction is complete, and leaves no queued command or watched key. A watched key is either certainly changed or untouched. */
 const transaction: fc.Arbitrary<readonly Words[]> = fc
   .tuple(
     fc.option(fc.tuple(keys, fc.boolean())),
@@ -228,5 +228,5 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 );
 
-/** Sequences of up to 60 commands or so, over few keys, sent to one node and the other in turn. */
+/** Sequences of up to about 60 commands over a few keys, sent to two nodes in turn. */
 export const sequences = fc.array(step, { minLength: 1, maxLength: 6 });

@@ -7,7 +7,7 @@ import { freePort } from './ports.ts';
 import { RespClient } from './resp-client.ts';
 import { until } from './until.ts';
 
-/** A real Redis that keeps nothing: Debian has it in the package of this name. Disposing of it leaves nothing behind. */
+/** A real Redis without persistence, from Debian's `redis-server` package. Disposing of it leaves nothing behind. */
 export class RedisServer implements AsyncDisposable {
   readonly address: string;
   readonly #end: () => Promise<void>;
@@ -17,7 +17,7 @@ export class RedisServer implements AsyncDisposable {
     this.#end = end;
   }
 
-  /** Rejects if there is no such program, or it does not serve. */
+  /** Rejects if the program is missing or does not start serving. */
   static async start(): Promise<RedisServer> {
     const port = await freePort();
     const directory = mkdtempSync(join(tmpdir(), 'smalti-redis-'));

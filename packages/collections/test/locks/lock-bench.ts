@@ -10,7 +10,7 @@ import {
   type KvResult,
 } from '../../src/index.ts';
 
-/** To the group, and back, in milliseconds. */
+/** The default one-way latency between a process and the group, in milliseconds. */
 const WAY_MS = 2;
 const AGAIN_MS = 20;
 const BORN = 1_000_000;
@@ -19,11 +19,11 @@ const BORN = 1_000_000;
 export interface Process {
   readonly node: SimNode;
   readonly collections: Collections;
-  /** What it sends does not arrive. */
+  /** While true, the commands that the process sends are lost. */
   isCut: boolean;
-  /** What the group ends its calls with, at once. */
+  /** If set, the process's calls fail immediately with this code. */
   fails: ErrorCode | null;
-  /** Has it leave the group. */
+  /** Abort this to make the process leave the group. */
   readonly end: AbortController;
   /** The time of one trip to the group or back, in milliseconds. */
   wayMs: number;
@@ -70,7 +70,7 @@ export class LockBench {
     return result;
   }
 
-  /** As a leader does whose clock has passed a deadline. */
+  /** Applies a tick, as a leader does when its clock has passed a deadline. */
   #tickInTime(): void {
     const deadline = this.machine.nextDeadline();
     if (deadline === null) return;
@@ -100,7 +100,7 @@ export class LockBench {
           signal?.addEventListener('abort', abort);
           const deadline = node.clock.setTimer(timeoutMs, () => fail('UNKNOWN_OUTCOME'));
           const sent = downgrade(command, this.version);
-          // What is on its way arrives, whatever becomes of the call; what was lost is sent again while somebody waits.
+          // A command in flight arrives even if its call has ended. A lost command is resent while the caller waits.
           const arrive = (): void => {
             if (!process.isCut) {
               const result = this.#apply(sent);

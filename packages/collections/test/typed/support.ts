@@ -2,7 +2,7 @@ import { silentLogger } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { Collections, type KeyspaceClient, KvMachine } from '../../src/index.ts';
 
-/** A group of one that applies at once, and the keyspace as a client of the Redis protocol finds it. */
+/** Returns a one-node group that applies commands immediately, and the keyspace as a Redis client sees it. */
 export function bench(): {
   readonly collections: Collections;
   readonly machine: KvMachine;
@@ -26,7 +26,7 @@ export function bench(): {
   const at = () => ({ index: log.length, term: 1 }) as never;
   const client: KeyspaceClient = {
     execute: async (command) => {
-      // As it comes out of the log.
+      // Encode and decode the command, as the log does.
       const read = machine.commands.decode(machine.commands.encode(command));
       log.push(read);
       const result = machine.apply(read, now());
@@ -76,7 +76,7 @@ export function bench(): {
   };
 }
 
-/** So many of what comes. */
+/** Returns the first `count` values of the iterable. */
 export async function take<T>(from: AsyncIterable<T>, count: number): Promise<T[]> {
   const found: T[] = [];
   for await (const each of from) if (found.push(each) === count) break;

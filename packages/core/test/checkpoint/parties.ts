@@ -20,7 +20,7 @@ import {
 import { nodeHasher } from '../node-hasher.ts';
 
 export const FORMAT: CheckpointFormat = DEFAULT_CHECKPOINT_FORMAT;
-/** Parts so small that few items make a tree of several levels. */
+/** A format with chunks so small that a few items produce a tree of several levels. */
 export const SMALL: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 };
 
 export function header(format: CheckpointFormat = FORMAT): CheckpointHeader {
@@ -35,7 +35,7 @@ export function header(format: CheckpointFormat = FORMAT): CheckpointHeader {
   };
 }
 
-/** Bytes that look like nothing, the same for equal numbers. */
+/** Returns pseudorandom bytes. The same seed produces the same bytes. */
 export function noise(length: number, seed: number): Uint8Array {
   let state = (seed * 2654435761 + 12345) >>> 0;
   return new Uint8Array(length).map(() => {
@@ -88,7 +88,7 @@ export function cutAll(
   return { checkpoint: cutter.result, parts, order };
 }
 
-/** Drives a walk, and gives what it returned and the items. */
+/** Runs a walk to its end, and returns its result and the items. */
 export function drive<T>(
   walk: Walk<T>,
   get: (name: PartName) => Uint8Array | null,
@@ -110,7 +110,7 @@ export function itemsOf({ tree, parts }: CutTree, format: CheckpointFormat = FOR
   return drive(walkTree(tree, format, nodeHasher), (name) => parts.get(name) ?? null).items;
 }
 
-/** Bytes of the parts of the second that the first does not have. */
+/** Returns the total size of the chunks that are in `after` but not in `before`. */
 export function newBytes(before: Parts, after: Parts): number {
   let bytes = 0;
   for (const [name, part] of after) if (!before.has(name)) bytes += part.length;

@@ -19,7 +19,7 @@ import {
 import { nodeHasher as hasher } from '../node-hasher.ts';
 import { random } from './parties.ts';
 
-/** A clock that goes on when it is told to. */
+/** A clock that only the test advances. */
 export class ManualClock implements Clock {
   #now = 0;
   readonly #timers = new Set<{ at: number; fire: () => void }>();
@@ -88,24 +88,24 @@ export class HandLink implements Link {
     this.events?.closed(code, detail);
   }
 
-  /** The other side says something of a handshake on a channel. */
+  /** Delivers a handshake message from the peer on a channel. */
   say(channel: number, message: HandshakeMessage): void {
     this.events?.frame('control', Uint8Array.from([0, channel, ...encodeHandshake(message)]));
   }
 
-  /** What was said last of a handshake on a channel. */
+  /** Returns the last handshake message sent on a channel. */
   heard(channel: number): HandshakeMessage | null {
     const last = this.sent.findLast((frame) => frame[0] === 0 && frame[1] === channel);
     return last ? decodeHandshake(last.subarray(2)) : null;
   }
 }
 
-/** A switchboard with one group, of which the test is everyone else. */
+/** A switchboard with one group. The test plays all peers. */
 export class Board implements BondEvents {
   readonly clock = new ManualClock();
   readonly board: Switchboard;
   readonly group: TransportGroup;
-  /** By address, the newest last. */
+  /** The links with their addresses, newest last. */
   readonly links: HandLink[] = [];
   readonly refusals: Refusal[] = [];
   readonly writables: Lane[] = [];
@@ -136,14 +136,14 @@ export class Board implements BondEvents {
     return this.group.bonds.map(({ peer }) => peer.id as string);
   }
 
-  /** A connection comes in. */
+  /** Accepts an incoming connection. */
   accept(): HandLink {
     const link = new HandLink('somewhere:1');
     link.events = this.board.accept(link);
     return link;
   }
 
-  /** The newest link to an address that was dialled, once it stands. */
+  /** Returns the newest link dialled to the address, once it is established. */
   async dialled(address: string): Promise<HandLink> {
     await this.settle();
     const link = this.links.findLast((each) => each.address === address);
@@ -152,7 +152,7 @@ export class Board implements BondEvents {
     return link;
   }
 
-  /** Lets what waits for the end of the turn happen. */
+  /** Runs the callbacks that wait for the end of the turn. */
   async settle(): Promise<void> {
     for (let i = 0; i < 5; i++) await Promise.resolve();
   }

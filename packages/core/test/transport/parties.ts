@@ -19,7 +19,7 @@ import { nodeHasher as hasher } from '../node-hasher.ts';
 
 export const random: Random = { next: () => 0.5, bytes: (length) => new Uint8Array(randomBytes(length)) };
 
-/** What a party is, where it differs from the ordinary. */
+/** Overrides for a party's defaults. */
 export interface PartyOptions {
   readonly network?: string;
   readonly groups?: readonly string[];
@@ -30,7 +30,7 @@ export interface PartyOptions {
   readonly protocol?: { readonly min: number; readonly max: number };
 }
 
-/** The credentials of a node: names and ids are given by a digit. */
+/** Returns a node's credentials. Names and ids are derived from one digit. */
 export function party(id: string, options: PartyOptions = {}): BondCredentials {
   const { network = 'net', groups = ['a'], keys = [1], cluster = null } = options;
   const local = {
@@ -64,7 +64,7 @@ export function acceptor(
   return new Acceptor({ candidates: [{ credentials }], hasher, random, binding, admit: () => {} });
 }
 
-/** Sends every message through its bytes, as a transport does. */
+/** Encodes and decodes a message, as a transport does. */
 export function wire<M extends HandshakeMessage | null>(message: M): NonNullable<M> {
   if (message === null) throw new Error('nothing was said');
   return decodeHandshake(encodeHandshake(message)) as NonNullable<M>;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { expiryOf, type KvMachine, textOf } from '../../src/index.ts';
 
-/** The digest of a state, as nodes tell it: SHA-256 of all items in order. */
+/** Returns the state digest that nodes report: the SHA-256 of all items in order. */
 export function digestOf(machine: KvMachine): string {
   const hash = createHash('sha256');
   for (const [key, item] of machine.capture().items.entries()) {

@@ -22,7 +22,7 @@ interface Kept {
   readonly at: bigint | null;
 }
 
-/** What the machine should do with strings, as plainly as it can be said: every number is a bigint, every look is at all keys. */
+/** A minimal reference model of the string operations. Every number is a bigint, and every lookup scans all keys. */
 export class KvModel {
   readonly items = new Map<string, Kept>();
   time = 0;

@@ -4,7 +4,7 @@ import type { TreeNode } from '../../src/tree/tree-node.ts';
 const MAX_NODE_ITEMS = 64;
 const MIN_NODE_ITEMS = 16;
 
-/** States what holds between any two calls. */
+/** Asserts the tree's invariants, which hold between any two calls. */
 export function checkTree<K, V>(tree: OrderedTree<K, V>, order: Order<K>): void {
   const isOf = (key: K, low: K | null, high: K | null): boolean => {
     return (low === null || !order.isBefore(key, low)) && (high === null || order.isBefore(key, high));
@@ -12,13 +12,13 @@ export function checkTree<K, V>(tree: OrderedTree<K, V>, order: Order<K>): void 
   const visit = (node: TreeNode<K, unknown>, level: number, low: K | null, high: K | null): void => {
     const { keys, items, size, count } = node;
     state(size <= MAX_NODE_ITEMS && keys.length === items.length, 'a node has room');
-    // The last nodes can be new, and have little yet.
+    // The rightmost nodes may be new, and so may be nearly empty.
     state(high === null || size >= MIN_NODE_ITEMS, 'a node is not nearly empty');
     state(node === tree.root || size >= (level > 0 ? 2 : 1), 'a node has neighbours');
     for (let i = size; i < keys.length; i++) {
       state(keys[i] === undefined && items[i] === undefined, 'what has gone is let go of');
     }
-    // Of an inner node the first key says nothing.
+    // The first key of an inner node is unused.
     const first = level > 0 ? 1 : 0;
     for (let i = first; i < size; i++) {
       state(isOf(keys[i] as K, low, high), 'keys are where they are looked for');

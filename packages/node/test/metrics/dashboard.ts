@@ -1,15 +1,15 @@
-/** An expression, and how its series are called. */
+/** An expression and the legend of its series. */
 type Query = readonly [expression: string, legend: string];
 
 interface Panel {
   readonly title: string;
   readonly says: string;
-  /** As Grafana names units. */
+  /** The Grafana name of the unit. */
   readonly unit: string;
   readonly queries: readonly Query[];
-  /** Of 24 columns. */
+  /** The panel's width, out of 24 columns. */
   readonly width?: number;
-  /** The newest value alone, large; `names` shows what it is of. */
+  /** Shows only the latest value, in large type. `names` shows the series name instead. */
   readonly stat?: 'values' | 'names';
 }
 
@@ -179,7 +179,7 @@ const SOURCE = { type: 'prometheus', uid: '$source' };
 const HEIGHT = 8;
 const WIDTH = 8;
 
-/** The dashboard, as Grafana imports it. */
+/** Returns the dashboard in Grafana's import format. */
 export function dashboard(): string {
   const panels: unknown[] = [];
   let y = 0;

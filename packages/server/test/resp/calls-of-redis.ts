@@ -1,6 +1,6 @@
 /*
- * Calls whose replies are compared with those of Redis, a line each. They come in order on an empty server, and what is wrong with
- * arguments is among them.
+ * Calls whose replies are compared with those of Redis, one per line. They run in order on an empty server, and include invalid
+ * arguments.
  */
 
 export const stringCalls = lines(`
@@ -664,7 +664,7 @@ export const sortedSetCalls = lines(`
   ZRANDMEMBER text
 `);
 
-/** Those that wait have 10 milliseconds for it. */
+/** Blocking calls time out after 10 milliseconds. */
 export const blockingCalls = lines(`
   BLPOP none -1
   BLPOP none a
@@ -710,7 +710,7 @@ export const blockingCalls = lines(`
   EXEC
 `);
 
-/** A typical call of each command that applications use most, as far as they are here. */
+/** A typical call of each commonly used command that Smalti supports. */
 export const commonCalls = lines(`
   GET s
   SET s v EX 100

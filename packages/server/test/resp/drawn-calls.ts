@@ -60,7 +60,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   N: ['0', '1', '2', '3'],
 };
 
-/** So many calls, drawn from a seed. */
+/** Generates random calls from a seed. */
 export function drawnCalls(
   seed: number,
   count: number,
@@ -71,7 +71,7 @@ export function drawnCalls(
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
     return choices[(state >>> 8) % choices.length] ?? '';
   };
-  // Mostly a key that holds what the call is about, if it holds anything.
+  // Usually choose a key that has the call's type, if it exists.
   const keysOf = (type: string): readonly string[] => {
     return [...types, ...Array.from({ length: 30 }, (_, at) => type + ['', '2', '3'][at % 3])];
   };

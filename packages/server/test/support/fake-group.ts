@@ -33,24 +33,24 @@ import type {
   When,
 } from '@smalti/raft';
 
-/** A group of one, without a log: what servers are tested on where the log does not matter. */
+/** A one-node group without a log, for server tests in which the log does not matter. */
 export class FakeGroup implements KvGroup {
   readonly id: GroupId = toGroupId('0'.repeat(64));
   readonly machine = new KvMachine();
   applied = 0;
-  /** Numbers of sessions that commands came with. */
+  /** The session numbers that commands carried. */
   readonly numbers: string[] = [];
   /** How often a handle was closed. */
   closed = 0;
-  /** Group time of what is applied next. */
+  /** The group time of the next command. */
   time = Date.now();
-  /** Of the state machine. */
+  /** The state machine's versions. */
   machineVersion = { inForce: 3, newest: 3 };
-  /** What the next calls end with, before anything is done. */
+  /** The errors with which the next calls fail, before they have any effect. */
   readonly failures: SmaltiError[] = [];
-  /** How old what it has may be. */
+  /** The maximum staleness of the local state. */
   ageMs: number | null = 7;
-  /** While true, nothing is answered. */
+  /** While true, replies are held back. */
   held = false;
   #queue: (() => void)[] = [];
   #looks = new Map<number, (() => void)[]>();
@@ -59,10 +59,10 @@ export class FakeGroup implements KvGroup {
 
   readonly memory: GroupMemory = { full: [], report: () => {} };
 
-  /** What programs of others answer, by node and question; and who was asked what. */
+  /** The answers of other nodes' applications, by node and question. The questions asked are recorded too. */
   readonly answers = new Map<string, string>();
   readonly questioned: string[] = [];
-  /** Answers what programs of others ask. */
+  /** Answers questions from other nodes' applications. */
   answerer: Answerer = () => null;
 
   readonly questions: GroupQuestions = {
@@ -97,13 +97,13 @@ export class FakeGroup implements KvGroup {
     return when as When;
   }
 
-  /** How often it was waited for another leader. */
+  /** Counts the waits for another leader. */
   waits = 0;
 
-  /** What was asked of the members, in order. */
+  /** The membership requests, in order. */
   readonly asked: (readonly [readonly MemberChange[] | 'transfer' | 'skip', unknown, unknown?])[] = [];
 
-  /** Fails with what `failures` says, and changes nothing. */
+  /** Fails with the next of `failures`, and changes nothing. */
   get members(): Members {
     const ask = async (...asked: (typeof this.asked)[number]): Promise<never> => {
       this.asked.push(asked);
@@ -118,7 +118,7 @@ export class FakeGroup implements KvGroup {
     return members as Members;
   }
 
-  /** Fails with what `failures` says, and skips nothing. */
+  /** Fails with the next of `failures`, and skips nothing. */
   async skip(index: number, options: SkipOptions): Promise<SkippedCommand> {
     this.asked.push(['skip', index, options]);
     const error = this.failures.shift();
@@ -157,10 +157,10 @@ export class FakeGroup implements KvGroup {
     return promised((done) => this.submit(command, done, options));
   }
 
-  /** What its status says besides the usual. */
+  /** Additional fields of the status. */
   readonly says: { members: unknown[]; bonds: unknown[] } = { members: [], bonds: [] };
 
-  /** What it tells of catching up. */
+  /** The catch-up progress in the status. */
   sync: GroupStatus['sync'] = null;
   kept: GroupStatus['checkpoints'] = null;
 
@@ -179,7 +179,7 @@ export class FakeGroup implements KvGroup {
     return promised((done) => this.ask(query, done));
   }
 
-  /** What is told to whoever reads events, until it is null. */
+  /** The events to emit. Null ends the stream. */
   readonly news: (GroupEvent | null)[] = [];
   readers = 0;
 
@@ -264,7 +264,7 @@ export class FakeGroup implements KvGroup {
     });
   }
 
-  /** Answers what was held. */
+  /** Delivers the held replies. */
   release(): void {
     this.held = false;
     const queue = this.#queue;

@@ -28,7 +28,7 @@ export class RawClient {
     this.socket.write(text, 'latin1');
   }
 
-  /** Waits until so many bytes were received, or the server has closed, and takes them. */
+  /** Waits until `bytes` bytes have arrived or the server has closed the connection, and returns the data. */
   async take(bytes: number): Promise<string> {
     while (this.received.length < bytes && !this.closed) await this.#change();
     const text = this.received.slice(0, bytes);
@@ -36,13 +36,13 @@ export class RawClient {
     return text;
   }
 
-  /** Sends, and waits for exactly that reply; gives what came instead. */
+  /** Sends `text`, waits for a reply as long as `expected`, and returns the actual reply. */
   async ask(text: string, expected: string): Promise<string> {
     this.send(text);
     return await this.take(expected.length);
   }
 
-  /** Everything until the server closes. */
+  /** Returns everything received until the server closes the connection. */
   async rest(): Promise<string> {
     while (!this.closed) await this.#change();
     return this.received;

@@ -2,14 +2,14 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { freePort } from '@smalti/config/free-port';
 
-/** A Redis that is installed here, on a port of its own. */
+/** A locally installed Redis, running on its own port. */
 export interface RedisServer {
   readonly port: number;
   readonly version: string;
   stop(): Promise<void>;
 }
 
-/** Null where there is none. */
+/** Starts Redis. Returns null if it is not installed. */
 export async function startRedis(): Promise<RedisServer | null> {
   const port = await freePort();
   const options = { bind: '127.0.0.1', port, save: '', appendonly: 'no', dir: '/' };
@@ -28,7 +28,7 @@ export async function startRedis(): Promise<RedisServer | null> {
   };
 }
 
-/** Once it takes connections. */
+/** Resolves with the version once the server accepts connections. */
 async function versionOf(child: ChildProcess): Promise<string | null> {
   const missing = new Promise<null>((resolve) => child.once('error', () => resolve(null)));
   const ready = new Promise<string>((resolve, reject) => {

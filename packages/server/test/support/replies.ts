@@ -1,4 +1,4 @@
-/** Replies of the Redis protocol in a form to compare: what has no order is sorted. */
+/** Parses Redis replies into a comparable form, in which unordered collections are sorted. */
 export function readReplies(text: string): string[] {
   const reader = new Reader(text);
   const replies: string[] = [];
@@ -6,7 +6,7 @@ export function readReplies(text: string): string[] {
   return replies;
 }
 
-/** The same reply with its items in order, `width` belonging together: for RESP2, which does not say what has none. */
+/** Sorts a reply's items in groups of `width`. RESP2 needs this, because it does not mark unordered replies. */
 export function sorted(reply: string, width: 1 | 2): string {
   const [head = '', ...items] = reply.split('\n');
   return [head, ...grouped(items, width)].join('\n');
@@ -24,7 +24,7 @@ class Reader {
     return this.#at >= this.#text.length;
   }
 
-  /** One reply: a line, or a line and those of its items, each in one. */
+  /** Reads one reply, including the items of an aggregate. */
   next(): string {
     const end = this.#text.indexOf('\r\n', this.#at);
     const line = this.#text.slice(this.#at, end);

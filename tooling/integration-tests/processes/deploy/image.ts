@@ -4,16 +4,16 @@ import { dirname, join } from 'node:path';
 import { hasImage, podman, run } from './podman.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..', '..');
-/** Where the files are that people deploy with. */
+/** The directory of the deployment files. */
 export const DEPLOY = join(root, 'apps', 'node-cluster', 'deploy');
 export const IMAGE = 'localhost/smalti';
 
 export const DEBIAN = 'docker.io/library/debian:bookworm-slim';
 const NODE = 'docker.io/library/node:24-bookworm-slim';
-/** Where Debian has the certificates that it trusts. */
+/** The path of Debian's trusted CA certificates. */
 const TRUSTED = '/etc/ssl/certs/ca-certificates.crt';
 
-/** Makes the image as its Dockerfile says. */
+/** Builds the image from its Dockerfile. */
 export async function buildImage(): Promise<void> {
   await makeBases();
   const file = join(DEPLOY, 'Dockerfile');
@@ -23,7 +23,7 @@ export async function buildImage(): Promise<void> {
 export async function build(tag: string, context: string, ...more: readonly string[]): Promise<void> {
   const place = mkdtempSync(join(tmpdir(), 'smalti-npm-'));
   try {
-    // Whoever is behind a mirror is there within a build too.
+    // If this machine uses a registry mirror, the build must use it too.
     const settings = join(place, 'npmrc');
     const registry = await run('npm', ['config', 'get', 'registry']);
     writeFileSync(settings, `registry=${registry}\ncafile=${TRUSTED}\n`);
@@ -34,10 +34,7 @@ export async function build(tag: string, context: string, ...more: readonly stri
   }
 }
 
-/**
- * What the Dockerfile begins with, made of Debian's packages and the Node.js that runs this, unless it is there: no registry of
- * images is needed.
- */
+/** Builds any missing base images from Debian's packages and the current Node.js, so that no image registry is needed. */
 async function makeBases(): Promise<void> {
   const place = mkdtempSync(join(tmpdir(), 'smalti-image-'));
   try {

@@ -3,19 +3,19 @@ import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { DEPLOY } from './image.ts';
 
-/** An object of Kubernetes. */
+/** A Kubernetes object. */
 export interface Manifest {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: { readonly name: string };
 }
 
-/** A probe that asks over HTTP. */
+/** An HTTP probe. */
 export interface Probe {
   readonly httpGet: { readonly path: string; readonly port: number };
 }
 
-/** What a kubelet carries out of a StatefulSet, as far as ours has it. */
+/** The fields of our StatefulSet that a kubelet acts on. */
 export interface StatefulSetManifest extends Manifest {
   readonly spec: {
     readonly replicas: number;
@@ -54,9 +54,9 @@ export interface Container {
   }[];
 }
 
-/** All that `kubectl apply` would get. */
+/** Returns all objects that `kubectl apply` would receive. */
 export function manifests(): readonly Manifest[] {
-  // As Kubernetes reads it, to which 0440 is octal.
+  // Parse as Kubernetes does, which reads 0440 as octal.
   const documents = parseAllDocuments(readFileSync(join(DEPLOY, 'kubernetes.yaml'), 'utf8'), {
     version: '1.1',
   });

@@ -3,15 +3,18 @@ import { promisify } from 'node:util';
 
 const ENOUGH_BYTES = 2 ** 26;
 
-/** Of a container: what podman takes by itself is more than some machines let their root give. */
+/** Container limits. Podman's defaults exceed what root may grant on some machines. */
 export const ULIMITS = ['--ulimit=nofile=8192:8192', '--ulimit=nproc=4096:4096'];
 
-/** Runs podman, which needs no service, to its end, and gives what it printed. @throws Error with what it said, if it fails. */
+/**
+ * Runs podman, which needs no daemon, and returns its output.
+ * @throws Error with that output if it fails.
+ */
 export async function podman(...args: readonly string[]): Promise<string> {
   return run('podman', args);
 }
 
-/** The same of any program. */
+/** Like `podman`, for any program. */
 export async function run(command: string, args: readonly string[], env = process.env): Promise<string> {
   try {
     const { stdout } = await promisify(execFile)(command, args, { maxBuffer: ENOUGH_BYTES, env });

@@ -7,7 +7,7 @@ import { until } from '../until.ts';
 import type { Container, StatefulSetManifest } from './manifests.ts';
 import { podman, run, ULIMITS } from './podman.ts';
 
-/** Pods that can be started altogether: each has an address that none had before. */
+/** The total number of pods that can be started. Each gets an unused address. */
 const PLACES = 16;
 const READY_MS = 60_000;
 
@@ -18,7 +18,7 @@ interface Pod {
   alive: boolean;
 }
 
-/** The pods of a StatefulSet, as kubelets run them: called by their names, with the volumes of these, each time at another address. */
+/** Runs the pods of a StatefulSet as kubelets do: each keeps its name and volume, and gets a new address at every start. */
 export class Pods implements AsyncDisposable {
   readonly #set: StatefulSetManifest;
   readonly #image: string;
@@ -27,7 +27,7 @@ export class Pods implements AsyncDisposable {
   readonly #pods = new Map<string, Pod>();
   #started = 0;
 
-  /** @param secrets what is in the volume of the secret, by the names of the files. */
+  /** @param secrets the contents of the secret volume, by file name. */
   constructor(set: StatefulSetManifest, image: string, secrets: Readonly<Record<string, string>>) {
     this.#set = set;
     this.#image = image;
@@ -41,12 +41,12 @@ export class Pods implements AsyncDisposable {
     writeFileSync(this.#hosts, '');
   }
 
-  /** Those that clients may ask. */
+  /** The pods that clients may use. */
   get nodes(): readonly Pod[] {
     return [...this.#pods.values()];
   }
 
-  /** The first so many names. */
+  /** Returns the first `count` pod names. */
   ids(count = this.#set.spec.replicas): readonly string[] {
     return Array.from({ length: count }, (_, i) => `${this.#set.metadata.name}-${i}`);
   }
@@ -57,12 +57,12 @@ export class Pods implements AsyncDisposable {
     await Promise.all(ids.map((id) => this.#ready(id)));
   }
 
-  /** Ends pods, all at once, and gives what their processes ended with. */
+  /** Stops pods concurrently and returns their exit codes. */
   stop(ids: readonly string[]): Promise<readonly number[]> {
     return Promise.all(ids.map((id) => this.#stop(id)));
   }
 
-  /** What a rolling update does: the last one first, each when the one before is ready. Gives what they ended with. */
+  /** Performs a rolling update, last pod first, waiting until each is ready. Returns the exit codes. */
   async roll(): Promise<readonly number[]> {
     const codes: number[] = [];
     for (const id of [...this.#pods.keys()].reverse()) {
@@ -72,7 +72,7 @@ export class Pods implements AsyncDisposable {
     return codes;
   }
 
-  /** What a pod wrote. */
+  /** Returns a pod's output. */
   said(id: string): Promise<string> {
     return run('sh', ['-c', 'podman logs "$0" 2>&1', this.#nameOf(id)]);
   }
@@ -87,7 +87,7 @@ export class Pods implements AsyncDisposable {
     return this.#set.spec.template.spec.containers[0];
   }
 
-  /** Names are looked up there, as in the DNS of a cluster. */
+  /** The hosts file, which stands in for the cluster's DNS. */
   get #hosts(): string {
     return join(this.#directory, 'hosts');
   }
@@ -103,7 +103,7 @@ export class Pods implements AsyncDisposable {
     this.#pods.set(id, { id, address, resp: `${address}:${ports[0]}`, alive: true });
     const { serviceName } = this.#set.spec;
     const lines = this.nodes.map((pod) => `${pod.address} ${pod.id}.${serviceName} ${pod.id}`);
-    // Into the same file: that is what the pods have.
+    // Write in place, because the pods have this file mounted.
     writeFileSync(this.#hosts, ['127.0.0.1 localhost', ...lines, ''].join('\n'));
     const { command, args } = this.#container;
     await podman(
@@ -157,7 +157,7 @@ export class Pods implements AsyncDisposable {
   async #stop(id: string): Promise<number> {
     const name = this.#nameOf(id);
     const pod = this.#pods.get(id);
-    // No new client is sent there from now on.
+    // Stop routing new clients to the pod.
     if (pod !== undefined) pod.alive = false;
     await podman('exec', name, ...this.#container.lifecycle.preStop.exec.command);
     await podman('stop', `--time=${this.#set.spec.template.spec.terminationGracePeriodSeconds}`, name);

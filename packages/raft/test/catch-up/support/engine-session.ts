@@ -20,7 +20,7 @@ import type { SessionView } from '../../../src/engine/view.ts';
 export const framer = new Framer(toClusterId('c'.repeat(32)), simHasher);
 export const foreignFramer = new Framer(toClusterId('e'.repeat(32)), simHasher);
 
-/** Entries `first`, `first + 1`, … of these terms. */
+/** Returns entries `first`, `first + 1`, … with the given terms. */
 export function entriesOf(first: number, terms: readonly number[], by: Framer = framer): Entry[] {
   return terms.flatMap((term, i) =>
     by.seal(
@@ -32,12 +32,12 @@ export function entriesOf(first: number, terms: readonly number[], by: Framer = 
   );
 }
 
-/** A log in memory whose reads are answered when the test says so. */
+/** An in-memory log whose reads complete when the test releases them. */
 export class FakeLog implements LogView {
   readonly base = ORIGIN;
   entries: Entry[];
   readonly reads: (() => void)[] = [];
-  /** How many bytes the last read was to give at most. */
+  /** The byte limit of the last read. */
   asked = 0;
 
   constructor(terms: readonly number[]) {
@@ -63,7 +63,7 @@ export class FakeLog implements LogView {
   }
 }
 
-/** A session of the engine that does what it promises, and no more; the disk answers when the test says so. */
+/** A minimal engine session that keeps its contract. The test decides when disk operations complete. */
 export class FakeEngineSession implements EngineSession {
   readonly epoch: number;
   readonly log: FakeLog;
@@ -71,19 +71,19 @@ export class FakeEngineSession implements EngineSession {
   ceiling: Index;
   verified: Cursor;
   durable: Cursor;
-  /** The terms of all that is committed, from index 1. */
+  /** The terms of the committed entries, from index 1. */
   readonly terms: readonly number[];
   over = false;
   anchor: Anchor | null = null;
   mustInstall = false;
   keptBytes = 0;
-  /** Installs that are under way. */
+  /** The installs in flight. */
   readonly installs: { readonly anchor: Anchor; readonly done: (error: SmaltiError | null) => void }[] = [];
   readonly commits: Cursor[] = [];
   readonly appended: Entry[] = [];
-  /** Where the writes end that are under way. */
+  /** The end cursor of each write in flight. */
   readonly #writes: Cursor[] = [];
-  /** Has the host look at what was written. */
+  /** Wakes the host so that it checks for completed writes. */
   readonly #wake: () => void;
 
   constructor(epoch: number, log: FakeLog, terms: readonly number[], position: number, wake: () => void) {
@@ -136,7 +136,7 @@ export class FakeEngineSession implements EngineSession {
     return null;
   }
 
-  /** The oldest install ends. */
+  /** Completes the oldest install. */
   installed(error: SmaltiError | null = null): void {
     const install = this.installs.shift();
     if (install === undefined) throw new Error('nothing is being installed');
@@ -147,7 +147,7 @@ export class FakeEngineSession implements EngineSession {
     install.done(error);
   }
 
-  /** The oldest write ends. */
+  /** Completes the oldest write. */
   written(): void {
     const end = this.#writes.shift();
     if (end === undefined) throw new Error('nothing is being written');

@@ -1,7 +1,7 @@
 import type { SyncProgress } from '@smalti/core';
 import { peer } from './world.ts';
 
-/** A report of so many bytes, and what was kept of each peer. */
+/** Returns a report with `bytesDone` and the amount kept from each peer. */
 export function report(bytesDone: number, sources: Record<string, number> = {}): SyncProgress {
   return {
     phase: 'fetching',

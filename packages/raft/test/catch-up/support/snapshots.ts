@@ -8,10 +8,10 @@ import type {
   StoreCallback,
 } from '@smalti/core';
 
-/** The name of a part, made of one digit. */
+/** Returns a chunk name made of one repeated digit. */
 export const part = (digit: number): PartName => digit.toString(16).repeat(64) as PartName;
 
-/** Checkpoints in memory that answer when the test says so. */
+/** An in-memory snapshot store whose operations complete when the test releases them. */
 export class FakeSnapshots implements SnapshotStore {
   readonly descriptor: PluginDescriptor = {
     name: 'test-snapshots',
@@ -21,7 +21,7 @@ export class FakeSnapshots implements SnapshotStore {
   };
   readonly parts = new Map<PartName, Uint8Array>();
   readonly all: Manifest[] = [];
-  /** What reads are refused with. */
+  /** If set, reads fail with this error. */
   refusal: SmaltiError | null = null;
   readonly gets: (() => void)[] = [];
   readonly puts: ((error?: SmaltiError) => void)[] = [];

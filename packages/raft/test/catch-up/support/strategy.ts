@@ -19,7 +19,7 @@ export type SessionCx = SyncSessionContext<Machine, string>;
 export type Provider = SyncProvider<Machine, string>;
 export type Session = SyncSession<Machine, string>;
 
-/** What a test's strategy does; what is left out takes nothing, wants nothing and waits. */
+/** The behaviour of a test strategy. By default it accepts nothing, requests nothing and waits. */
 export interface Script {
   readonly versions?: { readonly min: number; readonly max: number };
   readonly createProvider?: (cx: SyncContext<Machine, string>) => void;
@@ -35,7 +35,7 @@ export interface Script {
 
 const DESCRIPTOR = { version: '1.0.0', contract: 'state-sync', contractVersion: 1 } as const;
 
-/** `1:hello`: the version is part of each message, so that mixing them up shows. */
+/** Encodes messages as `1:hello`. Each includes the version, so that a version mix-up is detected. */
 export function messages(version: number): Codec<string> {
   return {
     encode: (text) => textCodec.encode(`${version}:${text}`),
@@ -47,14 +47,14 @@ export function messages(version: number): Codec<string> {
   };
 }
 
-/** A strategy that does what its script says, writes down every call, and notices calls that overlap. */
+/** A strategy that follows its script, records every call and detects overlapping calls. */
 export class Scripted implements StateSync<Machine, string> {
   readonly descriptor;
   readonly name: string;
   readonly wireVersions;
   readonly signature: string;
   readonly calls: string[] = [];
-  /** Calls that came while another was under way. */
+  /** Calls that began while another call was running. */
   readonly overlaps: string[] = [];
   readonly contexts: SessionCx[] = [];
   providerCx: ProviderCx | null = null;

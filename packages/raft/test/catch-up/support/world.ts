@@ -40,11 +40,11 @@ export interface WorldOptions extends SyncHostOptions {
   readonly machine?: AnyStateMachine;
   /** The terms of the local log. */
   readonly log?: readonly number[];
-  /** Done to the port before the host is made. */
+  /** Modifies the port before the host is created. */
   readonly tune?: (port: { -readonly [K in keyof SyncPort]: SyncPort[K] }) => void;
 }
 
-/** A group around one host, in virtual time: a test plays the engine, the peers and the disk. */
+/** A simulated group around one host, on virtual time. The test plays the engine, the peers and the disk. */
 export class World {
   readonly sim = new Simulation({ seed: 5 });
   readonly log: FakeLog;
@@ -59,12 +59,12 @@ export class World {
   leads = false;
   diverged = false;
   leader: PeerId | null = peer('n2');
-  /** False: the bulk lanes are full. */
+  /** False while the bulk lanes are full. */
   room = true;
   turns = 0;
   #bonds: PeerId[] = [];
   #turnDue = false;
-  /** The newest session's. */
+  /** The epoch of the newest session. */
   epoch = 0;
   engineSession: FakeEngineSession | null = null;
 
@@ -108,12 +108,12 @@ export class World {
     this.host = new SyncHost(strategies, port, options);
   }
 
-  /** Lets everything that is due now happen, promises included, or so many milliseconds pass. */
+  /** Runs everything that is due, including promises, and advances time by `ms`. */
   async run(ms = 0): Promise<void> {
     await this.sim.run(this.sim.now + ms);
   }
 
-  /** One turn, and nothing else. */
+  /** Runs exactly one turn. */
   turn(): void {
     this.#turnDue = false;
     this.turns += 1;
@@ -133,7 +133,7 @@ export class World {
     this.host.unbonded(peer(name));
   }
 
-  /** The engine opens a session: what is committed has these terms, and position is to be reached. */
+  /** Opens a session as the engine does. `terms` describes the committed entries, and `position` is the target index. */
   open(terms: readonly number[] = [1, 1, 1, 2, 2, 2], position = terms.length): FakeEngineSession {
     this.epoch += 1;
     const engineSession = new FakeEngineSession(this.epoch, this.log, terms, position, () => this.#wake());
@@ -170,7 +170,7 @@ export class World {
   }
 }
 
-/** The code of what a call throws. */
+/** Returns the code of the error that `work` throws. */
 export function codeOf(work: () => unknown): string {
   try {
     work();
@@ -180,7 +180,7 @@ export function codeOf(work: () => unknown): string {
   return 'nothing';
 }
 
-/** The message of what a call throws. */
+/** Returns the message of the error that `work` throws. */
 export function textOf(work: () => unknown): string {
   try {
     work();

@@ -36,7 +36,7 @@ import { configuration, framer, key, namesOf } from '../../engine/support/member
 
 const CLUSTER = toClusterId('c'.repeat(32));
 const GROUP = toGroupId('d'.repeat(64));
-/** How long a message takes, and a turn. */
+/** The duration of one message delivery, and of one turn. */
 const HOP_MS = 1;
 export const REPEAT_MS = 200;
 
@@ -46,7 +46,7 @@ function itemOf(key: string, value: string): SnapshotItem {
   return { key: text.encode(key), value: text.encode(value) };
 }
 
-/** A node of the world: a checkpointer, a store, and a state that is all the commands it has applied. */
+/** A test node with a checkpointer and a store. Its state is the list of commands that it has applied. */
 export class CheckpointerNode {
   readonly name: string;
   readonly key: MemberKey;
@@ -63,21 +63,21 @@ export class CheckpointerNode {
   failure: SmaltiError | null = null;
   captures = 0;
   alive = 0;
-  /** What the node can do without; null as log replay says. */
+  /** The index up to which the node does not need its log. Null uses the answer of log replay. */
   safe: Index | null = null;
-  /** What its state has besides what the others' have. */
+  /** Extra data that makes this node's state differ from the others'. */
   odd = '';
-  /** The version of the parts' format that it says it writes. */
+  /** The checkpoint format version that the node claims to write. */
   format = CHECKPOINT_VERSION;
-  /** False if what comes out of a marker is not what its node writes. */
+  /** False if the node does not write the state captured at a marker. */
   writes = true;
-  /** Bytes of a captured state besides what was applied. */
+  /** Bytes of padding added to each captured state. */
   ballast = 0;
-  /** Its log is there after a restart; its checkpoints never are. Counts from its next beginning on. */
+  /** Whether the log survives a restart; checkpoints never do. Takes effect at the next start. */
   logLasts = false;
   applied: Cursor = ORIGIN;
   #connected = true;
-  /** While false it applies nothing by itself. */
+  /** While false, the node does not apply entries automatically. */
   applies = true;
   checkpointer: Checkpointer;
   reports!: Reports;
@@ -178,7 +178,7 @@ export class CheckpointerNode {
     return this.#connected;
   }
 
-  /** Bonds with all others, or ends all bonds. */
+  /** Bonds with all other nodes, or ends all bonds. */
   set connected(connected: boolean) {
     this.#connected = connected;
     for (const other of this.#world.nodes) if (other !== this) this.#bond(other);
@@ -207,7 +207,7 @@ export class CheckpointerNode {
     });
   }
 
-  /** Applies what it has not, up to the index. */
+  /** Applies the remaining entries up to index `to`. */
   advance(to = this.#world.log.length): void {
     for (const entry of this.#world.log.slice(this.applied.index, to)) this.#apply(entry);
     this.wake();
@@ -257,16 +257,16 @@ function keyOfIndex(index: Index): Uint8Array {
   return bytes;
 }
 
-/** Checkpointers of several nodes over one committed log, which each applies; messages take a millisecond, or are lost. */
+/** Runs several checkpointers over one committed log, which each node applies. Messages take a millisecond or are lost. */
 export class CheckpointerWorld {
   readonly sim = new Simulation();
   readonly nodes: CheckpointerNode[] = [];
   readonly log: Entry[] = [];
   leader: CheckpointerNode | null = null;
   term = 1 as Term;
-  /** What is reported of roots does not arrive. */
+  /** While true, reports of checkpoint roots are lost. */
   loses = false;
-  /** Nodes that apply by themselves as the log grows. */
+  /** While true, nodes apply entries automatically as the log grows. */
   follows = true;
 
   constructor(of: number | Configuration, options: Partial<CheckpointOptions> = {}, names = namesOf(5)) {
@@ -289,7 +289,7 @@ export class CheckpointerWorld {
     return node;
   }
 
-  /** The node leads, in a term of its own. */
+  /** Makes node `i` the leader in a new term. */
   lead(i: number): void {
     this.term = (this.term + 1) as Term;
     this.leader = this.at(i);
@@ -304,14 +304,14 @@ export class CheckpointerWorld {
     this.append([{ kind: EntryKind.configuration, payload: encodeConfiguration(to) }]);
   }
 
-  /** A checkpoint, as one that is installed. */
+  /** Returns a checkpoint in the form that an install provides. */
   loaded(anchor: Anchor): CheckpointStart {
     const [configuration] = this.log;
     if (configuration === undefined) throw new Error('the log is empty');
     return { anchor, root: { time: 0 }, configuration };
   }
 
-  /** Commits at once; whoever follows applies a little later. */
+  /** Commits the entries immediately. Followers apply them a little later. */
   append(drafts: readonly EntryDraft[]): readonly Entry[] {
     const first = (this.log.length + 1) as Index;
     const stamp = Math.floor(this.sim.wallStart + this.sim.now);

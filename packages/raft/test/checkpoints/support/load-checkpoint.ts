@@ -3,9 +3,9 @@ import { run } from '@smalti/core/steps';
 import { CheckpointReader } from '../../../src/checkpoints/checkpoint-reader.ts';
 import { type LoadDeps, type Loaded, loadSteps } from '../../../src/checkpoints/load.ts';
 
-/** A load that goes on. */
+/** A load in progress. */
 export interface Loading {
-  /** Gives it up: `done` is not called any more, and nothing is held. Does nothing once it was called. */
+  /** Cancels the load and releases its resources; `done` is not called. Does nothing if `done` was already called. */
   cancel(): void;
 }
 

@@ -8,13 +8,13 @@ import { configuration, deepFreeze, hardState, key, logOf, member, optionsOf, sh
 export interface BenchOptions {
   readonly voters?: readonly string[];
   readonly learners?: readonly string[];
-  /** Who votes besides, until this change of the members is over. */
+  /** The outgoing voters of a joint configuration. */
   readonly outgoing?: readonly string[];
   /** Learners that only read. */
   readonly observers?: readonly string[];
   /** The terms of the entries after entry 1. */
   readonly log?: readonly number[];
-  /** So many of the entries are pruned. */
+  /** The number of pruned entries. */
   readonly base?: number;
   readonly term?: number;
   readonly vote?: string;
@@ -23,12 +23,12 @@ export interface BenchOptions {
   readonly tune?: Partial<EngineOptions>;
 }
 
-/** One engine, a, alone with a test that plays everybody else, its disk included. */
+/** Runs a single engine, a. The test plays all peers and the disk. */
 export class Bench {
   readonly engine: Engine;
   readonly entries: readonly Entry[];
   now = 0;
-  /** What its wall clock has more than its monotonic one. */
+  /** The offset of the wall clock from the monotonic clock. */
   wallAhead = 0;
   #writes: number[] = [];
 
@@ -56,20 +56,20 @@ export class Bench {
     return effects;
   }
 
-  /** A message arrives; its effects, and those of the disk if it is quick. */
+  /** Delivers a message and returns its effects. With a quick disk, the effects of the completed writes are included. */
   hear(from: string, message: Message, disk: 'quick' | 'slow' = 'quick'): readonly Effect[] {
     const effects = this.step({ type: 'message', from: key(from), message });
     return disk === 'quick' ? [...effects, ...this.sync()] : effects;
   }
 
-  /** Every write completes. */
+  /** Completes all writes. */
   sync(): readonly Effect[] {
     const effects: Effect[] = [];
     while (this.#writes.length > 0) effects.push(...this.complete());
     return effects;
   }
 
-  /** The oldest write completes. */
+  /** Completes the oldest write. */
   complete(): readonly Effect[] {
     const seq = this.#writes.shift();
     if (seq === undefined) throw new Error('no write is under way');
@@ -80,7 +80,7 @@ export class Bench {
     return this.#writes;
   }
 
-  /** Lets the engine's next deadline come. */
+  /** Advances time to the engine's next deadline. */
   tick(): readonly Effect[] {
     this.now = Math.max(this.now, this.engine.nextDeadline());
     return this.step({ type: 'tick' });
@@ -124,7 +124,7 @@ export function at(index: number, term: number): Cursor {
   return { index: index as Index, term: term as Term };
 }
 
-/** An append of term `term`: the commands of `terms` after `prev`. */
+/** Builds an append message of `term`, with one command for each of `terms` after `prev`. */
 export function append(term: number, prev: Cursor, terms: readonly number[], commit = 0): Append {
   const before = Array.from({ length: prev.index - 1 }, () => prev.term as number);
   const entries = logOf(configuration(['a', 'b', 'c']), [...before, ...terms]).slice(prev.index);

@@ -53,12 +53,12 @@ export function refusalOf(effects: readonly Effect[]): string | null {
   return answer.refusal;
 }
 
-/** Why sessions ended. */
+/** Returns the reasons why sessions ended. */
 export function over(effects: readonly Effect[]): string[] {
   return effects.flatMap((effect) => (effect.type === 'session-over' ? [effect.why] : []));
 }
 
-/** A follower's answer that it lacks `prev`. */
+/** Builds a follower's rejection for a missing `prev`. */
 export function refusal(
   term: number,
   prev: number,

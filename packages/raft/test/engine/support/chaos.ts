@@ -7,20 +7,20 @@ export interface ChaosOptions {
   readonly size: number;
   readonly seed: number;
   readonly engine?: EngineMaker;
-  /** How many things happen before everything heals. */
+  /** The number of events before all faults heal. */
   readonly events?: number;
-  /** Much is lost, much comes twice, late and out of order, windows are small and sessions slow. Default: some seeds. */
+  /** Adds heavy loss, duplication, delay and reordering, with small windows and slow sessions. Default: on for some seeds. */
   readonly rough?: boolean;
-  /** Leaders answer by leases of so long. Default: none. */
+  /** The duration of the leader lease used for reads. Default: no lease. */
   readonly leaseMs?: number;
-  /** Nodes come to hold checkpoints, prune their logs, and find their states damaged. Default: no. */
+  /** Nodes also take checkpoints, prune their logs and detect corrupt state. Default: false. */
   readonly checkpoints?: boolean;
 }
 
 /**
- * One random history of a cluster: drops, delays, duplicates, reordering, cuts, crashes, pauses, slow, hung and full
- * disks, lost bonds, proposals and reads; then everything heals, and a leader and a committed entry are due within ten
- * election timeouts. Throws what the checker or an engine throws, or that nothing came of it.
+ * Runs one random history of a cluster: drops, delays, duplicates, reordering, partitions, crashes, pauses, slow, hung and full disks,
+ * lost bonds, proposals and reads. Then all faults heal, and the cluster must elect a leader and commit an entry within ten election
+ * timeouts. Throws if the checker or an engine throws, or if the cluster makes no progress.
  */
 export class Chaos {
   readonly cluster: Cluster;
@@ -110,7 +110,7 @@ export class Chaos {
     const { anchor } = node.disk;
     const from = anchor?.at.index ?? 0;
     if (random.chance(0.15)) {
-      // Found damaged, or another than the others'.
+      // The state was found to be corrupt, or to differ from the other nodes'.
       if (anchor !== null) cluster.repair(node.name);
       return;
     }
@@ -209,7 +209,7 @@ export class Chaos {
     }
   }
 
-  /** Everybody has what the leader has, and says so. */
+  /** Returns true once every node has the leader's log and has acknowledged it. */
   #settled(): boolean {
     const { leader, up } = this.cluster;
     return leader !== undefined && up.every((node) => node.engine.commit >= leader.engine.commit);

@@ -10,37 +10,34 @@ import type { Write } from './test-disk.ts';
 import type { TestNode } from './test-node.ts';
 import { must } from './violation.ts';
 
-/**
- * What must hold whatever happens (Raft figure 3), looked at from outside after every step: it reads effects and
- * disks, and of the engines only what they show.
- */
+/** Checks the safety properties (Raft figure 3) after every step. It reads only effects, disks and the engines' public views. */
 export class Checker {
   readonly #leaders = new Map<number, MemberKey>();
   /** One entry for each (index, term), and the term before it: by induction, all logs match (Raft §5.3). */
   readonly #known = new Map<string, { frame: Uint8Array; before: number }>();
   /** Entry `i` is at `i - 1`. */
   readonly committed: Entry[] = [];
-  /** In which term each was committed. */
+  /** The term in which each entry was committed. */
   readonly #committedIn: number[] = [];
   readonly #nodes: ReadonlyMap<string, TestNode>;
   readonly #readsAskedAt = new Map<string, number>();
-  /** What was committed anywhere when a clock of a node first showed a time, for each life of it. */
+  /** For each boot of a node: how much was committed anywhere when its clock first showed each time. */
   readonly #committedAt = new Map<string, Map<number, number>>();
   readonly #freshest = new Map<TestNode, Fresh>();
-  /** How often an engine came to know how fresh something is. */
+  /** How often an engine reported freshness. */
   fresh = 0;
-  /** Who has given a vote, by candidate and term; true if it was beyond doubt. */
+  /** The granted votes, by candidate and term. The value is true if the voter was not recovering from possible log loss. */
   readonly #votes = new Map<string, Map<MemberKey, boolean>>();
-  /** Who has refused a vote: it may be for what the other lacks, and then it leads for a moment, whether it votes or not. */
+  /** Nodes that have refused a vote. If the candidate lacked entries, such a node may lead briefly, even as a non-voter. */
   readonly #refusers = new Set<MemberKey>();
-  /** What was in force at the stepping node before its step: what it commits in it is counted by that. */
+  /** The configuration in force at the node before its step. It decides the quorum for commits in that step. */
   #inForce: Configuration | null = null;
-  /** The step changes who is in force at the node. */
+  /** True if the step changes the node's configuration. */
   #changes = false;
 
   constructor(nodes: ReadonlyMap<string, TestNode>) {
     this.#nodes = nodes;
-    // Entry 1 was agreed on before there was anybody to elect.
+    // Entry 1 is committed at bootstrap, before any election.
     const [first] = nodes.values();
     const genesis = first?.disk.durable[0];
     if (genesis === undefined) return;
@@ -59,7 +56,7 @@ export class Checker {
       this.#readsAskedAt.set(`${node.key}/${node.boot}/${input.id}`, this.committed.length);
   }
 
-  /** An effect, before it is carried out. */
+  /** Checks an effect before it is carried out. */
   effect(node: TestNode, effect: Effect): void {
     switch (effect.type) {
       case 'persist':
@@ -145,7 +142,7 @@ export class Checker {
     this.#writesHardState(node, write.hardState);
   }
 
-  /** The log of a node begins after a checkpoint: nothing that is committed goes, and nothing of the node's votes. */
+  /** Checks a reset of the log to a checkpoint: the node must lose no committed entry and no vote. */
   #reset(node: TestNode, { cursor, hardState, configuration }: Extract<Effect, { type: 'reset' }>): void {
     const { index, term } = cursor;
     const said = `${node.name} installs ${index}.${term}`;
@@ -170,7 +167,7 @@ export class Checker {
     must(!revoked, `${node.name} votes for ${hardState.vote} after ${there.vote} in term ${there.term}`);
   }
 
-  /** No message of a term leaves before that term, and the vote in it, are on disk; no entry is vouched for before it is. */
+  /** The term and vote must be durable before a message of that term is sent, and an entry before it is acknowledged. */
   #send(node: TestNode, to: MemberKey, message: Message): void {
     const { hardState, durable } = node.disk;
     if (message.type === 'pre-vote-reply' && !message.granted) this.#refusers.add(node.key);
@@ -188,7 +185,7 @@ export class Checker {
     if (message.type === 'append-reply' || message.type === 'heartbeat-reply') {
       must(message.match <= durable.length, `${said}: ${message.match}, on its disk are ${durable.length}`);
       const holder = this.#nodes.get(to.slice(0, to.indexOf('@')));
-      // Its log in that term, whether it still leads or not.
+      // Compare with the leader's log, if that node is alive and still leads in the term of the reply.
       if (
         holder?.alive !== true ||
         holder.engine.role !== 'leader' ||
@@ -218,7 +215,7 @@ export class Checker {
         );
         continue;
       }
-      // What follows it, up to the index, is on the same disks.
+      // The later entries, up to the index, are on the same disks.
       const counted = node.disk.durable[index - 1] ?? entry;
       const held =
         this.#inForce !== null && majorityOfEach(this.#inForce, (key) => this.#holds(key, counted));
@@ -228,7 +225,7 @@ export class Checker {
     }
   }
 
-  /** What a leader has just added to its log: carried out, so that the log is what it is now. */
+  /** Checks the entries that a leader has just appended. The write is already reflected in its log. */
   written(node: TestNode, write: Write): void {
     if (node.engine.role !== 'leader' || write.type === 'reset') return;
     for (const entry of write.entries) {
@@ -267,7 +264,7 @@ export class Checker {
       `${node.key} leads term ${term} with the votes of ${[...votes.keys()].join(', ')} alone`,
     );
     for (const entry of this.committed.slice(node.engine.base.index)) {
-      // Raft §5.4.3. A leader of an older term may come to lead when a younger one has committed already.
+      // Raft §5.4.3. A node may win an older term after the leader of a newer term has already committed.
       if ((this.#committedIn[entry.index - 1] ?? 0) >= term) continue;
       const here = node.engine.termAt(entry.index);
       must(

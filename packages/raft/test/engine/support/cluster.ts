@@ -24,40 +24,40 @@ import { Timeline } from './timeline.ts';
 
 export interface ClusterOptions {
   readonly size?: number;
-  /** Who votes and who learns by entry 1, if it is not everybody who votes. */
+  /** The voters and learners in entry 1. By default, all nodes vote. */
   readonly genesis?: Configuration;
   readonly seed?: number;
-  /** The terms of the commands after entry 1, for each node that has some; all its hard state follows from it. */
+  /** The terms of the commands after entry 1, by node. A node's hard state is derived from them. */
   readonly logs?: Readonly<Record<string, readonly number[]>>;
   readonly engine?: EngineMaker;
   readonly tune?: Partial<EngineOptions>;
 }
 
-/** What becomes of a message: the times of its arrivals from now; none if it is lost. */
+/** Returns the delay of each delivery of a message. An empty list drops the message. */
 export type Fate = (from: string, to: string, message: Message) => readonly number[];
 
 const LATENCY_MS = 1;
 
 /**
- * A network of engines in virtual time. Time moves only in `run` and what calls it. Everything an engine asks for
- * goes through the {@link Checker} first.
+ * A network of engines on virtual time. Time advances only in `run` and its callers. Every effect passes through the {@link Checker}
+ * first.
  */
 export class Cluster {
   now = 0;
   readonly nodes = new Map<string, TestNode>();
   readonly checker: Checker;
   fate: Fate = () => [LATENCY_MS];
-  /** Whether sessions get anywhere. */
+  /** Whether sync sessions make progress. */
   fetches = true;
   /** How long a session waits between two attempts. */
   fetchEvery: () => number = () => 3;
-  /** Added to the time to make the wall clock of a node. */
+  /** Returns the offset of a node's wall clock from virtual time. */
   wallOf: (name: string) => number = () => 1_000_000;
-  /** Every message that left, in order. */
+  /** Every message sent, in order. */
   readonly sent: { at: number; from: string; to: string; message: Message }[] = [];
   readonly #timeline = new Timeline();
   readonly #cuts = new Set<string>();
-  /** Counts the bonds of a pair: what was sent on an older one does not arrive. */
+  /** The bond generation of each pair. A message sent on an older bond is dropped. */
   readonly #bonds = new Map<string, number>();
 
   constructor(options: ClusterOptions = {}) {
@@ -91,14 +91,14 @@ export class Cluster {
     return leaders.sort((a, b) => b.engine.view.term - a.engine.view.term)[0];
   }
 
-  /** Lets time pass. */
+  /** Advances time by `ms`. */
   run(ms: number): void {
     const until = this.now + ms;
     while (this.step(until)) {}
     this.now = until;
   }
 
-  /** The next thing happens: something arrives, a write completes, or a timer fires. False if nothing does until then. */
+  /** Runs the next event: a delivery, a completed write or a timer. Returns false if there is none up to `until`. */
   step(until: number): boolean {
     const due = this.#nextDue();
     const at = Math.min(this.#timeline.nextAt, due?.at ?? Number.POSITIVE_INFINITY);
@@ -109,7 +109,7 @@ export class Cluster {
     return true;
   }
 
-  /** Lets time pass until that holds, at most so long. */
+  /** Advances time until `holds` returns true, for at most `atMostMs`. */
   runUntil(holds: () => boolean, atMostMs = 20 * TIMING.electionMaxMs): void {
     const until = this.now + atMostMs;
     while (!holds()) {
@@ -119,8 +119,8 @@ export class Cluster {
   }
 
   /**
-   * Makes that node campaign first: everybody else has waited so long that it would campaign in a moment, and its
-   * clock stands still until the outcome is known. Does not ask what the outcome is.
+   * Makes the node campaign first. The other nodes' clocks are frozen just before their election timeouts until the election ends. Does
+   * not check the outcome.
    */
   campaign(name: string): void {
     const others = this.up.filter((node) => node.name !== name && node.engine.role !== 'leader');
@@ -156,7 +156,7 @@ export class Cluster {
     return node.proposed.slice(before);
   }
 
-  /** Asks for a strong read; its id is unique in this life of the process. */
+  /** Requests a linearizable read, and returns an id that is unique within this boot of the node. */
   read(name: string): number {
     const node = this.node(name);
     node.reads += 1;
@@ -165,7 +165,7 @@ export class Cluster {
     return node.reads;
   }
 
-  /** Asks a node for a change of the members. Why it is refused, or the entry that brings it. */
+  /** Requests a membership change. Returns the refusal, or the entry that carries the change. */
   change(name: string, changes: readonly MemberChange[], force = false): ChangeRefusal | number {
     const effects = this.input(this.node(name), { type: 'change', changes, force });
     this.input(this.node(name), { type: 'turn-end' });
@@ -174,7 +174,7 @@ export class Cluster {
     return answer.answer;
   }
 
-  /** Asks a node to hand leadership over. Why it does not, or null. */
+  /** Requests a leadership transfer. Returns the reason for a refusal, or null. */
   transfer(name: string, to: string | null): string | null {
     const effects = this.input(this.node(name), { type: 'transfer', to });
     this.input(this.node(name), { type: 'turn-end' });
@@ -188,7 +188,7 @@ export class Cluster {
     this.input(this.node(to), { type: 'turn-end' });
   }
 
-  /** Hands an engine one input and does what it wants. Returns the effects. */
+  /** Passes one input to an engine, carries out its effects and returns them. */
   input(node: TestNode, input: Input): readonly Effect[] {
     const now = this.clockOf(node);
     this.checker.beforeStep(node, input);
@@ -224,12 +224,12 @@ export class Cluster {
     }
   }
 
-  /** What is sent from here to there is lost, silently. */
+  /** Silently drops messages from `from` to `to`. */
   cut(from: string, to: string): void {
     this.#cuts.add(`${from}>${to}`);
   }
 
-  /** Nobody of one part hears anybody of another. */
+  /** Drops all messages between nodes in different parts. */
   partition(...parts: readonly (readonly string[])[]): void {
     this.heal();
     for (const part of parts) {
@@ -239,7 +239,7 @@ export class Cluster {
     }
   }
 
-  /** The others, for a partition in two. */
+  /** Partitions the node from all others. */
   isolate(name: string): void {
     this.partition(
       [name],
@@ -273,7 +273,7 @@ export class Cluster {
     this.node(name).paused = true;
   }
 
-  /** The process goes on; what has come meanwhile is handed over after `first`. */
+  /** Resumes a paused node. Inputs that arrived during the pause are delivered after `first` has run. */
   resume(name: string, first: () => void = () => undefined): void {
     const node = this.node(name);
     node.paused = false;
@@ -281,21 +281,21 @@ export class Cluster {
     for (const happen of node.waiting.splice(0)) happen();
   }
 
-  /** The state up to there is whole in that node's store, and the group has agreed on it. */
+  /** Gives the node a complete, agreed checkpoint at `index`. */
   checkpoint(name: string, index: number): void {
     const node = this.node(name);
     node.disk.anchor = anchorAt(index, this.checker.committed[index - 1]?.term ?? 0);
     this.#announce(node);
   }
 
-  /** Prunes a log, as far as its engine lets it. */
+  /** Prunes a log as far as its engine allows. */
   prune(name: string, through: number): void {
     const node = this.node(name);
     this.input(node, { type: 'prune', through: through as Index });
     node.disk.prune(node.engine.base.index);
   }
 
-  /** The state of a node is found damaged. Why it cannot be repaired now, or null. */
+  /** Reports a node's state as corrupt. Returns the reason why it cannot be repaired now, or null. */
   repair(name: string): string | null {
     const node = this.node(name);
     const { anchor } = node.disk;
@@ -326,7 +326,7 @@ export class Cluster {
     }
   }
 
-  /** Completions come by themselves again, those that were held back at once. */
+  /** Makes writes complete automatically again. Held writes complete immediately. */
   release(name: string): void {
     const node = this.node(name);
     node.disk.held = false;
@@ -437,7 +437,7 @@ export class Cluster {
     }
   }
 
-  /** Later in this life of the process. */
+  /** Schedules `run` after `ms`, unless the node restarts first. */
   #later(node: TestNode, ms: number, run: () => void): void {
     const { boot } = node;
     this.#timeline.plan(this.now + ms, () => {
@@ -463,7 +463,7 @@ export class Cluster {
 
   #tick(node: TestNode): void {
     const deadline = node.engine.nextDeadline();
-    // Exactly then: a shell with an exact clock does the same.
+    // Fire exactly at the deadline, as a runtime with an exact clock would.
     node.clock = Math.max(this.clockOf(node), deadline);
     this.#settled(node, { type: 'tick' });
     if (node.engine.nextDeadline() <= deadline)

@@ -11,7 +11,10 @@ function names(list: Configuration['voters']): string {
   return list.map(keyOf).sort().join(' ');
 }
 
-/** What may follow a configuration: other voters by way of a joint one only, which ends as it says (Raft §6). */
+/**
+ * Returns true if `next` may follow `before`. Voters change only through a joint configuration, which must end in its new voters (Raft
+ * §6).
+ */
 function mayFollow(before: Configuration, next: Configuration): boolean {
   if (before.outgoing.length > 0)
     return next.outgoing.length === 0 && names(next.voters) === names(before.voters);
@@ -19,7 +22,7 @@ function mayFollow(before: Configuration, next: Configuration): boolean {
   return names(next.voters) === names(before.voters);
 }
 
-/** The entries of a log that say who counts. */
+/** Returns the configuration entries of a log. */
 function configurationsOf(log: readonly Entry[]): { entry: Entry; configuration: Configuration }[] {
   return log.flatMap((entry) => {
     const configuration = configurationOf(entry);
@@ -28,8 +31,8 @@ function configurationsOf(log: readonly Entry[]): { entry: Entry; configuration:
 }
 
 /**
- * A leader has added a configuration to its log: it has to follow from the last one, which more than half have on disk by
- * then, and something of the leader's own term too.
+ * Checks a configuration that a leader has appended. It must be a valid successor of the previous one, and both the previous one and an
+ * entry of the leader's term must be durable on a majority.
  */
 export function checkChange(node: TestNode, added: Entry, holds: Holds): void {
   const log = node.disk.visible;
@@ -52,7 +55,7 @@ export function checkChange(node: TestNode, added: Entry, holds: Holds): void {
   }
 }
 
-/** True if a node votes by the newest configuration of its log, or did by the one before, and may not know better. */
+/** True if the node votes in its newest configuration, or voted in the previous one and may not know that the change is committed. */
 export function wasVoter({ key, committed, disk }: TestNode): boolean {
   const all = configurationsOf(disk.visible);
   const last = all.at(-1)?.entry.index ?? 0;
@@ -63,7 +66,7 @@ export function wasVoter({ key, committed, disk }: TestNode): boolean {
     );
 }
 
-/** The newest configuration of a log is in force, and no other: also after the log was cut. */
+/** Checks that the newest configuration in the log is the one in force, also after truncation. */
 export function checkInForce(node: TestNode): void {
   const newest = configurationsOf(node.disk.visible).at(-1)?.entry.index;
   const { configurationIndex } = node.engine.view;

@@ -5,27 +5,27 @@ import { configurationOf } from '../../../src/engine/log.ts';
 import type { TestNode } from './test-node.ts';
 import { must } from './violation.ts';
 
-/** What a fetcher does with its node's engine. */
+/** A fetcher's access to its node's engine. */
 export interface FetcherPort {
   readonly node: TestNode;
   /** Disks that can be reached now, any of which may hold a deposed leader's entries. */
   sources(): readonly TestNode[];
   input(input: Input): readonly Effect[];
-  /** What is committed: what checkpoints are made of. */
+  /** The committed entries, from which checkpoints are built. */
   readonly committed: readonly Entry[];
 }
 
 /**
- * The poorest of strategies, for the engine's tests: offers whatever a disk within reach holds or held, committed or
- * long since cut, and leaves it to the engine to refuse. Installs the checkpoint that is announced when it must, and
- * now and then when it need not. Ends when the engine lets it.
+ * A naive sync strategy for engine tests. It offers any entries that a reachable disk holds or once held, including truncated ones, and
+ * relies on the engine to reject them. It installs the announced checkpoint when it must, and sometimes when it need not. It finishes
+ * when the engine allows.
  */
 export class Fetcher {
   readonly refusals: string[] = [];
   readonly #port: FetcherPort;
   readonly #random: SimRandom;
   readonly #epoch: number;
-  /** It began to fetch these: they may be installed although younger ones were announced since. */
+  /** The checkpoints that it began to fetch. They may be installed even if newer ones have been announced. */
   readonly #anchors: Anchor[] = [];
   installs = 0;
 
@@ -35,13 +35,13 @@ export class Fetcher {
     this.#random = new SimRandom(`fetcher ${port.node.name} ${port.node.boot} ${epoch}`);
   }
 
-  /** One attempt. False when the session is over. */
+  /** Makes one attempt. Returns false when the session has ended. */
   step(): boolean {
     const session = this.#port.node.engine.session;
     if (session === null || session.epoch !== this.#epoch) return false;
     const { view } = this.#port.node.engine;
     const { end } = session;
-    // Now and then it asks too early.
+    // Sometimes ask too early.
     const durable = view.durable >= end.index;
     if (durable || this.#random.chance(0.2)) {
       this.#ask({ type: 'session-commit', epoch: this.#epoch, at: end });
@@ -82,7 +82,7 @@ export class Fetcher {
     return true;
   }
 
-  /** A few entries of somebody, begun a little before what is missing, now and then. */
+  /** Returns a few entries from some source, sometimes starting a little before the first missing one. */
   #fetch(end: Index): readonly Entry[] {
     const sources = this.#port.sources();
     if (sources.length === 0) return [];
@@ -93,7 +93,7 @@ export class Fetcher {
     return entries.slice(first - 1, first - 1 + 1 + this.#random.below(6));
   }
 
-  /** True if it was granted. */
+  /** Returns true if the engine granted the request. */
   #ask(input: Input): boolean {
     const answer = this.#port.input(input).find((effect) => effect.type === 'session-answer');
     if (answer === undefined) throw new Error('a request of a session has no answer');

@@ -4,15 +4,15 @@ import { hardState } from './members.ts';
 import { type EngineMaker, realEngine } from './test-node.ts';
 
 /**
- * Raft, figure 8: a leader of term 4 has copied an entry of term 2 to a majority, and nothing of its own term; then it
- * falls, and a node that holds an entry of term 3 in that place leads.
+ * Reproduces Raft figure 8. The leader of term 4 replicates an entry of term 2 to a majority, but no entry of its own term. It then
+ * crashes, and a node with an entry of term 3 at that index becomes leader.
  */
 export function figure8(engine: EngineMaker = realEngine): { afterCopying: Index; cluster: Cluster } {
   const cluster = new Cluster({
     size: 5,
     engine,
     logs: { a: [2], b: [2], e: [3] },
-    // One entry a message.
+    // One entry per message.
     tune: { maxAppendBytes: 1 },
   });
   const a = cluster.node('a');

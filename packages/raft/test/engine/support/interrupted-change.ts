@@ -6,17 +6,17 @@ import { TIMING } from './members.ts';
 import type { TestNode } from './test-node.ts';
 import { must } from './violation.ts';
 
-/** Who crashes, after how many steps of a change, and what becomes of the writes that were under way. */
+/** Which node crashes, after how many steps of the change, and what happens to its writes in flight. */
 export interface Crash {
   readonly after: number;
   readonly node: string;
   readonly landed: boolean;
 }
 
-/** How long a node that crashed stays away: for longer than an election takes to begin. */
+/** How long a crashed node stays down. It is long enough for an election to begin. */
 const DOWN_MS = 130;
 const ASK_EVERY_MS = 10;
-/** Refusals that time heals. While one node is down, the others may be too few. */
+/** Transient refusals. While one node is down, the others may lack a quorum. */
 const PASSING: readonly ChangeRefusal['reason'][] = [
   'not-ready',
   'pending',
@@ -24,23 +24,23 @@ const PASSING: readonly ChangeRefusal['reason'][] = [
   'leader-leaves',
   'quorum-at-risk',
 ];
-/** In which everything has to come to rest: ten election timeouts. */
+/** The time in which the cluster must settle: ten election timeouts. */
 const LIMIT_MS = 10 * TIMING.electionMaxMs;
 
 /**
- * A change of the members, asked for until it has begun, and interrupted by at most one crash: in the end what was
- * acknowledged before is still there, the old or the new members are in force and not both, whoever was removed knows
- * it, and a new command is committed by all that count. Throws what the checker throws, or what is not so.
+ * Runs a membership change, retried until it begins and interrupted by at most one crash. Afterwards, acknowledged entries must survive,
+ * either the old or the new configuration must be in force, removed nodes must know of their removal, and all members must commit a new
+ * command. Throws if the checker or one of these conditions fails.
  */
 export class InterruptedChange {
   readonly cluster: Cluster;
-  /** How many steps there were from the first request to the change's being committed everywhere. */
+  /** The number of steps from the first request until the change was committed everywhere. */
   steps = 0;
   readonly #case: MemberCase;
   readonly #crash: Crash | null;
   readonly #force: boolean;
   #began = false;
-  /** It is refused for good. */
+  /** True if the change was refused permanently. */
   #refused = false;
   #askAt = 0;
   #down: { readonly node: string; readonly until: number } | null = null;
@@ -58,7 +58,7 @@ export class InterruptedChange {
     this.#comesToRest(first?.index ?? 0);
   }
 
-  /** From the request to the end of the change, step by step. */
+  /** Steps the cluster from the request to the end of the change. */
   #change(): void {
     const { cluster } = this;
     const end = cluster.now + LIMIT_MS;
@@ -75,7 +75,7 @@ export class InterruptedChange {
     }
   }
 
-  /** Whoever leads is asked, until it begins. */
+  /** Asks the current leader for the change until it begins. */
   #ask(): void {
     const { cluster } = this;
     const { leader } = cluster;
@@ -121,7 +121,7 @@ export class InterruptedChange {
     must(text === 'before the change', `what was acknowledged at ${acknowledged} is ${text}`);
   }
 
-  /** One configuration is in force, all its members have what is committed, and the others were told. */
+  /** True if one configuration is in force, its members have all committed entries, and removed nodes know of their removal. */
   #isAtRest(): boolean {
     const { leader, nodes, checker } = this.cluster;
     if (leader === undefined) return false;
@@ -135,7 +135,7 @@ export class InterruptedChange {
     });
   }
 
-  /** What was before, what was asked for, or what was before with those that are new as learners. */
+  /** True for the old configuration, the requested one, or the old one with the new nodes as learners. */
   #isExpected({ engine: { view } }: TestNode): boolean {
     const [old, target] = [before(this.#case), after(this.#case)];
     const known = new Set(membersOf(old).map(keyOf));

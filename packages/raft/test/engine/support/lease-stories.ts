@@ -3,7 +3,7 @@ import type { EngineMaker } from './test-node.ts';
 
 const LEASE_MS = 90;
 
-/** Asks a for a read each millisecond, while the first of the others that leads commits something. */
+/** Reads from node a every millisecond, while the first other node to become leader commits an entry. */
 function readMeanwhile(cluster: Cluster): void {
   let proposed = false;
   for (let i = 0; i < 200; i++) {
@@ -25,7 +25,7 @@ function led(engine: EngineMaker, seed: number): Cluster {
   return cluster;
 }
 
-/** The voter on whose answer the lease of a rests starts anew, and hears of a no more; c, which never did, campaigns. */
+/** The voter that a's lease depends on restarts and is cut off from a. Then c, which never received from a, campaigns. */
 export function restartedVoter(engine: EngineMaker, seed: number): void {
   const cluster = led(engine, seed);
   cluster.isolate('c');
@@ -35,7 +35,7 @@ export function restartedVoter(engine: EngineMaker, seed: number): void {
   readMeanwhile(cluster);
 }
 
-/** Answers to a take most of an election timeout, and then nobody hears a any more. */
+/** Replies to node a take most of an election timeout, and then all messages from a are lost. */
 export function slowAnswers(engine: EngineMaker, seed: number): void {
   const cluster = led(engine, seed);
   cluster.fate = (_, to) => [to === 'a' ? 75 : 1];

@@ -2,21 +2,21 @@ import type { Configuration } from '@smalti/core';
 import type { MemberChange } from '../../../src/engine/membership.ts';
 import { configuration, member, namesOf } from './members.ts';
 
-/** What a node is in a configuration. */
+/** A node's role in a configuration. */
 export type Part = 'voter' | 'learner' | 'absent';
 
-/** What becomes of each node: what it is before a change, and what it is to be. */
+/** Each node's role before and after a change. */
 export type MemberCase = readonly { readonly name: string; readonly from: Part; readonly to: Part }[];
 
 const PARTS: readonly Part[] = ['voter', 'learner', 'absent'];
 const FATES = PARTS.flatMap((from) => PARTS.map((to) => ({ from, to }))).filter(
-  // Who votes was a learner before.
+  // A new voter must have been a learner first.
   ({ from, to }) => from !== 'absent' || to === 'learner',
 );
 
 /**
- * Every change between two configurations of at most so many nodes, up to their names, with each kind of voter as the
- * leader once: the first node, called a, leads.
+ * Returns every change between two configurations of at most `most` nodes, ignoring names. Each kind of voter is the leader once; the
+ * leader is the first node, a.
  */
 export function memberCases(most: number): MemberCase[] {
   const cases: MemberCase[] = [];
@@ -29,7 +29,7 @@ export function memberCases(most: number): MemberCase[] {
   return cases;
 }
 
-/** The case with each kind of voter in front. */
+/** Returns one variant of the case for each kind of voter, with that voter first. */
 function led(chosen: readonly number[]): MemberCase[] {
   const fates = chosen.flatMap((i) => FATES[i] ?? []);
   if (!fates.some(({ to }) => to === 'voter')) return [];
@@ -42,7 +42,7 @@ function led(chosen: readonly number[]): MemberCase[] {
   });
 }
 
-/** For people: `a voter>learner, b voter`. */
+/** Returns a readable title, such as `a voter>learner, b voter`. */
 export function titleOf(of: MemberCase): string {
   return of.map(({ name, from, to }) => `${name} ${from === to ? from : `${from}>${to}`}`).join(', ');
 }
@@ -57,7 +57,7 @@ export function after(of: MemberCase): Configuration {
   return configuration(becoming('voter'), becoming('learner'));
 }
 
-/** The change, as one. */
+/** Returns the case as a single membership change. */
 export function changesOf(of: MemberCase): MemberChange[] {
   return of.flatMap(({ name, from, to }): MemberChange[] => {
     if (to === 'absent') return [{ type: 'remove', node: name }];
@@ -68,7 +68,7 @@ export function changesOf(of: MemberCase): MemberChange[] {
   });
 }
 
-/** What comes first: nodes that are new have to have the log before they vote. */
+/** Returns the additions that must come first, because new nodes need the log before they vote. */
 export function additionsOf(of: MemberCase): MemberChange[] {
   return changesOf(of).filter(({ type }) => type === 'add');
 }

@@ -6,7 +6,7 @@ import { configuration, member, TIMING } from './members.ts';
 
 const NAMES = ['a', 'b', 'c', 'd', 'e'] as const;
 
-/** Something that happens to a cluster of five nodes, of which three vote at first. */
+/** An event in a cluster of five nodes, three of which are initially voters. */
 export type Happening =
   | { readonly type: 'propose' }
   | {
@@ -72,19 +72,19 @@ const others = [
 
 export const happening: fc.Arbitrary<Happening> = fc.oneof(...others);
 
-/** Nodes also come to hold checkpoints of all that is committed, and keep no log before them. */
+/** Adds events in which a node takes a checkpoint of all committed entries and prunes its log up to it. */
 export const happeningWithCheckpoints: fc.Arbitrary<Happening> = fc.oneof(...others, {
   weight: 6,
   arbitrary: fc.record({ type: fc.constant('checkpoint' as const), node }),
 });
 
 /**
- * Lets it all happen, and then everything heals: there is a leader in ten election timeouts, all members have what is
- * committed, and whoever was one knows that it is none. Throws what the checker throws, or that nothing came of it.
+ * Runs the events and then heals all faults. Within ten election timeouts there must be a leader, all members must have the committed
+ * entries, and former members must know of their removal. Throws if the checker fails or the cluster makes no progress.
  */
 export class MemberHistory {
   readonly cluster = new Cluster({ size: NAMES.length, genesis: configuration(['a', 'b', 'c']) });
-  /** Changes that began, and leaders that were told to hand over. */
+  /** Counts the membership changes that began and the leadership transfers that were requested. */
   readonly counts = { changes: 0, transfers: 0 };
   #proposals = 0;
 
@@ -155,7 +155,7 @@ export class MemberHistory {
     this.cluster.propose(name, `command ${this.#proposals}`);
   }
 
-  /** What a node was kept from goes on. */
+  /** Lets a stalled node continue. */
   #wake(name: string): void {
     const { cluster } = this;
     if (cluster.node(name).paused) cluster.resume(name);
@@ -188,7 +188,7 @@ export class MemberHistory {
     const { configuration: now, commit, everNamed } = leader.engine.view;
     const members = new Set(membersOf(now).map(keyOf));
     return [...nodes.values()].every(({ key, engine: { view } }) =>
-      // An entry that named a node can be lost with whoever had it: then it is not told, and may ask again.
+      // The entry that added a node can be lost with the nodes that held it. The node is then not notified, and may ask again.
       members.has(key) ? view.commit >= commit : view.removed || !(everNamed(key) && view.everNamed(key)),
     );
   }

@@ -22,7 +22,7 @@ import type { EngineOptions } from '../../../src/engine/core.ts';
 import type { LogShape } from '../../../src/engine/io.ts';
 import { configurationOf } from '../../../src/engine/log.ts';
 
-/** Short times, so that a test of many elections takes little: a heartbeat is 20 ms, an election 100 to 200 ms. */
+/** Short timeouts keep tests with many elections fast: a heartbeat is 20 ms, an election 100 to 200 ms. */
 export const TIMING = { heartbeatMs: 20, electionMinMs: 100, electionMaxMs: 200, diskStallMs: 200 } as const;
 
 const CLUSTER = toClusterId('c'.repeat(32));
@@ -30,7 +30,7 @@ const GROUP = toGroupId('d'.repeat(64));
 
 export const framer = new Framer(CLUSTER, simHasher);
 
-/** The members of the tests are called a, b, c, …; `life` counts lost disks. */
+/** Test members are named a, b, c, …; `life` counts how often the member has lost its disk. */
 export function member(name: string, life = 0): Member {
   const incarnation = toIncarnation(life.toString(16).padStart(32, '0'));
   return { id: toPeerId(name), incarnation, address: `${name}:1`, preference: 'normal' };
@@ -80,7 +80,7 @@ export function logOf(of: Configuration, terms: readonly number[]): Entry[] {
   return entries;
 }
 
-/** What a store knows of a log of these entries, of which those up to `from` were pruned. */
+/** Returns the shape of a log with these entries, pruned up to `from`. */
 export function shapeOf(entries: readonly Entry[], from = 0): LogShape {
   const terms: { first: Index; term: Term }[] = [];
   const configurations: { index: Index; configuration: Configuration }[] = [];
@@ -120,13 +120,13 @@ export function optionsOf(
   };
 }
 
-/** The checkpoint of a marker at that entry, as everybody cuts it. */
+/** Returns the anchor that every node computes for a marker at that entry. */
 export function anchorAt(index: number, term: number): Anchor {
   const root = toPartName(`${index}`.padStart(32, '0') + `${term}`.padStart(32, '0'));
   return { at: { index: index as Index, term: term as Term }, root };
 }
 
-/** Freezes all that can be frozen, so that nobody changes what others were given. */
+/** Freezes a value recursively, so that no receiver can mutate shared data. */
 export function deepFreeze<T>(value: T): T {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value) || Object.isFrozen(value))
     return value;

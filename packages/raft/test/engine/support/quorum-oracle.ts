@@ -1,10 +1,8 @@
 import { type Configuration, keyOf, type MemberKey } from '@smalti/core';
 
-/*
- * What quorum.ts must say, found by trying everything: slow, and near the words of the definition.
- */
+/* A brute-force oracle for quorum.ts. It is slow, and follows the definitions closely. */
 
-/** More than half of the voters, in a joint configuration of either list; an empty list asks for nothing. */
+/** True for a majority of the voters, or of each list in a joint configuration. An empty list is always satisfied. */
 export function majorityOfEach(of: Configuration, has: (key: MemberKey) => boolean): boolean {
   return [of.voters, of.outgoing].every((list) => {
     const having = list.filter((member) => has(keyOf(member)));
@@ -27,7 +25,7 @@ export function committedByTrial(
 
 export type VoteOutcome = 'won' | 'lost' | 'pending';
 
-/** Tries every way in which the missing votes can come. */
+/** Tries every combination of the missing votes. */
 export function outcomeByTrial(of: Configuration, votes: ReadonlyMap<MemberKey, boolean>): VoteOutcome {
   const voters = [...new Set([...of.voters, ...of.outgoing].map(keyOf))];
   const missing = voters.filter((key) => !votes.has(key));

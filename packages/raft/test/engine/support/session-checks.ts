@@ -2,7 +2,7 @@ import type { Entry, Index, MemberKey } from '@smalti/core';
 import type { TestNode } from './test-node.ts';
 import { must } from './violation.ts';
 
-/** What a node takes for joined with its leader's log has to be joined with it. */
+/** Checks that the prefix that a node considers verified really matches its leader's log. */
 export function checkVerified(
   node: TestNode,
   leaderOf: (key: MemberKey) => TestNode | undefined,
@@ -20,7 +20,7 @@ export function checkVerified(
   must(same, `${node.name} takes ${view.verified} for verified: its leader holds another entry there`);
 }
 
-/** What an open session knows has to be so: what is committed up to its ceiling, and how far of it is in the log. */
+/** Checks an open session's view: the committed entries up to its ceiling, and how many of them are in the log. */
 export function checkSession(node: TestNode, committed: readonly Entry[]): void {
   const { session, view } = node.engine;
   if (session === null) return;
@@ -39,7 +39,7 @@ export function checkSession(node: TestNode, committed: readonly Entry[]): void 
     must(index <= ceiling, `${said} may install ${index}, above its ceiling ${ceiling}`);
     must(committed[index - 1]?.term === anchor.at.term, `${said} may install ${index}, which is none`);
   }
-  // Where the leader's log does not reach, it tells nothing, and it is not known what is committed of ours.
+  // Beyond the end of the leader's log there is no evidence of which local entries are committed.
   if (session.mustInstall || !session.lacks) return;
   for (let i = end.index + 1; i <= ceiling; i++) {
     const right = committed[i - 1]?.term;
@@ -47,7 +47,7 @@ export function checkSession(node: TestNode, committed: readonly Entry[]): void 
     must(told === right, `the table of ${node.name} says term ${told} for ${i}, committed of ${right}`);
   }
   if (view.last.index === end.index) return;
-  // Else it could not be done: nothing would ever remove what comes after.
+  // Otherwise the session could never finish, because nothing would remove the later entries.
   must(end.index < ceiling, `${said} cannot be done: the log ends at ${view.last.index}, all is fetched`);
   const next = (end.index + 1) as Index;
   must(

@@ -2,30 +2,30 @@ import type { Anchor, Entry, HardState, Index } from '@smalti/core';
 import type { Effect, LogShape } from '../../../src/engine/io.ts';
 import { shapeOf } from './members.ts';
 
-/** The prefix stands for the checkpoint that a reset goes with. */
+/** A reset. `prefix` represents the checkpoint that comes with it. */
 type Reset = Extract<Effect, { type: 'reset' }> & { readonly prefix: readonly Entry[] };
 export type Write = Extract<Effect, { type: 'persist' }> | Reset;
 
-/** A log, and the state that stands for what was pruned of it: entry `i` is at `i - 1`, those up to `base` are not kept. */
+/** A log, including the pruned entries that represent its state. Entry `i` is at `i - 1`; those up to `base` count as pruned. */
 interface Held {
   readonly entries: readonly Entry[];
   readonly base: number;
 }
 
-/** One node's disk: what a crash leaves, and the writes under way, which it may take or leave. */
+/** One node's disk: the durable data, and the writes in flight, which may or may not survive a crash. */
 export class TestDisk {
   hardState: HardState;
-  /** Entry `i` is at `i - 1`. Those up to `base` are known by the state alone. */
+  /** Entry `i` is at `i - 1`. Entries up to `base` exist only as state. */
   durable: readonly Entry[];
   base = 0;
   pending: Write[] = [];
-  /** What it held before entries were cut: what a stale copy of it would still serve. */
+  /** The log before each truncation, which a stale copy of the disk would still serve. */
   readonly ghosts: (readonly Entry[])[] = [];
   /** The newest checkpoint that is marked as agreed. */
   anchor: Anchor | null = null;
-  /** Writes are refused as they would complete. */
+  /** While true, writes fail when they would complete. */
   full = false;
-  /** Nothing completes by itself. */
+  /** While true, no write completes automatically. */
   held = false;
   /** How long a write takes. */
   delayMs = 1;
@@ -35,7 +35,7 @@ export class TestDisk {
     this.durable = entries;
   }
 
-  /** What reads see: all that was submitted. */
+  /** The entries that reads see, including all submitted writes. */
   get visible(): readonly Entry[] {
     return this.#seen.entries;
   }
@@ -48,7 +48,7 @@ export class TestDisk {
     return shapeOf(this.durable, this.base);
   }
 
-  /** The oldest write is on disk now. */
+  /** Makes the oldest write durable. */
   completeFirst(): Write {
     const write = this.pending.shift();
     if (write === undefined) throw new Error('no write is under way');
@@ -56,7 +56,7 @@ export class TestDisk {
     return write;
   }
 
-  /** There is no room: nothing that is under way will be in the log. */
+  /** Fails all writes in flight, as a full disk does. */
   refuseAll(): { seq: number; shape: LogShape } {
     const first = this.pending[0];
     if (first === undefined) throw new Error('no write is under way');
@@ -64,20 +64,20 @@ export class TestDisk {
     return { seq: first.seq, shape: this.shape };
   }
 
-  /** The power goes: so many of the writes under way had reached the disk, though nobody was told. */
+  /** Simulates a power loss. The first `landed` writes in flight reach the disk, but are not acknowledged. */
   crash(landed = 0): void {
     for (const write of this.pending.slice(0, landed)) this.#land(write);
     this.pending = [];
   }
 
-  /** What recovery does with a damaged last batch that may have been acknowledged. */
+  /** Simulates recovery from a corrupt last batch that may have been acknowledged. */
   rot(entries: number): void {
     this.durable = this.durable.slice(0, this.durable.length - entries);
     const commit = Math.min(this.hardState.commit, this.durable.length) as Index;
     this.hardState = { ...this.hardState, commit, doubt: true };
   }
 
-  /** At once; while a reset is under way, after which it would have to come, not at all. */
+  /** Prunes immediately. Does nothing while a reset is in flight, because the prune would have to follow it. */
   prune(through: number): void {
     if (this.pending.some((write) => write.type === 'reset')) return;
     this.base = Math.max(this.base, through);

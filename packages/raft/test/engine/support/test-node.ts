@@ -10,7 +10,7 @@ export type EngineMaker = (options: EngineOptions, recovered: Recovered, now: nu
 
 export const realEngine: EngineMaker = (options, recovered, now) => new Engine(options, recovered, now);
 
-/** What an engine was given and what it answered: enough to have it answer again. */
+/** An engine's inputs and outputs, sufficient to replay it. */
 export interface Recording {
   readonly options: EngineOptions;
   readonly recovered: Recovered;
@@ -18,7 +18,7 @@ export interface Recording {
   readonly steps: { now: number; wall: number; input: Input; effects: readonly Effect[]; deadline: number }[];
 }
 
-/** One node of a test cluster: a disk that outlives crashes, and the engine of its present life. */
+/** One node of a test cluster: a disk that survives crashes, and the engine of the current boot. */
 export class TestNode {
   readonly name: string;
   readonly disk: TestDisk;
@@ -27,21 +27,21 @@ export class TestNode {
   recording: Recording;
   alive = true;
   paused = false;
-  /** Counts lives of the process. */
+  /** Counts the starts of the process. */
   boot = 1;
-  /** This node's clock is ahead of the cluster's by so much. */
+  /** The offset of this node's clock from the cluster's. */
   offset = 0;
-  /** Its clock stands still at this time. */
+  /** If set, the node's clock is frozen at this time. */
   frozenAt: number | null = null;
   /** Its clock never goes back. */
   clock = 0;
-  /** Up to here this life has said "committed". */
+  /** The highest index that this boot has reported as committed. */
   committed: Index;
   readonly ready = new Map<number, { index: Index; stamp: number }>();
   readonly failed = new Set<number>();
   readonly proposed: Entry[] = [];
   readonly notes: string[] = [];
-  /** One for each session there was. */
+  /** One fetcher for each session so far. */
   readonly fetchers: Fetcher[] = [];
   /** Inputs that arrive while the process is paused. */
   readonly waiting: (() => void)[] = [];
@@ -66,7 +66,7 @@ export class TestNode {
     this.committed = this.engine.commit;
   }
 
-  /** Begins a new life from what is on disk. */
+  /** Restarts the node from its disk. */
   restart(): void {
     this.alive = true;
     this.paused = false;

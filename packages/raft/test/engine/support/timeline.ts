@@ -1,4 +1,4 @@
-/** What will happen, by time, and in the order of planning at equal times. */
+/** Scheduled events, ordered by time and then by insertion. */
 export class Timeline {
   readonly #events: { at: number; order: number; run: () => void }[] = [];
   #order = 0;
@@ -10,7 +10,7 @@ export class Timeline {
     let high = this.#events.length;
     while (low < high) {
       const middle = (low + high) >> 1;
-      // Events lie in descending order, so that the next one is at the end.
+      // Events are sorted in descending order, so that the next one is last.
       if ((this.#events[middle]?.at ?? 0) > at) low = middle + 1;
       else high = middle;
     }

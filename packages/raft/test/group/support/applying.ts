@@ -59,16 +59,16 @@ export function keyNumber(n: number): SessionKey {
   return sessionKeyOf(toClientSessionId(n.toString(16).padStart(32, '0')));
 }
 
-/** What names the session of a handle. */
+/** The id of a handle's client session. */
 const DRAWN = fromHex((1_000).toString(16).padStart(32, '0'));
 
-/** The log of a group that nobody leads: drafts in, entries out. */
+/** A log without a leader, which turns drafts into entries. */
 export class Script {
   readonly born: Born;
   readonly entries: Entry[];
   readonly #next = new Map<number, number>();
 
-  /** @param machineVersion what its founder's machine begins with. */
+  /** @param machineVersion the machine version at bootstrap. */
   constructor(hasher: Hasher, machineVersion = 1) {
     this.born = birthOf(hasher, machineVersion);
     this.entries = [this.born.entry];
@@ -99,7 +99,7 @@ export class Script {
     );
   }
 
-  /** A copy of a command that was late. */
+  /** Appends a late duplicate of a command. */
   again(entry: Entry): Entry {
     return this.add(entry.kind, payloadOf(entry));
   }
@@ -110,7 +110,7 @@ export class Script {
   }
 }
 
-/** A machine and what applies a script to it. */
+/** A state machine and the replica that applies a script to it. */
 export class Applying {
   readonly machine: ListMachine;
   readonly node: SimNode;
@@ -200,14 +200,14 @@ export class Applying {
     return captureState(parts, decodeMarker(payloadOf(entry)), entry);
   }
 
-  /** Applies up to there, or all of the script. */
+  /** Applies the script up to `through`, by default all of it. */
   async run(sim: Simulation, through: Index = this.script.last): Promise<this> {
     this.applier.advance(through);
     await sim.runUntil(() => this.applier.at.index >= through || this.applier.stopped, sim.now + 60_000);
     return this;
   }
 
-  /** What was captured at the last marker. */
+  /** The state captured at the last marker. */
   get captured(): Captured {
     return this.markers.at(-1) as Captured;
   }

@@ -8,7 +8,7 @@ import {
   toHex,
 } from '@smalti/core';
 
-/** A machine whose state is all that was said to it, by index; it counts how often an item of a snapshot is read. */
+/** A machine whose state is the list of its commands, by index. It counts reads of snapshot items. */
 export class ListMachine implements SnapshotStateMachine<string, Uint8Array, string> {
   readonly descriptor = {
     name: 'test/list',
@@ -20,7 +20,7 @@ export class ListMachine implements SnapshotStateMachine<string, Uint8Array, str
   readonly commands = textCodec;
   readonly queries = bytesCodec;
   readonly results = textCodec;
-  /** Only ever replaced or added to: what a snapshot shares does not change. */
+  /** Only replaced or appended to, so that data shared with a snapshot never changes. */
   said: SnapshotItem[] = [];
   itemsRead = 0;
   /** The versions whose items were asked for. */

@@ -14,7 +14,7 @@ import {
 import type { Captured } from '../../../src/checkpoints/capture.ts';
 import { GROUP } from './applying.ts';
 
-/** As much of a snapshot store as a replica needs, in memory; it remembers what was asked of it, and fails as told. */
+/** A minimal in-memory snapshot store for a replica. It records requests and can inject failures. */
 export class PartStore implements SnapshotStore {
   readonly descriptor = {
     name: 'test/parts',
@@ -25,7 +25,7 @@ export class PartStore implements SnapshotStore {
   readonly parts = new Map<PartName, Uint8Array>();
   readonly leased: (PartName | null)[] = [];
   list: Manifest[] = [];
-  /** What the next commit fails with. */
+  /** If set, the next commit fails with this error. */
   refusal: SmaltiError | null = null;
   readonly #scheduler: Scheduler;
 
@@ -75,7 +75,7 @@ export class PartStore implements SnapshotStore {
     this.#scheduler.nextTurn(() => done(null));
   }
 
-  /** Cuts what was captured, puts all of it, and makes it known unless told otherwise. */
+  /** Splits the captured state into chunks and stores them. Commits the manifest unless `manifest` is null. */
   keep(captured: Captured, manifest: { readonly agreed: boolean } | null = { agreed: true }): Anchor {
     const cutter = new CheckpointCutter(captured.checkpoint);
     while (cutter.result === null) {

@@ -11,7 +11,7 @@ import type { Command } from './script.ts';
 import { toCursor, toNumber, Words } from './words.ts';
 import { World } from './world.ts';
 
-/** Runs the commands of one script, which share a world. Returns the trace of each; throws if it cannot be done. */
+/** Returns a function that runs one script's commands in a shared world. It returns each command's trace, and throws on failure. */
 export function runner(): (command: Command) => readonly string[] {
   const state: { world?: World } = {};
   return (command) => {
@@ -79,7 +79,7 @@ function nodesOr(world: World, words: Words): string[] {
   return names.length > 0 ? names : [...world.nodes.keys()];
 }
 
-/** `a->b`, and `*` for everybody; then how many of the oldest, or of which type: what is under way there. */
+/** Selects messages in flight by `a->b`, where `*` is any node, and then by a count of the oldest or by type. */
 function lettersOf(world: World, words: Words): { from: string; to: string; message: Message }[] {
   const limit = words.lastIf((word) => !word.includes('->'));
   const most = limit !== undefined && /^\d+$/.test(limit) ? Number(limit) : Number.POSITIVE_INFINITY;
@@ -144,7 +144,7 @@ const SESSION: Readonly<Record<string, Ask>> = {
   },
   install: (world, words, epoch, node) => {
     const anchor = anchorOf(words);
-    // Marked as agreed first: a restart finishes what it finds.
+    // Mark the checkpoint as agreed first, so that a restart finishes the install.
     if (node.engine.mayInstall(epoch, anchor) === null) node.disk.anchor = anchor;
     return { type: 'session-install', epoch, anchor, ...world.stateAt(anchor.at.index) };
   },
@@ -152,7 +152,7 @@ const SESSION: Readonly<Record<string, Ask>> = {
   finish: (_world, words, epoch) => ({ type: 'session-finish', epoch, at: toCursor(words.next('an entry')) }),
 };
 
-/** What is not done to a node: that nothing comes of it need not be said. */
+/** Setup commands, whose traces need not report that they had no effect. */
 const ARRANGING = new Set(['log-level', 'cut', 'heal', 'disk', 'rot', 'sleep', 'checkpoint']);
 
 const COMMANDS: Readonly<Record<string, Run>> = {
@@ -242,7 +242,7 @@ const COMMANDS: Readonly<Record<string, Run>> = {
     const epoch = words.option('epoch') ?? `${node.engine.session?.epoch ?? 0}`;
     world.give(node, ask(world, words, toNumber(epoch), node));
   },
-  /** `checkpoint a 7.2`: it is whole on the disk of a, and agreed. */
+  /** `checkpoint a 7.2` stores a complete, agreed checkpoint on node a. */
   checkpoint: (world, words) => {
     const node = world.alive(words.next('a node'));
     node.disk.anchor = anchorOf(words);
@@ -258,7 +258,7 @@ const COMMANDS: Readonly<Record<string, Run>> = {
     const node = world.alive(words.next('a node'));
     world.give(node, { type: 'repair', anchor: anchorOf(words) });
   },
-  /** `change a add=d promote=b,c remove=c`: in the order of the words' kinds, as one. */
+  /** `change a add=d promote=b,c remove=c` requests a single change, ordered by kind of option. */
   change: (world, words) => {
     const node = world.alive(words.next('a node'));
     const force = words.option('force') === 'yes';
@@ -283,7 +283,7 @@ const COMMANDS: Readonly<Record<string, Run>> = {
     const reason = words.next('a reason');
     world.give(node, { type: 'step-down', reason, lasting: words.option('lasting') === 'yes' });
   },
-  /** An append that nobody sent. */
+  /** Delivers an append that no node sent. */
   forge: (world, words) => {
     const [from, to] = pairOf(words);
     const term = toNumber(words.option('term') ?? '');

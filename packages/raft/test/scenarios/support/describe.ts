@@ -16,9 +16,7 @@ import type { SessionView } from '../../../src/engine/view.ts';
 import { nameOf } from '../../engine/support/members.ts';
 import type { TestNode } from '../../engine/support/test-node.ts';
 
-/*
- * The words of a trace. An entry is written `index.term`, as in `5.2`: two entries with the same name are the same.
- */
+/* Formats traces. An entry is written `index.term`, as in `5.2`; two entries with the same name are identical. */
 
 const LONGEST_LIST = 4;
 const LONGEST_TEXT = 12;
@@ -38,7 +36,7 @@ function entry(of: Entry): string {
   return `${name} "${text.length > LONGEST_TEXT ? `${text.slice(0, LONGEST_TEXT)}…` : text}"`;
 }
 
-/** A few entries one by one, many as runs of one term each. */
+/** Lists a few entries individually, and many as runs of one term each. */
 export function entries(of: readonly Entry[]): string {
   if (of.length <= LONGEST_LIST) return of.map(entry).join(', ');
   const runs: { first: Entry; last: Entry }[] = [];
@@ -124,7 +122,7 @@ export function reset(of: Extract<Effect, { type: 'reset' }>): string {
   return `#${seq}: the log begins after ${cursor(base)}, configuration of ${configuration.index}; ${hardState(of.hardState)}`;
 }
 
-/** What a node does, on one line; sends and writes are told by who carries them out. */
+/** Formats an effect on one line. Sends and writes are traced by the code that carries them out. */
 export function effect(name: string, of: Exclude<Effect, { type: 'send' | 'persist' | 'reset' }>): string {
   switch (of.type) {
     case 'beat':
@@ -198,7 +196,7 @@ function sessionMust(open: SessionView): string {
   return open.mustInstall ? `${anchor}, must install` : anchor;
 }
 
-/** All that can be seen of a node, on one line. */
+/** Formats a node's visible state on one line. */
 export function status({ name, alive, engine, disk }: TestNode, others: readonly TestNode[]): string {
   if (!alive) return `${name}: down; on disk ${hardState(disk.hardState)}, log to ${disk.durable.length}`;
   const { view } = engine;

@@ -1,8 +1,8 @@
 import type { Message } from '../../../src/engine/messages.ts';
 
-/** The lines between nodes, one for each direction: what is under way on them stays until it is taken off. */
+/** The links between nodes, one per direction. A message stays in flight until it is taken off its link. */
 export class Links {
-  /** In order; there is none without a bond. */
+  /** The messages in flight, in order. A link has a queue only while it is bonded. */
   readonly #waiting = new Map<string, Message[]>();
   readonly #cuts = new Set<string>();
 
@@ -10,7 +10,7 @@ export class Links {
     return this.#waiting.get(nameOf(from, to)) ?? [];
   }
 
-  /** False if it is lost. */
+  /** Returns false if the message is lost. */
   put(from: string, to: string, message: Message): boolean {
     const waiting = this.#waiting.get(nameOf(from, to));
     if (waiting === undefined || this.#cuts.has(nameOf(from, to))) return false;
@@ -28,7 +28,7 @@ export class Links {
     this.#waiting.set(nameOf(a, b), []).set(nameOf(b, a), []);
   }
 
-  /** What is under way is lost. False if there was no bond. */
+  /** Ends the bond and drops its messages in flight. Returns false if there was no bond. */
   unbond(a: string, b: string): boolean {
     return this.#waiting.delete(nameOf(a, b)) && this.#waiting.delete(nameOf(b, a));
   }

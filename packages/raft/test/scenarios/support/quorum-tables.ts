@@ -4,9 +4,7 @@ import { configuration, key, nameOf } from '../../engine/support/members.ts';
 import { committedByTrial, outcomeByTrial, type VoteOutcome } from '../../engine/support/quorum-oracle.ts';
 import type { Command } from './script.ts';
 
-/*
- * Drawings of quorums. What is drawn is the product's word, and has to be the oracle's too.
- */
+/* Draws quorum tables. Each shows the result of the real implementation, which must match the oracle's. */
 
 function namesIn(list: string | undefined): string[] {
   return list === undefined || list === '' ? [] : list.split(',');
@@ -16,7 +14,7 @@ function configurationOf({ options }: Command): Configuration {
   return configuration(namesIn(options.get('voters')), [], namesIn(options.get('outgoing')));
 }
 
-/** What was said of each member as `name:value`. */
+/** Parses each member's `name:value` argument. */
 function valuesOf({ args, options }: Command): Map<MemberKey, string> {
   for (const option of options.keys()) {
     if (option !== 'voters' && option !== 'outgoing') throw new Error(`nothing is known of ${option}`);
@@ -41,7 +39,7 @@ function agree<T>(said: T, right: T): T {
   return said;
 }
 
-/** `committed voters=a,b,c a:5 b:3`: up to where a majority has the log. */
+/** `committed voters=a,b,c a:5 b:3` shows the highest index that a majority has. */
 export function committed(command: Command): string[] {
   const of = configurationOf(command);
   const values = valuesOf(command);
@@ -60,7 +58,7 @@ export function committed(command: Command): string[] {
   ];
 }
 
-/** `vote voters=a,b,c a:yes b:no`: what is known of an election. */
+/** `vote voters=a,b,c a:yes b:no` shows the outcome of an election so far. */
 export function vote(command: Command): string[] {
   const of = configurationOf(command);
   const votes = new Map<MemberKey, boolean>();

@@ -1,13 +1,13 @@
 /**
- * A script is a text of commands, each with its golden trace under it, indented. Lines that begin with `#` are for the
- * reader; so are empty ones. See the README beside the scripts.
+ * A script is a list of commands, each followed by its indented golden trace. Empty lines and lines that begin with `#` are ignored. See
+ * the README beside the scripts.
  */
 export interface Command {
-  /** From 1. */
+  /** The line number, counted from 1. */
   readonly line: number;
   readonly name: string;
   readonly args: readonly string[];
-  /** What was given as `key=value`. */
+  /** The `key=value` arguments. */
   readonly options: ReadonlyMap<string, string>;
 }
 
@@ -26,8 +26,8 @@ function parse(text: string, line: number): Command {
 }
 
 /**
- * Runs every command and returns the script with the traces that came of it: the very same text if the golden ones are
- * right. Throws if the script does not say what it is about, shows nothing, or a command throws.
+ * Runs every command and returns the script with the actual traces, which equals the input if the golden traces are right. Throws if the
+ * script has no description or no output, or if a command throws.
  */
 export function replay(script: string, run: (command: Command) => readonly string[]): string {
   const lines = script.split(/\r?\n/);

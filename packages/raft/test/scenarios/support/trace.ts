@@ -1,4 +1,4 @@
-/** What happened, a line each, grouped under what caused it. */
+/** Records one line per event, grouped under its cause. */
 export class Trace {
   muted = false;
   #lines: string[] = [];
@@ -8,7 +8,7 @@ export class Trace {
     if (!this.muted) this.#lines.push('  '.repeat(this.#depth) + text);
   }
 
-  /** What is said meanwhile came of that. */
+  /** Groups the lines recorded during `what` under `cause`. */
   under(cause: string, what: () => void): void {
     this.say(cause);
     this.#depth += 1;
@@ -16,7 +16,7 @@ export class Trace {
     this.#depth -= 1;
   }
 
-  /** The lines since the last time. */
+  /** Returns the lines recorded since the last call. */
   take(): readonly string[] {
     const lines = this.#lines;
     this.#lines = [];

@@ -1,7 +1,7 @@
 import type { Cursor, Index, Term } from '@smalti/core';
 import type { Command } from './script.ts';
 
-/** What stands behind the name of a command; whatever is not asked for is a mistake. */
+/** The arguments of a command. An argument that is never read is an error. */
 export class Words {
   readonly #args: string[];
   readonly #options: Map<string, string>;
@@ -25,7 +25,7 @@ export class Words {
     return this.#args.splice(0);
   }
 
-  /** The last word, if it passes. */
+  /** Returns the last word if `passes` accepts it. */
   lastIf(passes: (word: string) => boolean): string | undefined {
     const word = this.#args.at(-1);
     return word !== undefined && passes(word) ? this.#args.pop() : undefined;

@@ -27,11 +27,11 @@ export interface WorldOptions {
   /** The voters. */
   readonly names: readonly string[];
   readonly learners: readonly string[];
-  /** Nodes that have entry 1, and that nobody has named. */
+  /** Nodes that have entry 1 but are not in the configuration. */
   readonly strangers: readonly string[];
   /** The terms of the commands after entry 1, for each node that has some. */
   readonly logs: ReadonlyMap<string, readonly number[]>;
-  /** The term each node is in, if it is not that of the end of its log. */
+  /** Each node's current term, if it differs from the term of its last entry. */
   readonly terms: ReadonlyMap<string, number>;
   /** Disks complete each write at once. */
   readonly quick: boolean;
@@ -44,8 +44,8 @@ const WALL = 1_000_000;
 const MANY_ROUNDS = 100;
 
 /**
- * Engines of which nothing moves unless a script says so: every message waits to be delivered, every write to be
- * completed, and every node has a clock of its own. Everything they want goes through the {@link Checker} first.
+ * A set of engines that only a script advances. Each message waits for delivery, each write waits for completion, and each node has its
+ * own clock. Every effect passes through the {@link Checker} first.
  */
 export class World {
   readonly trace = new Trace();
@@ -84,7 +84,7 @@ export class World {
     return node;
   }
 
-  /** What a checkpoint at that entry says of the log. */
+  /** Returns the log metadata of a checkpoint at that entry. */
   stateAt(index: number): { readonly configuration: Entry; readonly stamp: number } {
     const prefix = this.#checker.committed.slice(0, index);
     const configuration = prefix.findLast((entry) => configurationOf(entry) !== null);
@@ -92,7 +92,7 @@ export class World {
     return { configuration, stamp: prefix.at(-1)?.stamp ?? 0 };
   }
 
-  /** One input, the end of its turn, and what a quick disk makes of it. Returns the effects of the input itself. */
+  /** Delivers one input, ends the turn, and completes the writes if disks are quick. Returns only the effects of the input. */
   give(node: TestNode, input: Input): readonly Effect[] {
     const effects = this.#step(node, input);
     this.#step(node, { type: 'turn-end' });
@@ -100,14 +100,14 @@ export class World {
     return effects;
   }
 
-  /** Time passes at that node alone, and each of its deadlines is met. */
+  /** Advances only this node's clock, firing each deadline on the way. */
   tick(node: TestNode, ms: number): void {
     const until = node.clock + ms;
     while (node.engine.nextDeadline() <= until) this.tickOnce(node);
     node.clock = until;
   }
 
-  /** Time passes up to that node's next deadline. */
+  /** Advances the node's clock to its next deadline. */
   tickOnce(node: TestNode): void {
     const deadline = node.engine.nextDeadline();
     node.clock = Math.max(node.clock, deadline);
@@ -128,7 +128,7 @@ export class World {
     this.trace.say(`lost: ${from} -> ${to} ${describeMessage(message)}`);
   }
 
-  /** The oldest write completes, or is refused. */
+  /** Completes or fails the oldest write. */
   persist(node: TestNode): void {
     const [write] = node.disk.pending;
     if (write === undefined) throw new Error(`${node.name} writes nothing`);
@@ -166,7 +166,7 @@ export class World {
     );
   }
 
-  /** Writes complete and messages arrive, among these, until nothing is left. No time passes. */
+  /** Completes writes and delivers messages among these nodes until none are left. Time does not advance. */
   stabilize(names: readonly string[]): void {
     for (let round = 0; this.#round(names); round++) {
       if (round > MANY_ROUNDS) throw new Error('it does not come to rest');
@@ -202,7 +202,7 @@ export class World {
     this.give(two, { type: 'bonded', peer: one.key, boot: `${one.boot}` });
   }
 
-  /** What is under way is lost. */
+  /** Ends the bond and drops its messages in flight. */
   unbond(a: string, b: string): void {
     const [one, two] = [this.node(a), this.node(b)];
     if (!this.links.unbond(a, b)) return;
@@ -210,7 +210,7 @@ export class World {
     if (two.alive) this.give(two, { type: 'unbonded', peer: one.key });
   }
 
-  /** So many of the writes under way had reached the disk, though nobody was told. */
+  /** Crashes the node. The first `landed` writes in flight reach the disk, but are not acknowledged. */
   crash(node: TestNode, landed: number): void {
     node.alive = false;
     node.disk.crash(landed);
