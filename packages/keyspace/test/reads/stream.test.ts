@@ -23,6 +23,23 @@ function hset(key: string, fields: readonly string[], expiry: number | 'never' =
   return { op: 'hset', key, when: 'always', expiry, items: fields.map((field) => [field, `${field}!`]) };
 }
 
+const GROUP = { key: 'stream', group: 'm0' };
+const ALL_IDS = { from: 0n, to: 2n ** 128n - 1n };
+const ALL_BITS = { key: 'bits', from: 0, to: null, unit: 'byte' } as const;
+
+/** Makes a stream of 5,000 entries and 400 groups. The first group has 2,500 consumers, and one entry is pending at each. */
+function streamCommands(): KvCommand[] {
+  const { key, group } = GROUP;
+  const add = { op: 'xadd', key, generate: 'auto', id: 0n, create: true, trim: null } as const;
+  const addGroup = { op: 'xgroupadd', key, id: 0n, read: null, create: false } as const;
+  const read = { op: 'xreadgroup', group, streams: [[key, null]], count: 1, noAck: false } as const;
+  return [
+    ...names.slice(0, 5_000).map((name) => ({ ...add, fields: ['name', name] })),
+    ...names.slice(0, 400).map((name) => ({ ...addGroup, group: name })),
+    ...names.slice(0, 2_500).map((name) => ({ ...read, consumer: name })),
+  ];
+}
+
 /** In the hash `aging`, all fields but the last ten have expired, and almost none of them is removed. */
 function filled(): KvMachine {
   const machine = new KvMachine();
@@ -42,6 +59,8 @@ function filled(): KvMachine {
       names.slice(SIZE / 2).map((name, i) => [-i, i % 3 === 0 ? name : `${name}x`]),
     ),
     { op: 'mset', items: names.map((name) => [name, name]) },
+    { op: 'setrange', key: 'bits', offset: 600_000, value: 'x' },
+    ...streamCommands(),
   ];
   for (const command of commands) machine.apply(command, { time: 0 });
   machine.apply({ op: 'del', keys: [] }, { time: NOW });
@@ -67,6 +86,17 @@ const EXACT: readonly KvQuery[] = [
   { op: 'zcombine', how: 'inter', keys: ['zset', 'set'], ...plain, aggregate: 'max', limit: 17_000 },
   { op: 'zcombine', how: 'diff', keys: ['zset', 'other'], ...plain },
   { op: 'zcombine', how: 'diff', keys: ['set', 'other'], ...plain },
+  { op: 'sort', key: 'half', by: '*', get: ['*'], offset: 1, count: 50, descending: true, alpha: true },
+  { op: 'bitget', key: 'bits', bitFields: names.slice(0, 5_000).map((_, i) => [true, 9, 4_796_000 + i]) },
+  { op: 'bitcount', ...ALL_BITS },
+  { op: 'bitpos', ...ALL_BITS, bit: true },
+  { op: 'xrange', key: 'stream', ...ALL_IDS, backwards: true, count: null },
+  { op: 'xread', streams: [['stream', 0n]], count: 0 },
+  { op: 'xpending', ...GROUP },
+  { op: 'xpendingrange', ...GROUP, ...ALL_IDS, consumer: null, count: SIZE, minIdleMs: 1, now: 0 },
+  { op: 'xinfo', key: 'stream', full: 0 },
+  { op: 'xgroups', key: 'stream' },
+  { op: 'xconsumers', ...GROUP, now: 0 },
 ];
 
 const RANDOM: readonly (readonly [KvQuery, length: number, distinct: number | null])[] = [
@@ -156,6 +186,9 @@ describe('a large read', () => {
       ),
       { op: 'zrem', key: 'other', members: some },
       { op: 'mset', items: some.map((name) => [name, '?']) },
+      { op: 'setrange', key: 'bits', offset: 599_990, value: 'y' },
+      { op: 'xtrim', key: 'stream', trim: ['maxlen', 4_500n, 1, 0] },
+      { op: 'xconsumerdel', ...GROUP, consumer: 'm999' },
     ];
     for (const write of writes) changing.apply(write, { time: NOW });
     streams.forEach((stream, i) => {
