@@ -6,5 +6,5 @@
 export function atOnce<T>(value: T): T {
   if (typeof (value as { readonly then?: unknown } | null | undefined)?.then !== 'function') return value;
   Promise.resolve(value).catch(() => {});
-  throw new TypeError('it gave a promise, and has to be synchronous: use start');
+  throw new TypeError('it returned a promise, but must be synchronous: use start');
 }

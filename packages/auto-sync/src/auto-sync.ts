@@ -35,14 +35,14 @@ export function autoSync(
   if (choose !== 'cheapest' && choose !== 'first') {
     throw new SmaltiError(
       'BAD_OPTION',
-      `autoSync: choose is ${String(choose)}, and must be cheapest or first`,
+      `autoSync: choose is ${String(choose)}, but must be cheapest or first`,
     );
   }
   const names = strategies.map(({ name }) => name);
   if (strategies.length === 0 || strategies.length > 16 || new Set(names).size < names.length) {
     throw new SmaltiError(
       'BAD_OPTION',
-      `autoSync needs 1 to 16 strategies of different names, not ${names.join(', ')}`,
+      `autoSync needs 1 to 16 strategies with distinct names, but got ${names.join(', ')}`,
     );
   }
   const sorted = [...strategies].sort((a, b) => (a.name < b.name ? -1 : 1));

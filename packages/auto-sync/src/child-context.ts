@@ -22,7 +22,7 @@ type Callback = (...args: readonly unknown[]) => void;
  */
 export function childContext<Cx extends Outer>(outer: Cx, child: number, life: Life): never {
   const alive = (): void => {
-    if (life.over) throw new SmaltiError('CONTEXT_REVOKED', 'this way to catch up has been given up');
+    if (life.over) throw new SmaltiError('CONTEXT_REVOKED', 'this strategy has been abandoned');
   };
   /** Wraps a method so that its callback, the last argument, is dropped once the child has ended. */
   const guarded =

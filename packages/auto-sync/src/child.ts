@@ -19,7 +19,8 @@ export function childCodec(strategies: readonly AnyStrategy[], version: number):
   });
   const codecOf = (child: number | undefined): Codec<unknown> => {
     const codec = codecs[child ?? -1];
-    if (codec === undefined) throw new RangeError(`a message of strategy ${child}, of ${codecs.length}`);
+    if (codec === undefined)
+      throw new RangeError(`a message for strategy ${child}, but there are only ${codecs.length}`);
     return codec;
   };
   return {

@@ -67,7 +67,7 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
     try {
       const answer = atOnce(way.session.poll(way.cx));
       if (answer === 'pending' || answer === 'again' || 'done' in answer) return answer;
-      if (!('failed' in answer)) throw new TypeError('it gave no answer to a poll');
+      if (!('failed' in answer)) throw new TypeError('its poll returned nothing');
       failed = answer.failed;
     } catch (error) {
       const text = `${way.strategy.name} threw: ${reasonOf(error)}`;
@@ -114,7 +114,7 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
     } catch (error) {
       life.over = true;
       this.#tried.add(child);
-      this.#failures.push(`${strategy.name} cannot begin: ${reasonOf(error)}`);
+      this.#failures.push(`${strategy.name} cannot start: ${reasonOf(error)}`);
       return null;
     }
   }
@@ -140,7 +140,7 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
     this.#chosen = way;
     this.#ways = [way];
     this.#tried.add(way.child);
-    cx.logger.info(`catches up by ${way.strategy.name} (${reason})`, { way: way.strategy.name });
+    cx.logger.info(`catching up with ${way.strategy.name} (${reason})`, { way: way.strategy.name });
   }
 
   /** Falls back to the next untried child, or fails the session. */
@@ -173,7 +173,7 @@ function close({ life, session, child }: Way, closeContext: SyncFarewell<ChildMe
   life.over = true;
   let isHeard = true;
   const sendTo = (peer: PeerId, message: unknown): boolean => {
-    if (!isHeard) throw new SmaltiError('CONTEXT_REVOKED', 'this way to catch up has said its last word');
+    if (!isHeard) throw new SmaltiError('CONTEXT_REVOKED', 'this strategy has already finished');
     return closeContext.sendTo(peer, { child, message });
   };
   try {
@@ -195,6 +195,6 @@ function obstacleOf({ cost }: Way): number {
 }
 
 function describe({ strategy, cost }: Way): string {
-  if (cost === null) return `${strategy.name} does not say what it costs`;
+  if (cost === null) return `${strategy.name} gives no cost estimate`;
   return `${strategy.name}: ${cost.impossible ?? `about ${cost.bytes} bytes`}`;
 }

@@ -146,7 +146,7 @@ describe('a session', () => {
     parts.cost = costs(300);
     poll();
     expect([log.polls, parts.polls, log.closed]).toEqual([0, 1, 1]);
-    expect(lines).toEqual(['catches up by parts (parts: about 300 bytes; log: about 900 bytes)']);
+    expect(lines).toEqual(['catching up with parts (parts: about 300 bytes; log: about 900 bytes)']);
   });
 
   it('chooses the first possible strategy, whatever its cost, with choose: first', () => {
@@ -237,7 +237,7 @@ describe('a session', () => {
     const { poll } = session(log, parts);
     expect([poll(), parts.polls]).toEqual(['pending', 1]);
     parts.cannotBegin = true;
-    const message = 'log cannot begin: no room; parts cannot begin: no room';
+    const message = 'log cannot start: no room; parts cannot start: no room';
     expect(session(log, parts).poll()).toMatchObject({ failed: { code: 'CANNOT_SYNC', message } });
 
     [log.cannotBegin, parts.cannotBegin] = [false, false];
@@ -245,7 +245,7 @@ describe('a session', () => {
     later.poll();
     log.answer = failed('pruned');
     parts.cannotBegin = true;
-    expect(later.poll()).toMatchObject({ failed: { message: 'log: pruned; parts cannot begin: no room' } });
+    expect(later.poll()).toMatchObject({ failed: { message: 'log: pruned; parts cannot start: no room' } });
   });
 
   it('stops calling an abandoned strategy, and revokes its context', () => {

@@ -46,7 +46,7 @@ export class ArchiveReader {
       this.manifest = decodeManifest(head);
     } catch (error) {
       if (!(error instanceof DecodeError || error instanceof RangeError)) throw error;
-      throw damagedArchive(source, MAGIC_BYTES, `its manifest is none: ${error.message}`, error);
+      throw damagedArchive(source, MAGIC_BYTES, `its manifest is invalid: ${error.message}`, error);
     }
   }
 
@@ -83,16 +83,17 @@ export class ArchiveReader {
       throw damagedArchive(this.#source, this.#at, what);
     };
     const raw = await this.#window.take(this.#at, END_BYTES);
-    if (raw.length < END_BYTES) refuse('it ends before its end');
+    if (raw.length < END_BYTES) refuse('it is truncated');
     if (!matchesHead(raw.subarray(0, RECORD_HEAD), raw.subarray(RECORD_HEAD), this.#hasher))
-      refuse('the checksum of its end does not hold');
+      refuse('checksum mismatch in its trailer');
     const end = decodeEnd(raw.subarray(RECORD_HEAD));
     if (end.records !== records || end.bytes !== bytes) {
-      refuse(`${records} parts of ${bytes} bytes, where ${end.records} of ${end.bytes} bytes must be`);
+      refuse(
+        `${records} parts of ${bytes} bytes, but its trailer lists ${end.records} parts of ${end.bytes} bytes`,
+      );
     }
-    if (!this.#hasher.equal(end.seal, this.#seal.bytes))
-      refuse('its parts are not those that were written, or in another order');
-    if (this.#source.length !== this.#at + END_BYTES) refuse('something follows its end');
+    if (!this.#hasher.equal(end.seal, this.#seal.bytes)) refuse('its parts were changed or reordered');
+    if (this.#source.length !== this.#at + END_BYTES) refuse('data follows its trailer');
   }
 }
 
@@ -104,13 +105,12 @@ async function readRecord(
   hasher: Hasher,
 ): Promise<Uint8Array | null> {
   const head = (await window.take(offset, RECORD_HEAD)).slice();
-  if (head.length < RECORD_HEAD) throw damagedArchive(source, offset, 'it ends before its end');
+  if (head.length < RECORD_HEAD) throw damagedArchive(source, offset, 'it is truncated');
   const length = lengthIn(head);
   if (length === 0) return null;
   if (length > MAX_RECORD_BYTES) throw damagedArchive(source, offset, `a record of ${length} bytes`);
   const bytes = await window.take(offset + RECORD_HEAD, length);
-  if (bytes.length < length) throw damagedArchive(source, offset, 'it ends within a part');
-  if (!matchesHead(head, bytes, hasher))
-    throw damagedArchive(source, offset, 'the checksum of a part does not hold');
+  if (bytes.length < length) throw damagedArchive(source, offset, 'it is truncated within a part');
+  if (!matchesHead(head, bytes, hasher)) throw damagedArchive(source, offset, 'checksum mismatch in a part');
   return bytes;
 }

@@ -8,16 +8,16 @@ export function damagedArchive(
   what: string,
   cause?: unknown,
 ): SmaltiError {
-  const message = `${source.name} is damaged at byte ${offset}: ${what}; take another copy of this backup, or another backup`;
+  const message = `${source.name} is damaged at byte ${offset}: ${what}; use another copy of this backup, or another backup`;
   return new SmaltiError('STORAGE_CORRUPT', message, { cause, details: { file: source.name, offset } });
 }
 
 export function noArchive(source: ByteSource): SmaltiError {
-  const message = `${source.name} is no backup of Smalti`;
+  const message = `${source.name} is not a Smalti backup`;
   return new SmaltiError('STORAGE_FOREIGN', message, { details: { file: source.name } });
 }
 
 export function unknownVersion(source: ByteSource, version: number): SmaltiError {
-  const message = `${source.name} is a backup of version ${version}, which is not known here: use the release that made it, or a newer one`;
+  const message = `${source.name} has unsupported backup version ${version}: use the release that created it, or a newer one`;
   return new SmaltiError('STORAGE_VERSION', message, { details: { file: source.name, version } });
 }

@@ -67,7 +67,7 @@ export async function verifyArchive(source: ByteSource, options: ReadOptions): P
   const top = await parts.find(manifest.root);
   check(source, manifest, root, top?.bytes.length ?? 0);
   if (places.marked < places.size) {
-    throw damagedArchive(source, 0, `${places.size - places.marked} parts are of no use to its checkpoint`);
+    throw damagedArchive(source, 0, `${places.size - places.marked} parts do not belong to its checkpoint`);
   }
   progress(all, all);
   return { manifest, root, parts: places.size, bytes: source.length };
@@ -113,7 +113,7 @@ function check(source: ByteSource, manifest: Manifest, root: CheckpointRoot, len
   const bytes = root.sections.reduce((sum, section) => sum + section.bytes, length);
   const isRight = agreed && sameCursor(anchor, root.anchor) && format === root.format.version;
   if (!isRight || bytes !== manifest.bytes) {
-    throw damagedArchive(source, 0, 'its manifest is not that of its checkpoint');
+    throw damagedArchive(source, 0, 'its manifest does not match its checkpoint');
   }
 }
 

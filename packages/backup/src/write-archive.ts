@@ -40,7 +40,7 @@ export interface ArchiveContent {
 export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uint8Array, void> {
   const { manifest, hasher } = content;
   if (!manifest.agreed) {
-    const message = `the checkpoint at index ${manifest.anchor.index} is not agreed yet, and a backup is an agreed one`;
+    const message = `the checkpoint at index ${manifest.anchor.index} is not agreed yet, and only an agreed checkpoint can be backed up`;
     throw new SmaltiError('STORAGE_RANGE', message, { retryable: true });
   }
   const head = encodeManifest(manifest);

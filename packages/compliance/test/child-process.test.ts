@@ -38,7 +38,7 @@ describe('a store in a process of its own', () => {
   it('reports why it could not be opened', async () => {
     const broken = childProcessLogStore({ program: new URL('./no-such-process.ts', import.meta.url) });
     const harness = await broken.create(1);
-    await expect(harness.open('n1' as never)).rejects.toThrow(/has ended with 1 before it was open/);
+    await expect(harness.open('n1' as never)).rejects.toThrow(/exited with 1 before the store was open/);
     await harness.dispose();
   });
 });

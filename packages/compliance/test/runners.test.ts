@@ -20,15 +20,15 @@ describe('under node:test', () => {
   it('a suite passes, and skips cases of undeclared abilities', async () => {
     const { code, output } = await underNodeTest({});
     expect(code, output).toBe(0);
-    expect(output).toMatch(/ok \d+ - does the same on every replica/);
-    expect(output).toMatch(/ok \d+ - names deadlines .*# SKIP/);
+    expect(output).toMatch(/ok \d+ - is deterministic/);
+    expect(output).toMatch(/ok \d+ - returns a time or null as its next deadline.*# SKIP/);
     expect(output).toMatch(/^# fail 0$/m);
   });
 
   it('a failing suite names the case and the reason', async () => {
     const { code, output } = await underNodeTest({ keepsBytes: true });
     expect(code).not.toBe(0);
-    expect(output).toMatch(/not ok \d+ - keeps no hold of the commands/);
+    expect(output).toMatch(/not ok \d+ - keeps no references to the commands/);
     expect(output).toContain('state-machine/own-copies, seed 1');
   });
 });

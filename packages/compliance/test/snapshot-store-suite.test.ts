@@ -217,7 +217,7 @@ describe('the suite of snapshot stores', () => {
       override fail(): void {}
     }
     const roomy: Make = (ports, data) => new Roomy({ ...ports, ...(data === undefined ? {} : { data }) });
-    expect(await failure(roomy, 'full')).toMatch(/a full store says/);
+    expect(await failure(roomy, 'full')).toMatch(/a full store failed with/);
     expect(await failure(roomy, 'failure')).toMatch(/STORAGE_FAILED/);
     expect(await failure(memory, 'abilities', ['rots' as never])).toMatch(/unknown abilities: rots/);
   });

@@ -49,26 +49,26 @@ describe('the state sync suite', () => {
   });
 
   it.each<[string, Bugs, string, RegExp]>([
-    ['asks each thing only once', { asksOnce: true }, 'first-lost', /not within/],
-    ['believes any run', { believesAnyRun: true }, 'lie-first', /not within|have failed/],
-    ['dies of the first damaged entry', { diesOfDamage: true }, 'lie-damaged-end', /have failed/],
-    ['dies of garbage', { diesOfGarbage: true }, 'lie-garbage', /have failed/],
+    ['asks each thing only once', { asksOnce: true }, 'first-lost', /timed out/],
+    ['believes any run', { believesAnyRun: true }, 'lie-first', /timed out|sessions of \w+ failed/],
+    ['dies of the first damaged entry', { diesOfDamage: true }, 'lie-damaged-end', /sessions of \w+ failed/],
+    ['dies of garbage', { diesOfGarbage: true }, 'lie-garbage', /sessions of \w+ failed/],
     ['never ends', { neverEnds: true }, 'gap', /./],
-    ['says that it is done too early', { doneEarly: true }, 'gap', /it is done at \d+ .*and is not/],
+    ['says that it is done too early', { doneEarly: true }, 'gap', /it reported done at \d+ .*but is not/],
     ['stalls when its provider dies', { loyal: true }, 'provider-gone-50', /./],
     ['fetches everything before it writes anything', { hoards: true }, 'bounded', /its bound is/],
-    ['ignores its end', { ignoresClose: true }, 'ended-by-close', /heed its signal/],
+    ['ignores its end', { ignoresClose: true }, 'ended-by-close', /observe its signal/],
     ['has chance of its own', { ownChance: true }, 'deterministic', /differ/],
     ['reports what goes back', { countsBackwards: true }, 'gap', /reports \d+ bytes after/],
     ['writes above the ceiling', { aboveCeiling: true }, 'ceiling', /asks for \d+, above/],
     ['reads whatever comes as a message', { readsAnything: true }, 'codec-garbage', /./],
-    ['serves only who asks properly', { providerThrows: true }, 'pruned-everywhere', /threw at a message/],
-    ['pesters its peers', { pesters: true }, 'again-and-again', /questions were sent/],
+    ['serves only who asks properly', { providerThrows: true }, 'pruned-everywhere', /threw on a message/],
+    ['pesters its peers', { pesters: true }, 'again-and-again', /requests were sent/],
     [
       'waits for answers to what was never sent',
       { ignoresRefusals: true, asksOnce: true },
       'other-version',
-      /not within/,
+      /timed out/,
     ],
     ['fails and does not say why', { failsAnyhow: true }, 'deadline', /CANNOT_SYNC/],
     ['is another one each time', { changesItsName: true }, 'identity', /name, signature and versions/],
@@ -83,7 +83,7 @@ describe('the state sync suite', () => {
   it('rejects unknown abilities and undeclared progress reports', async () => {
     const misspelt = ['tolerant', 'asks_again'] as never;
     expect(await failure(plain({}, misspelt), 'abilities')).toMatch(
-      /unknown abilities: asks_again; there are/,
+      /unknown abilities: asks_again; expected some of/,
     );
     expect(await failure(plain({}, ['tolerant']), 'undeclared-reports')).toMatch(/declare `reports`/);
   });

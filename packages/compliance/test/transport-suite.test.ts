@@ -33,7 +33,7 @@ describe('the suite of transports', () => {
 
   it('rejects unknown abilities', async () => {
     expect(await failure({}, 'abilities', ['kil' as never])).toMatch(
-      /unknown abilities: kil; there are kill/,
+      /unknown abilities: kil; expected some of kill/,
     );
   });
 });

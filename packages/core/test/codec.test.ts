@@ -107,14 +107,14 @@ describe('bytes', () => {
   });
 
   it('have exactly one encoding per number', () => {
-    expect(() => new ByteReader(new Uint8Array([0x80, 0x00])).varint()).toThrow('longer than it needs');
+    expect(() => new ByteReader(new Uint8Array([0x80, 0x00])).varint()).toThrow('overlong encoding');
   });
 
   it('are rejected beyond the limit passed to the reader', () => {
     const bytes = new ByteWriter().bytes(new Uint8Array(11)).finish();
     expect(() => new ByteReader(bytes).bytes(10)).toThrow('at most 10');
     expect(() => new ByteReader(new Uint8Array([2, 0xc3, 0x28])).text()).toThrow('UTF-8');
-    expect(() => new ByteReader(new Uint8Array([1])).end()).toThrow('1 bytes too many');
+    expect(() => new ByteReader(new Uint8Array([1])).end()).toThrow('1 trailing bytes');
   });
 });
 

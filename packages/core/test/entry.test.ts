@@ -179,7 +179,7 @@ describe('command envelopes', () => {
     }
     const unread = encodeEnvelope({ type: 'fill', ...place, through: 0 });
     unread[unread.length - 1] = 2;
-    expect(() => decodeEnvelope(unread)).toThrow('replies read through');
+    expect(() => decodeEnvelope(unread)).toThrow('acknowledged replies');
     const close = encodeEnvelope({ type: 'close', session });
     expect(() => decodeEnvelope(new Uint8Array([...close, 0]))).toThrow(DecodeError);
   });

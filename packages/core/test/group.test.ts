@@ -41,7 +41,7 @@ describe('configurations', () => {
     const genesis = { ...names, configuration, machineVersion: 3 };
     expect(decodeGenesis(encodeGenesis(genesis))).toEqual(genesis);
     const none = encodeGenesis({ ...genesis, machineVersion: 0 });
-    expect(() => decodeGenesis(none)).toThrow('0 is no version');
+    expect(() => decodeGenesis(none)).toThrow('invalid state machine version 0');
   });
 
   it('are rejected unless they are complete and list each member once', () => {
@@ -50,7 +50,7 @@ describe('configurations', () => {
       expect(() => decodeConfiguration(bytes.slice(0, end)), `cut at ${end}`).toThrow(DecodeError);
     }
     const twice = encodeConfiguration({ ...configuration, voters: [member(1), member(1)] });
-    expect(() => decodeConfiguration(twice)).toThrow('n1 twice');
+    expect(() => decodeConfiguration(twice)).toThrow('duplicate member n1');
     const none = encodeConfiguration({ ...configuration, voters: [] });
     expect(() => decodeConfiguration(none)).toThrow('without a voter');
     fc.assert(

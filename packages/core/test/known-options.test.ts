@@ -37,14 +37,15 @@ it.each([
   // Also if nothing is in it: the name is wrong all the same.
   expect(refusal('', { [given]: undefined })).toMatchObject({
     code: 'BAD_OPTION',
-    message: `${given} is no option; did you mean ${meant}?`,
+    message: `unknown option ${given}; did you mean ${meant}?`,
     details: { option: given },
   });
 });
 
 it('lists all known options if none is similar', () => {
   expect(refusal('map users', { colour: 1 })).toMatchObject({
-    message: 'map users: colour is no option; known are peers, join, timeoutMs, ttlMs, maxMemoryBytes',
+    message:
+      'map users: unknown option colour; expected one of peers, join, timeoutMs, ttlMs, maxMemoryBytes',
   });
   expect(refusal('', { toString: 1 })).toMatchObject({ details: { option: 'toString' } });
 });
@@ -56,7 +57,7 @@ it('accepts known options, and rejects a value that is not an options object', (
   for (const given of [60_000, null, undefined, 'data', ['a']]) {
     expect(refusal('set of map users', given)).toMatchObject({
       code: 'BAD_OPTION',
-      message: expect.stringMatching(/^set of map users: options are an object with peers, join/),
+      message: expect.stringMatching(/^set of map users: options must be an object with peers, join/),
     });
   }
 });

@@ -9,10 +9,10 @@ describe('machine versions', () => {
   });
 
   it.each([
-    [{ version: 0 }, 'not 0'],
-    [{ version: 1.5 }, 'not 1.5'],
-    [{ oldestVersion: -1 }, 'not -1'],
-    [{ oldestVersion: 2 }, 'the oldest version, 2, is after the newest, 1'],
+    [{ version: 0 }, 'version 0:'],
+    [{ version: 1.5 }, 'version 1.5:'],
+    [{ oldestVersion: -1 }, 'version -1:'],
+    [{ oldestVersion: 2 }, 'the oldest version, 2, is greater than the newest, 1'],
   ])('cannot be %j', (machine, why) => {
     expect(() => versionsOf(machine)).toThrow(why);
   });
@@ -27,6 +27,6 @@ describe('machine versions', () => {
     }
     expect(() => decodeMachineVersion(new Uint8Array([...bytes, 0]))).toThrow(DecodeError);
     expect(() => decodeMachineVersion(new Uint8Array([2, 1]))).toThrow(/layout 2/);
-    expect(() => decodeMachineVersion(new Uint8Array([1, 0]))).toThrow(/0 is no version/);
+    expect(() => decodeMachineVersion(new Uint8Array([1, 0]))).toThrow(/invalid state machine version 0/);
   });
 });

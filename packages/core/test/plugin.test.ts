@@ -18,7 +18,7 @@ describe('plugin descriptors', () => {
     [
       'of another contract',
       { ...plugin, contract: 'transport' as const },
-      'pass it where a transport belongs',
+      'pass it where a transport is expected',
     ],
     ['of a newer contract', { ...plugin, contractVersion: 2 }, 'upgrade @smalti/core'],
     ['of an older contract', { ...plugin, contractVersion: 0 }, 'newer version of the plugin'],
@@ -33,7 +33,7 @@ describe('plugin descriptors', () => {
     expect(thrown).toBeInstanceOf(PluginMismatch);
     const { code, message } = thrown as PluginMismatch;
     expect(code).toBe('PLUGIN_MISMATCH');
-    expect(message).toContain('@smalti/core speaks log-store 1');
+    expect(message).toContain('@smalti/core supports log-store 1');
     expect(message).toContain(advice);
     if (descriptor !== undefined) expect(message).toContain('smalti-storage-tape 2.3.4');
   });

@@ -348,14 +348,14 @@ describe('a table as checkpoint items', () => {
     const value = first.value;
     const cut = { key: first.key, value: value.subarray(0, value.length - 1) };
     expect(() => tableOf([head, cut])).toThrow('at byte');
-    expect(() => tableOf([first, second])).toThrow('without a head');
-    expect(() => tableOf([])).toThrow('without a head');
+    expect(() => tableOf([first, second])).toThrow('has no header');
+    expect(() => tableOf([])).toThrow('has no header');
     expect(() => tableOf([head, { key: first.key.subarray(1), value }])).toThrow('a session of 15 bytes');
-    expect(() => tableOf([head, first, { key: second.key, value }])).toThrow('used last by entry 1');
+    expect(() => tableOf([head, first, { key: second.key, value }])).toThrow('same last entry, 1');
     const other = new Uint8Array([2, ...head.value.subarray(1)]);
     expect(() => tableOf([{ key: head.key, value: other }])).toThrow('format 2');
     const more = new Uint8Array([...head.value, 0]);
-    expect(() => tableOf([{ key: head.key, value: more }])).toThrow('too many');
+    expect(() => tableOf([{ key: head.key, value: more }])).toThrow('trailing bytes');
   });
 });
 

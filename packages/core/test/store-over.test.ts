@@ -164,7 +164,7 @@ describe('a store over a medium', () => {
     await settle();
     medium.entries = commands(1, 2);
     medium.end();
-    const damage = { code: 'STORAGE_CORRUPT', message: expect.stringContaining('the medium is damaged') };
+    const damage = { code: 'STORAGE_CORRUPT', message: expect.stringContaining('the medium is corrupt') };
     await expect(read).rejects.toMatchObject(damage);
     await expect(told<void>((done) => log.write({}, done))).rejects.toMatchObject(damage);
     expect(medium.commits).toEqual([]);

@@ -26,9 +26,9 @@ export function createPlugin({ kind, place, cwd = process.cwd() }: NewPlugin): s
   const folder = resolve(cwd, isScoped ? basename(place) : place);
   const name = isScoped ? place : basename(folder);
   if (!/^(@[a-z0-9][a-z0-9._-]*\/)?[a-z0-9][a-z0-9._-]*$/.test(name) || name.length > 214)
-    throw new Error(`${name} is no name for a package: npm takes small letters, digits, - . and _`);
+    throw new Error(`${name} is not a valid package name: npm allows lower-case letters, digits, - . and _`);
   if (existsSync(folder) && readdirSync(folder).length > 0)
-    throw new Error(`${folder} is there and not empty: choose another name`);
+    throw new Error(`${folder} already exists and is not empty: choose another name`);
 
   mkdirSync(folder, { recursive: true });
   for (const part of ['common', kind]) cpSync(join(TEMPLATES, part), folder, { recursive: true });

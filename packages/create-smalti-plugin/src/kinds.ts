@@ -61,6 +61,6 @@ export function kindOf(answer: string): PluginKind {
     .replace(/[\s_]+/g, '-');
   const meant = kinds.filter((kind) => said !== '' && kind.startsWith(said));
   if (meant[0] === undefined || meant.length > 1)
-    throw new Error(`${answer || 'that'} is none of ${kinds.join(', ')}`);
+    throw new Error(`${answer || 'that'} is not one of ${kinds.join(', ')}`);
   return meant[0];
 }

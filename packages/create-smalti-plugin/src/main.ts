@@ -31,11 +31,11 @@ async function main(): Promise<void> {
     return;
   }
   const chosen = kinds.filter((kind) => (values as Readonly<Record<string, unknown>>)[kind] === true);
-  if (chosen.length > 1) throw new Error(`a plugin is one of these: --${chosen.join(', --')}`);
-  if (positionals.length > 1) throw new Error(`one name is enough: ${positionals.join(' ')}`);
+  if (chosen.length > 1) throw new Error(`choose only one kind of plugin: --${chosen.join(', --')}`);
+  if (positionals.length > 1) throw new Error(`expected one name, but got: ${positionals.join(' ')}`);
   const kind =
-    chosen[0] ?? kindOf(await ask(`What is it to be: ${kinds.join(', ')}?`, `--${kinds.join(', --')}`));
-  const place = positionals[0] ?? (await ask('What is its name?', 'its name'));
+    chosen[0] ?? kindOf(await ask(`Which kind of plugin: ${kinds.join(', ')}?`, `--${kinds.join(', --')}`));
+  const place = positionals[0] ?? (await ask('Package name?', 'its name'));
   const folder = relative(process.cwd(), createPlugin({ kind, place }));
   process.stdout.write(`\n${folder} contains a working ${kind} plugin. Run its tests, then adapt it:
 
@@ -48,7 +48,7 @@ After the install, the guide is in node_modules/@smalti/core/${KINDS[kind].guide
 
 /** @param missing the argument to name in the error if there is no terminal to prompt on. */
 async function ask(question: string, missing: string): Promise<string> {
-  if (!process.stdin.isTTY) throw new Error(`nobody is there to ask: give ${missing}`);
+  if (!process.stdin.isTTY) throw new Error(`cannot prompt without a terminal: give ${missing}`);
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
   try {
     return (await terminal.question(`${question} `)).trim();

@@ -49,15 +49,15 @@ describe('the command', () => {
     expect(said).toContain('cd counter\n  npm install\n  npm test\n');
     expect(status).toBe(0);
     expect(say('counter', '--storage').said).toMatch(
-      /counter is there and not empty: choose another name\n$/,
+      /counter already exists and is not empty: choose another name\n$/,
     );
   });
 
   it.each([
-    [['x'], 'nobody is there to ask: give --storage, --transport, --state-sync, --state-machine'],
-    [['--storage'], 'nobody is there to ask: give its name'],
-    [['x', '--storage', '--transport'], 'a plugin is one of these: --storage, --transport'],
-    [['My Store', '--storage'], 'My Store is no name for a package: npm takes small letters'],
+    [['x'], 'cannot prompt without a terminal: give --storage, --transport, --state-sync, --state-machine'],
+    [['--storage'], 'cannot prompt without a terminal: give its name'],
+    [['x', '--storage', '--transport'], 'choose only one kind of plugin: --storage, --transport'],
+    [['My Store', '--storage'], 'My Store is not a valid package name: npm allows lower-case letters'],
     [['x', '--stroage'], "Unknown option '--stroage'"],
   ])('says what is wrong with %j', (args, message) => {
     const { status, said } = say(...args);
@@ -72,6 +72,6 @@ describe('the command', () => {
       'state-machine',
       'transport',
     ]);
-    expect(() => kindOf('state')).toThrow('state is none of storage, transport');
+    expect(() => kindOf('state')).toThrow('state is not one of storage, transport');
   });
 });

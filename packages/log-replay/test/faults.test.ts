@@ -203,7 +203,7 @@ describe('a session', () => {
     world.run(3_000);
     expect(world.joiner.end).toMatchObject({ failed: { code: 'CANNOT_SYNC', details: { first: 1 } } });
     expect(String((world.joiner.end as { failed: Error }).failed.message)).toContain(
-      'begins after some of them',
+      'has compacted some of them',
     );
     expect(world.joiner.refusals).toEqual([]);
   });
@@ -231,7 +231,7 @@ describe('a session', () => {
     world.joiner.start();
     world.run(10_000);
     expect(world.joiner.end).toMatchObject({ failed: { code: 'CANNOT_SYNC' } });
-    expect(String((world.joiner.end as { failed: Error }).failed.message)).toContain('the log is whole');
+    expect(String((world.joiner.end as { failed: Error }).failed.message)).toContain('the log is complete');
   });
 
   it('fails if no leader announces the terms of the missing entries', () => {
@@ -241,7 +241,7 @@ describe('a session', () => {
     world.joiner.start();
     world.run(10_000);
     expect(String((world.joiner.end as { failed: Error }).failed.message)).toContain(
-      "the leader's log begins after some of them",
+      'the leader has compacted some of them',
     );
   });
 

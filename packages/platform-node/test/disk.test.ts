@@ -145,7 +145,7 @@ describe('a disk', () => {
 
   it('refuses paths that lead out of it', () => {
     for (const path of ['../x', '/x', 'a//b', 'a/./b', 'a\0']) {
-      expect(() => disk.unlink(path, () => {})).toThrow('no path within a disk');
+      expect(() => disk.unlink(path, () => {})).toThrow('must stay within the disk');
     }
   });
 });

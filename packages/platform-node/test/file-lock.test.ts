@@ -78,5 +78,5 @@ it('locks the new file if the old one is removed meanwhile', () => {
 
 it('refuses a file that is not its own', () => {
   writeFileSync(file, 'something that is no database, and long enough to be told from one'.repeat(20));
-  expect(() => lockFile(file)).toThrow(/is not empty, and should be: remove it/);
+  expect(() => lockFile(file)).toThrow(/should be empty: remove it/);
 });

@@ -100,7 +100,7 @@ it('warns only if the file system has no locks', async () => {
   for (const [flags, warning] of [
     [
       AS_BEFORE,
-      `${folder} has no lock on its disk (this Node.js has no node:sqlite: use Node.js 22.13 or newer`,
+      `${folder} cannot be locked on its disk (this Node.js has no node:sqlite: use Node.js 22.13 or newer`,
     ],
     [[], ''],
   ] as const) {

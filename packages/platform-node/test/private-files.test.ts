@@ -57,7 +57,7 @@ describe.skipIf(process.platform === 'win32')('in a folder that others can read'
       vi.spyOn(process, 'emitWarning').mockImplementation(resolve);
     });
     const lock = await done<DiskLock>((callback) => disk.lock('lock', callback));
-    expect(await warned).toMatch(/others .* such as wal: .*chmod/);
+    expect(await warned).toMatch(/other users .* such as wal: .*chmod/);
     expect(modeOf(join(folder, 'wal'))).toBe('644');
     await done((callback) => lock.release(callback));
   });

@@ -42,7 +42,7 @@ import { checkVoters } from './members/voter-count.ts';
 const MARK_EVERY_MS = 60_000;
 
 const LOG_STAYS =
-  'the log is not cut: it is on a disk, and its checkpoints are in memory, or in a store that has yet to show that it keeps them';
+  'the log is not compacted: it is on disk, but its checkpoints are in memory, or in a store not yet shown to be durable';
 
 /**
  * Creates a node from a log store, a transport and a platform.
@@ -148,7 +148,7 @@ class Node implements SmaltiNode {
     checkDiscovery(join);
     if (voters !== null) checkVoters(voters);
     if (bootstrap && !named.has(this.id)) {
-      const text = `peers names ${[...named.keys()].join(', ')}, and must name this node, ${this.id}, too to bootstrap`;
+      const text = `peers lists ${[...named.keys()].join(', ')}, but must also list this node, ${this.id}, to bootstrap`;
       throw new SmaltiError('BAD_OPTION', text, { details: { option: 'peers' } });
     }
     const cluster = clusterOf(join.cluster);

@@ -186,13 +186,13 @@ describe('checkLinearizability', () => {
     ]);
     expect(verdict).toMatchObject({ outcome: 'violation', keys: [key], stuck: { call: 5 } });
     expect(verdict.outcome === 'violation' && verdict.lines).toEqual([
-      'not linearizable for key k: no order reaches farther than this one:',
+      'not linearizable for key k: this is the longest valid order:',
       '  [1, 2] client at 1: set {"key":"k","value":"a"}',
       '  [3, 4] client at 3: set {"key":"k","value":"b"}',
       '  [6, 9] client at 6: set {"key":"k","value":"c"}',
-      'which leads to the state [["k","c"]], and leaves no place for',
+      'which leads to the state [["k","c"]], from which the model rejects',
       '  [5, 8] client at 5: get {"key":"k"} -> "a"',
-      'nor does it help to place any of',
+      'and which cannot be continued with any of',
       '  [7, open] client at 7: set {"key":"k","value":"d"}',
     ]);
   });

@@ -74,7 +74,7 @@ describe('Simulation', () => {
 
   it('gives up on promises that nothing will settle, and on those that take too long', async () => {
     const sim = new Simulation();
-    await expect(sim.complete(new Promise(() => {}))).rejects.toThrow('nothing is left to happen');
+    await expect(sim.complete(new Promise(() => {}))).rejects.toThrow('no event is scheduled');
     const { clock } = sim.node('n');
     const late = new Promise<void>((resolve) => void clock.setTimer(500, resolve));
     await expect(sim.complete(late, 100)).rejects.toThrow('next is n timer at 500');

@@ -95,7 +95,7 @@ export const messageCodec: Codec<SnapshotSyncMessage> = {
     try {
       read = Schema.decode(bytes);
     } catch (error) {
-      throw new DecodeError(`not a message of snapshot sync: ${(error as Error).message}`, 0);
+      throw new DecodeError(`invalid snapshot sync message: ${(error as Error).message}`, 0);
     }
     return bodyOf(read);
   },
@@ -161,7 +161,7 @@ function plain(message: Exclude<SnapshotSyncMessage, Parts>): object {
 type Whole<T> = { readonly [K in keyof T]-?: NonNullable<T[K]> };
 
 function present<T extends object>(value: T | null | undefined): Whole<T> {
-  if (value === null || value === undefined) throw new DecodeError('a message without its body', 0);
+  if (value === null || value === undefined) throw new DecodeError('a message without a body', 0);
   return value as Whole<T>;
 }
 
@@ -197,7 +197,7 @@ function bodyOf(message: Decoded): SnapshotSyncMessage {
     case 'entries':
       return { type: 'entries', message: entryCodec.decode(present(message.entries)) };
     default:
-      throw new DecodeError('a message without a body that this version knows', 0);
+      throw new DecodeError('a message with an unknown body', 0);
   }
 }
 

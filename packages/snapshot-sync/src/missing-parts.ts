@@ -226,7 +226,7 @@ export class MissingParts {
     this.#puttingBytes += bytes;
     this.#view.put(batch, (error) => {
       this.#puttingBytes -= bytes;
-      if (error !== null) this.#fail(`the store took no more parts: ${error.message}`, error);
+      if (error !== null) this.#fail(`the store rejected a part: ${error.message}`, error);
     });
   }
 
@@ -239,7 +239,7 @@ export class MissingParts {
       return;
     }
     if (this.#everything) {
-      this.#fail(`part ${part} of the checkpoint is missing again whenever it was put`);
+      this.#fail(`part ${part} of the checkpoint keeps disappearing after it is stored`);
       return;
     }
     this.#everything = true;
@@ -287,7 +287,8 @@ export class MissingParts {
     } catch (error) {
       if (!(error instanceof DamagedPart)) throw error;
       // If the hash matches, no peer can send better bytes. The parent's description is wrong, in a checkpoint that a majority agreed on.
-      if (isNameOf(name, bytes, this.#hasher)) this.#fail(`the checkpoint is none: ${error.message}`, error);
+      if (isNameOf(name, bytes, this.#hasher))
+        this.#fail(`the checkpoint is invalid: ${error.message}`, error);
       return false;
     }
     this.#neededBytes -= this.#needed.get(name) ?? 0;

@@ -45,8 +45,9 @@ export class Moves {
     const [rate, every] = [Math.round(fetchedBytes / seconds), Math.round(seconds / this.#moves)];
     const needed = Math.round((fetchedBytes + this.#left) / seconds);
     const message =
-      `checkpoints are replaced faster than they are fetched: ${rate} bytes a second came, about ${needed} would have ` +
-      `been needed, as another one has to be begun every ${every} s, and ${MAX_FUTILE_MOVES} times no less was missing`;
+      `checkpoints are replaced faster than they are fetched: received ${rate} bytes per second, but about ` +
+      `${needed} are needed, because the fetch moves to a new checkpoint every ${every} s; ${MAX_FUTILE_MOVES} ` +
+      'moves made no progress';
     const details = { bytesPerSecond: rate, neededBytesPerSecond: needed, moves: this.#moves };
     return new SmaltiError('CANNOT_SYNC', message, { details });
   }

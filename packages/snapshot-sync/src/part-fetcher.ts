@@ -123,7 +123,7 @@ export class PartFetcher {
     const names = this.#names.get(message.id);
     if (request === undefined || names === undefined) return;
     if (request.peer !== sender) {
-      this.blame(sender, `it answers request ${message.id}, which was not asked of it`, missingParts, cx);
+      this.blame(sender, `it answered request ${message.id}, which was not sent to it`, missingParts, cx);
       return;
     }
     const now = cx.clock.now();
@@ -149,7 +149,7 @@ export class PartFetcher {
 
   /** Reassigns all of a peer's requests after an undecodable message, which could have answered any of them. */
   unreadable(peer: PeerId, missingParts: MissingParts, cx: SessionContext): void {
-    this.blame(peer, 'a message that cannot be read', missingParts, cx);
+    this.blame(peer, 'an undecodable message', missingParts, cx);
     for (const request of this.#requests.giveUp(peer)) this.#giveBack(request, missingParts);
   }
 
@@ -162,10 +162,10 @@ export class PartFetcher {
     cx: SessionContext,
   ): string | null {
     const { peer, bytes: most } = request;
-    if (parts.length > names.length) return `${parts.length} parts, where ${names.length} were asked for`;
+    if (parts.length > names.length) return `${parts.length} parts, but ${names.length} were requested`;
     const now = cx.clock.now();
     const all = parts.reduce((sum, { length }) => sum + length, 0);
-    if (parts.length > 1 && all > most) return `${all} bytes, more than asked for`;
+    if (parts.length > 1 && all > most) return `${all} bytes, more than requested`;
     let wrong: string | null = null;
     let kept = 0;
     for (const [i, bytes] of parts.entries()) {
@@ -173,7 +173,7 @@ export class PartFetcher {
       if (bytes.length === 0) {
         // The peer may be honest, but this suggests disk corruption or interference. Warn once per peer.
         if (!this.#lacks.has(peer)) {
-          cx.logger.warn('a peer does not have a part of what it offered', { peer, part: name });
+          cx.logger.warn('a peer lacks a part of a checkpoint that it offered', { peer, part: name });
         }
         this.#lack(peer, name, now + 2 * cx.timing.electionMs);
         continue;

@@ -111,7 +111,7 @@ export class PeerLeases {
 
   #refuse(peer: PeerId, { at }: Offered, cx: Context): void {
     const fields = { peer, index: at.index, most: this.#settings.leasedBytes };
-    cx.logger.warn('a checkpoint is not kept for a peer: too much is kept already', fields);
+    cx.logger.warn('not retaining a checkpoint for a peer: too much is retained already', fields);
   }
 
   #sinceOf(peer: PeerId, nonce: number, now: number): number {

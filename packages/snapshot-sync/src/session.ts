@@ -71,7 +71,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     if (snapshots === null) return { bytes: 0, impossible: 'this node keeps no checkpoints' };
     if (anchor === null) return { bytes: 0, impossible: 'no leader has announced a checkpoint' };
     if (!cx.mustInstall && anchor.at.index <= cx.verified.index) {
-      return { bytes: 0, impossible: 'what the checkpoint holds is here' };
+      return { bytes: 0, impossible: 'this node already has everything in the checkpoint' };
     }
     this.#missingParts ??= new MissingParts(this.#settings, anchor, snapshots, cx);
     this.#fetcher.poll(this.#missingParts, cx);
@@ -105,11 +105,11 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     if (!mustInstall && (anchor === null || snapshots === null || anchor.at.index <= cx.verified.index)) {
       this.#beginTail(cx);
     } else if (snapshots === null) {
-      this.#fail('a checkpoint has to be installed, and this node keeps none');
+      this.#fail('a checkpoint must be installed, but this node keeps none');
     } else if (anchor !== null) {
       this.#missingParts = new MissingParts(this.#settings, anchor, snapshots, cx);
     } else if (cx.clock.now() - this.#began >= this.#settings.fetchTimeoutMs) {
-      this.#fail('a checkpoint has to be installed, and no leader has announced one');
+      this.#fail('a checkpoint must be installed, but no leader has announced one');
     } else {
       cx.wakeAfter(cx.timing.electionMs);
     }
@@ -158,7 +158,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
 
   #move(missingParts: MissingParts, anchor: Anchor, cx: SessionContext): void {
     const from = missingParts.anchor.at.index;
-    cx.logger.info('goes on with a younger checkpoint', { from, to: anchor.at.index });
+    cx.logger.info('switching to a newer checkpoint', { from, to: anchor.at.index });
     if (missingParts.bytes.added > 0) this.#moves.moved(missingParts.missingBytes);
     this.#failure = this.#moves.hopeless(missingParts.fetchedBytes, cx.clock.now());
     missingParts.moveTo(anchor);
@@ -180,7 +180,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
       } else if (error.code !== 'SYNC_REFUSED') {
         this.#fail(`the checkpoint could not be installed: ${error.message}`, error);
       } else if (typeof part === 'string') {
-        cx.logger.warn('a part that an install needs is missing or damaged, and is fetched', { part });
+        cx.logger.warn('fetching a missing or corrupt part that the install needs', { part });
         missingParts.repair(part as never);
       } else {
         this.#refused(missingParts, error, cx);
@@ -207,7 +207,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     const { anchor } = cx;
     const isOfUse = anchor !== null && (cx.mustInstall || anchor.at.index > cx.verified.index);
     if (!isOfUse || cx.snapshots === null) return end;
-    cx.logger.info('entries alone do not help: goes on with a checkpoint', { at: anchor.at.index });
+    cx.logger.info('log entries are not enough: switching to a checkpoint', { at: anchor.at.index });
     this.#tail = null;
     this.#phase = 'fetching';
     if (this.#missingParts === null)
@@ -233,7 +233,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
       const indices = offered.map(({ at }) => at.index).join(' and ');
       return `${peer} has ${indices === '' ? 'none' : indices}`;
     });
-    return `the checkpoint at ${index} is on no peer that answers, or not whole there (${have.join(', ')})`;
+    return `no responding peer has the complete checkpoint at ${index} (${have.join(', ')})`;
   }
 
   #fail(message: string, cause?: unknown): void {

@@ -31,7 +31,7 @@ describe('an estimate', () => {
   it('gives the reason if snapshot sync is impossible', () => {
     expect(estimate({ checkpoints: [] }).cost?.impossible).toContain('no leader has announced');
     const held = SOURCE.slice(0, 600);
-    expect(estimate({ held, mustInstall: false }).cost?.impossible).toContain('is here');
+    expect(estimate({ held, mustInstall: false }).cost?.impossible).toContain('already has everything');
     expect(estimate({ held, mustInstall: true }).cost?.impossible).toBeNull();
   });
 });

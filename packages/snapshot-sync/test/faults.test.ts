@@ -259,7 +259,7 @@ describe('a session', () => {
     bench.run();
     expect(bench.joiner.end).toMatchObject({ failed: { code: 'CANNOT_SYNC' } });
     const { failed } = bench.joiner.end as { failed: Error };
-    expect(failed.message).toContain('the checkpoint at 500 is on no peer that answers');
+    expect(failed.message).toContain('no responding peer has the complete checkpoint at 500');
     expect(failed.message).toContain('a has none, b has 100');
   });
 
@@ -270,7 +270,7 @@ describe('a session', () => {
     bench.joiner.start();
     bench.run();
     expect(bench.joiner.end).toMatchObject({
-      failed: { code: 'CANNOT_SYNC', message: expect.stringContaining('or not whole there') },
+      failed: { code: 'CANNOT_SYNC', message: expect.stringContaining('the complete checkpoint') },
     });
     expect(bench.sim.now).toBeLessThan(10 * TIMING.electionMs);
   });

@@ -255,7 +255,9 @@ describe('peers', () => {
     a.lie = null;
     world.run(10_000);
     expect(world.joiner.end).toEqual(DONE);
-    expect(world.warnings).toEqual([{ text: 'a peer does not have a part of what it offered', peer: 'a' }]);
+    expect(world.warnings).toEqual([
+      { text: 'a peer lacks a part of a checkpoint that it offered', peer: 'a' },
+    ]);
   });
 
   it('H19: are not asked for a checkpoint that no leader announced', () => {
@@ -401,7 +403,7 @@ describe('when checkpoints are superseded, a session', () => {
     world.run(60_000);
     expect(world.joiner.end).toMatchObject({ failed: { code: 'CANNOT_SYNC' } });
     const { failed } = world.joiner.end as { failed: SmaltiError };
-    expect(failed.message).toMatch(/\d+ bytes a second came, about \d+ would have been needed/);
+    expect(failed.message).toMatch(/received \d+ bytes per second, but about \d+ are needed/);
     expect(failed.details).toMatchObject({ bytesPerSecond: expect.any(Number), moves: expect.any(Number) });
   });
 
@@ -431,7 +433,7 @@ describe('when checkpoints are superseded, a session', () => {
     world.joiner.start();
     world.run();
     expect(world.joiner.end).toMatchObject({
-      failed: { code: 'CANNOT_SYNC', message: expect.stringContaining('no room') },
+      failed: { code: 'CANNOT_SYNC', message: expect.stringContaining('no space is left') },
     });
   });
 

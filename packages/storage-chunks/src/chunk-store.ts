@@ -205,7 +205,7 @@ export class ChunkStore implements SnapshotStore {
       }
     } catch (error) {
       if (error instanceof DamagedPart)
-        throw notWhole(anchor, error.part, `is not of this checkpoint: ${error.message}`);
+        throw notWhole(anchor, error.part, `does not belong to this checkpoint: ${error.message}`);
       throw error;
     }
     for (const row of named) {

@@ -140,7 +140,9 @@ export class Collector {
     for (const root of kept) {
       if (!(yield* this.#markTree(root, isStale))) {
         // The children of a missing part are unknown, and may still be needed.
-        this.#deps.env.logger.warn('nothing is collected while a checkpoint lacks a part', { root });
+        this.#deps.env.logger.warn('garbage collection is paused while a checkpoint has a missing part', {
+          root,
+        });
         return false;
       }
     }

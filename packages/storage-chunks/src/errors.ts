@@ -7,14 +7,14 @@ export function isFull(error: unknown): error is DiskError {
 
 /** Creates the error `STORAGE_FULL`: the disk is full, or too many files are open. Nothing was done, and the call can be retried. */
 export function full(location: string, cause: DiskError): SmaltiError {
-  const message = `no space is left at ${location} (${cause.message}): nothing was stored, and storing goes on when there is room`;
+  const message = `no space is left at ${location} (${cause.message}): nothing was stored, and writes resume once space is free`;
   return new SmaltiError('STORAGE_FULL', message, { retryable: true, cause, details: { location } });
 }
 
 /** Creates the fatal error `STORAGE_FAILED` for a disk failure. */
 export function failed(location: string, cause: DiskError): SmaltiError {
   const message =
-    `${location}: ${cause.path}: ${cause.message}. What is on the disk is not known any more, so the checkpoints ` +
+    `${location}: ${cause.path}: ${cause.message}. The state of the disk is unknown, so the checkpoints ` +
     'cannot be used. Check the device, then start the node again';
   return new SmaltiError('STORAGE_FAILED', message, { cause, details: { location, file: cause.path } });
 }
@@ -26,12 +26,12 @@ export function closed(location: string): SmaltiError {
 
 /** Creates the error `STORAGE_CORRUPT` for a part whose name is not the hash of its bytes. Nothing was stored. */
 export function misnamed(name: PartName, actual: PartName): SmaltiError {
-  const message = `a part was put as ${name}, and its bytes are those of ${actual}: nothing was stored`;
+  const message = `a part was put as ${name}, but its content hashes to ${actual}: nothing was stored`;
   return new SmaltiError('STORAGE_CORRUPT', message, { details: { name, actual } });
 }
 
 /** Creates the error `STORAGE_RANGE` for the commit of an incomplete checkpoint. Nothing was changed. */
 export function notWhole(anchor: Cursor, part: PartName, why: string): SmaltiError {
-  const message = `the checkpoint at ${showCursor(anchor)} is not whole: part ${part} ${why}. Put it, then commit again`;
+  const message = `the checkpoint at ${showCursor(anchor)} is incomplete: part ${part} ${why}. Put it, then commit again`;
   return new SmaltiError('STORAGE_RANGE', message, { retryable: true, details: { anchor, part } });
 }

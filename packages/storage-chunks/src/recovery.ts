@@ -78,7 +78,7 @@ function* readPack(
   } catch (error) {
     // Treat an unreadable range as damage, and keep the parts found before it.
     if (!(error instanceof DiskError)) throw error;
-    env.logger.warn('a pack of parts cannot be read to its end', { file: packPath(number), error });
+    env.logger.warn('a pack file cannot be read to its end', { file: packPath(number), error });
     pack.end = roundUp(length);
   }
 }
@@ -126,7 +126,7 @@ function* readManifests(env: Environment, names: readonly string[]): Steps<Found
       bytes = yield* readFile(disk, name);
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'io') throw error;
-      logger.warn('the manifest of a checkpoint cannot be read, and the checkpoint is left out', {
+      logger.warn('ignoring a checkpoint whose manifest cannot be read', {
         file: `${disk.location}/${name}`,
         error,
       });
@@ -135,7 +135,7 @@ function* readManifests(env: Environment, names: readonly string[]): Steps<Found
     }
     const manifest = decodeManifest(bytes, hasher);
     if (manifest === null || manifestPath(manifest.anchor.index) !== name) {
-      logger.warn('the manifest of a checkpoint is damaged, and so the checkpoint is forgotten', { name });
+      logger.warn('discarding a checkpoint whose manifest is damaged', { name });
       yield* unlink(disk, name);
       continue;
     }

@@ -103,7 +103,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     for (const [name, bytes] of parts) {
       const actual = nameOfPart(bytes, this.#options.hasher);
       if (actual === name) continue;
-      const message = `a part was put as ${name}, and its bytes are those of ${actual}: nothing was stored`;
+      const message = `a part was put as ${name}, but its content hashes to ${actual}: nothing was stored`;
       this.#answer(() => done(new SmaltiError('STORAGE_CORRUPT', message)));
       return;
     }
@@ -117,7 +117,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     const commit = (): null => {
       const missing = this.#reached(kept.root, true);
       if (typeof missing === 'string') {
-        const message = `the checkpoint at ${showCursor(kept.anchor)} is not whole: part ${missing} is missing`;
+        const message = `the checkpoint at ${showCursor(kept.anchor)} is incomplete: part ${missing} is missing`;
         refused = new SmaltiError('STORAGE_RANGE', message, { retryable: true, details: { part: missing } });
         return null;
       }
@@ -179,7 +179,7 @@ export class MemorySnapshotStore implements SnapshotStore {
 
   /** Simulates a permanent disk failure, for tests. */
   fail(): void {
-    const error = new SmaltiError('STORAGE_FAILED', 'a fault was planted');
+    const error = new SmaltiError('STORAGE_FAILED', 'injected fault');
     this.#fault = error;
     const pending = this.#queue.takeAll();
     this.#answer(() => {
@@ -215,7 +215,7 @@ export class MemorySnapshotStore implements SnapshotStore {
       0,
     );
     if (fresh.length > 0 && wanted > this.capacity) {
-      const message = `no room: ${wanted} bytes of parts, and ${this.capacity} find room`;
+      const message = `no space is left: ${wanted} bytes of parts exceed the capacity of ${this.capacity}`;
       return new SmaltiError('STORAGE_FULL', message, { retryable: true });
     }
     for (const [name, bytes] of fresh) kept.set(name, bytes);

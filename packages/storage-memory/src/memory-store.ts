@@ -68,11 +68,11 @@ export class MemoryStore implements LogStore {
   constructor(options: MemoryStoreOptions) {
     const { node, random, scheduler, data, capacity } = options;
     if (data !== undefined && data.identity.node !== node) {
-      const message = `this log belongs to ${data.identity.node}, and this node is ${node}: give each node its own`;
+      const message = `this log belongs to ${data.identity.node}, but this node is ${node}: give each node its own log`;
       throw new SmaltiError('STORAGE_FOREIGN', message, { details: { owner: data.identity.node, node } });
     }
     if (data?.inUse) {
-      throw new SmaltiError('STORAGE_LOCKED', `another store of ${node} uses this log: close that one first`);
+      throw new SmaltiError('STORAGE_LOCKED', `another store of ${node} is using this log: close it first`);
     }
     const identity = data?.identity ?? { node, incarnation: toIncarnation(toHex(random.bytes(16))) };
     this.data = data ?? { identity, groups: new Map(), inUse: false };
@@ -136,7 +136,7 @@ export class MemoryStore implements LogStore {
   }
 
   /** Simulates a permanent disk failure, for tests. All pending and later calls fail. */
-  fail(message = 'a fault was planted'): void {
+  fail(message = 'injected fault'): void {
     const error = new SmaltiError('STORAGE_FAILED', `${this.identity.node}: ${message}`, {
       outcome: 'unknown',
     });
@@ -150,7 +150,7 @@ export class MemoryStore implements LogStore {
 
   #openTwice(group: GroupId): SmaltiError | null {
     return this.#open.has(group)
-      ? new SmaltiError('STORAGE_LOCKED', `the log of ${group} is open already`)
+      ? new SmaltiError('STORAGE_LOCKED', `the log of ${group} is already open`)
       : null;
   }
 
@@ -195,7 +195,7 @@ export class MemoryStore implements LogStore {
     let used = 0;
     for (const log of this.data.groups.values()) used += log.bytes;
     if (used + bytes <= this.capacity) return null;
-    const message = `no room for ${bytes} bytes: ${used} of ${this.capacity} are used`;
+    const message = `no space is left for ${bytes} bytes: ${used} of ${this.capacity} are used`;
     return new SmaltiError('STORAGE_FULL', message, { retryable: true, outcome: 'not-applied' });
   }
 }

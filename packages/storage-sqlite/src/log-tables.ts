@@ -81,7 +81,7 @@ export class LogTables {
     const facts = new Map<string, Fact>();
     for (const { name, value, sum } of this.#statements.facts.iterate()) {
       const fact = value as Fact;
-      invariant(sumOfFact(String(name), fact) === sum, `the checksum of ${name} does not hold`);
+      invariant(sumOfFact(String(name), fact) === sum, `checksum mismatch in ${name}`);
       facts.set(String(name), fact);
     }
     return facts;
@@ -101,7 +101,7 @@ export class LogTables {
     for (const { place, frame, sum } of this.#statements.read.iterate(log, first, last)) {
       const bytes = frame as Uint8Array;
       const [entry] = crc32(bytes, log) === sum ? readFrames(bytes) : [];
-      invariant(entry?.index === place, `the checksum of entry ${place} does not hold`);
+      invariant(entry?.index === place, `checksum mismatch in entry ${place}`);
       yield entry as Entry;
     }
   }
@@ -151,7 +151,7 @@ export class LogTables {
       throw new SmaltiError('STORAGE_FOREIGN', text, { details: { file } });
     }
     if (version === VERSION) return false;
-    const text = `${file} has format ${version}, and this version of @smalti/storage-sqlite knows ${VERSION}: use a newer one`;
+    const text = `${file} has format ${version}, but this version of @smalti/storage-sqlite supports ${VERSION}: use a newer one`;
     throw new SmaltiError('STORAGE_VERSION', text, { details: { file, version } });
   }
 

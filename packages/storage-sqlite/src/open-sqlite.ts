@@ -38,7 +38,7 @@ const PLUGIN = { name: '@smalti/storage-sqlite', version: '0.1.0' } as const;
  */
 export async function openSqlite({ file, ...given }: OpenSqlite): Promise<LogStore> {
   if (!isBuiltin('node:sqlite')) {
-    const text = `${PLUGIN.name} needs node:sqlite, which Node.js has from version 22.13 on: this is ${process.version}`;
+    const text = `${PLUGIN.name} needs node:sqlite, which requires Node.js 22.13 or newer, but this is ${process.version}`;
     throw new SmaltiError('PLUGIN_MISMATCH', text);
   }
   if (typeof file !== 'string' || file === '' || file === ':memory:') {

@@ -24,7 +24,7 @@ export async function makePrivateFile(file: string): Promise<void> {
     if (code === 'EEXIST') return;
     const meaning = translateError(error, file);
     if (isFull(meaning)) throw storageErrorOf(meaning, file);
-    const text = `${file} cannot be made: ${message}. Check the path, and that this user may write there`;
+    const text = `${file} cannot be created: ${message}. Check the path and its permissions`;
     throw new SmaltiError('STORAGE_ACCESS', text, { cause: error, details: { file } });
   }
 }

@@ -35,7 +35,7 @@ export function translateError(error: unknown, file: string): unknown {
     case Code.corrupt:
       return new InvariantError(message);
     case Code.noDatabase: {
-      const text = `${file} is no SQLite database, or its beginning is damaged. If it is another program's, give the node a file of its own`;
+      const text = `${file} is not a SQLite database, or its header is damaged. If it belongs to another program, give the node a file of its own`;
       return new SmaltiError('STORAGE_CORRUPT', text, facts);
     }
     case Code.busy: {
@@ -44,7 +44,7 @@ export function translateError(error: unknown, file: string): unknown {
     }
     case Code.readOnly:
     case Code.cannotOpen: {
-      const text = `${file}: ${message}. Check that this user may read and write the file and its directory`;
+      const text = `${file}: ${message}. Check the permissions of the file and its directory`;
       return new SmaltiError('STORAGE_ACCESS', text, facts);
     }
     default:

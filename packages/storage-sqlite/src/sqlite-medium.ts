@@ -145,7 +145,7 @@ export class SqliteMedium implements LogMedium {
     for (const { log } of this.#heads.values()) this.#logs = Math.max(this.#logs, log);
     const logs = [...this.#heads].map((head) => outlineIn(tables, ...head));
     const entries = logs.reduce((sum, { lengths }) => sum + lengths.length, 0);
-    invariant(entries === tables.countEntries(), 'there are entries that are of no log');
+    invariant(entries === tables.countEntries(), 'some entries belong to no log');
     return identity && { identity, record, logs };
   }
 

@@ -36,7 +36,7 @@ export class ThreadedMedium implements LogMedium {
     this.#thread = new Worker(THREAD, { workerData: { file, node }, execArgv, name: 'smalti sqlite' });
     this.#thread.on('message', (answer: WorkerReply) => this.#onReply(answer));
     this.#thread.on('error', (error) => this.#end(error));
-    this.#thread.on('exit', () => this.#end(new Error('the thread of the database has ended')));
+    this.#thread.on('exit', () => this.#end(new Error('the database thread has exited')));
     this.#thread.unref();
   }
 

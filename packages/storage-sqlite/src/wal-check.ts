@@ -22,7 +22,7 @@ export function checkWal(file: string): void {
   // The file was created, but nothing has been synced to it yet.
   if (wal.byteLength < HEADER_BYTES || wal.getUint32(0) === 0) return;
   const sums = new Checksum(wal);
-  if (!sums.add(0, 24).isAt(24)) throw new DecodeError(`the header of ${file} does not hold`, 0);
+  if (!sums.add(0, 24).isAt(24)) throw new DecodeError(`the header of ${file} is corrupt`, 0);
   const pageBytes = wal.getUint32(8);
   const frameBytes = FRAME_HEADER_BYTES + pageBytes;
   let broken: number | null = null;

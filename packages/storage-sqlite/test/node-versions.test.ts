@@ -25,5 +25,5 @@ it('runs on the oldest Node.js and on the newest, on the same file, without a wa
 
 it('names the required Node.js version if node:sqlite is missing', () => {
   const { stdout } = run(process.execPath, '--no-experimental-sqlite');
-  expect(stdout).toContain('from version 22.13 on: this is v');
+  expect(stdout).toContain('Node.js 22.13 or newer, but this is v');
 });

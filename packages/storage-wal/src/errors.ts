@@ -1,9 +1,10 @@
 import { DiskError, SmaltiError } from '@smalti/core';
 
 const REPAIR =
-  'The log cannot be trusted from there on. If a majority of the nodes has its data, remove the directory: the node then ' +
-  'joins again as a new incarnation, and gets the log from the others. If not, begin anew with a backup of the group. An ' +
-  'older copy of the directory is no remedy: it has forgotten what this node acknowledged since';
+  'The log cannot be trusted beyond that point. If a majority of the nodes have their data, remove the ' +
+  'directory: the node then rejoins as a new incarnation and fetches the log from its peers. Otherwise, ' +
+  'restore the group from a backup. Do not put back an older copy of the directory: it lacks entries that ' +
+  'this node has acknowledged';
 
 /** Creates the fatal error `STORAGE_CORRUPT` for damage in one of the store's files. `offset` is in bytes. */
 export function corrupt(
@@ -24,7 +25,7 @@ export function isFull(error: unknown): error is DiskError {
 
 /** Creates the error `STORAGE_FULL`: the disk is full, or too many files are open. The write was not applied and can be retried. */
 export function full(location: string, cause: DiskError): SmaltiError {
-  const message = `no space is left at ${location} (${cause.message}): the write was refused, and writes go on when there is room`;
+  const message = `no space is left at ${location} (${cause.message}): the write was refused, and writes resume once space is free`;
   const facts = { retryable: true, details: { location }, cause };
   return new SmaltiError('STORAGE_FULL', message, { ...facts, outcome: 'not-applied' });
 }
@@ -32,8 +33,8 @@ export function full(location: string, cause: DiskError): SmaltiError {
 /** Creates the fatal error `STORAGE_FAILED` for a disk failure. */
 export function failed(location: string, cause: DiskError): SmaltiError {
   const message =
-    `${location}: ${cause.path}: ${cause.message}. What is on the disk is not known any more, so this node has to ` +
-    'stop. Check the device, then start the node again';
+    `${location}: ${cause.path}: ${cause.message}. The state of the disk is unknown, so this node must stop. ` +
+    'Check the device, then start the node again';
   return new SmaltiError('STORAGE_FAILED', message, {
     cause,
     outcome: 'unknown',

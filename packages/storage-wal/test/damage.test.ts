@@ -100,7 +100,7 @@ function isError(found: Found | SmaltiError): found is SmaltiError {
 function checkRefusal(error: SmaltiError, path: string): void {
   expect(error.code).toBe('STORAGE_CORRUPT');
   expect(error.message).toContain(path.startsWith('wal-') ? '.log, byte ' : path);
-  expect(error.message).toContain('joins again as a new incarnation');
+  expect(error.message).toContain('rejoins as a new incarnation');
   expect(error.details).toMatchObject({ file: expect.any(String), offset: expect.any(Number) });
 }
 
@@ -308,7 +308,7 @@ describe('a damaged directory', () => {
         if (byte !== ours[at]) copy.corrupt('hard-state', at, byte ^ (ours[at] ?? 0));
     });
     expect(opened).toMatchObject({ error: { code: 'STORAGE_CORRUPT' } });
-    expect('error' in opened && opened.error.message).toContain('name different votes in one term');
+    expect('error' in opened && opened.error.message).toContain('record different votes in one term');
   });
 
   it('reports damage that a later read finds, and stops (H23)', () => {

@@ -10,7 +10,7 @@ describe('a directory', () => {
     const before = world.node.disk.paths().map((path) => [path, world.node.disk.contents(path)]);
     const error = world.waitError(world.opening(toPeerId('n7')));
     expect(error.code).toBe('STORAGE_FOREIGN');
-    expect(error.message).toContain('belongs to node n1, and this is node n7');
+    expect(error.message).toContain('belongs to node n1, but this is node n7');
     expect(world.node.disk.paths().map((path) => [path, world.node.disk.contents(path)])).toEqual(before);
   });
 

@@ -32,6 +32,6 @@ function replayed(first: number, truncateFrom = 0): () => number | undefined {
 it('entries that do not continue the log are corruption, even with valid checksums', () => {
   expect(replayed(3)()).toBe(4);
   expect(replayed(2, 2)()).toBe(3);
-  expect(replayed(4)).toThrow(/byte 512: a batch makes no sense/);
-  expect(replayed(2)).toThrow(/byte 512: a batch makes no sense/);
+  expect(replayed(4)).toThrow(/byte 512: a batch is invalid/);
+  expect(replayed(2)).toThrow(/byte 512: a batch is invalid/);
 });

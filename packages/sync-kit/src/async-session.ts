@@ -32,7 +32,7 @@ export function asyncSession<Machine extends AnyStateMachine, Message>(
   { maxQueued = MAX_QUEUED }: AsyncSessionOptions = {},
 ): SyncSession<Machine, Message> {
   if (!Number.isSafeInteger(maxQueued) || maxQueued < 1) {
-    throw new RangeError(`maxQueued must be an integer of at least 1, and ${maxQueued} is not`);
+    throw new RangeError(`maxQueued must be an integer of at least 1, but got ${maxQueued}`);
   }
   return new AsyncSession(run, maxQueued);
 }

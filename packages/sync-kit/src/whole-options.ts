@@ -19,7 +19,7 @@ export function wholeOptions<Options extends { readonly [K in keyof Options]: nu
     const [byDefault, least, most] = bounds[name];
     const value = given[name] ?? byDefault;
     if (!Number.isSafeInteger(value) || value < least || value > most) {
-      const message = `${owner}: ${String(name)} must be an integer from ${least} to ${most}, and ${value} is not`;
+      const message = `${owner}: ${String(name)} must be an integer from ${least} to ${most}, but got ${value}`;
       throw new SmaltiError('BAD_OPTION', message, { details: { option: name, value } });
     }
     checked[name] = value;

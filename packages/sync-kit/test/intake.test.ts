@@ -69,7 +69,7 @@ it('H13: an empty run is blamed on its sender, with that reason', () => {
   const { id } = episode.requests.add({ peer: a, span: { first: 51, last: 60 }, bytes: 1_000, sentAt: 0 });
   const { nonce } = episode;
   takeAnswer(episode, { type: 'run', nonce, id, first: 51, prevTerm: 1, frames: new Uint8Array(0) }, a, cx);
-  expect(reasons).toEqual(['a run of no entries']);
+  expect(reasons).toEqual(['an empty run of entries']);
 });
 
 it('H13: a run that is larger than requested is blamed on its sender, unless it is a single entry', () => {
@@ -88,6 +88,6 @@ it('H13: a run that is larger than requested is blamed on its sender, unless it 
     const frames = new Uint8Array(600 * entries);
     takeAnswer(episode, { type: 'run', nonce, id, first: 51, prevTerm: 1, frames }, a, cx);
   }
-  expect(reasons).toEqual(['1200 bytes, more than asked for']);
+  expect(reasons).toEqual(['1200 bytes, more than requested']);
   expect(episode.runs.spans).toEqual([{ first: 51, last: 51 }]);
 });

@@ -73,7 +73,7 @@ export class MemoryHub implements Hub {
     if (this.#nodes.has(address)) {
       throw new SmaltiError(
         'ADDRESS_IN_USE',
-        `there is a transport at "${address}" already: close or kill it first`,
+        `address "${address}" is already in use: close or kill its transport first`,
       );
     }
     const { clock, scheduler, random, hasher, logger = silentLogger } = { ...this.#options, ...ports };

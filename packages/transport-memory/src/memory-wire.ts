@@ -29,7 +29,7 @@ export class MemoryWire {
     const { address: from } = this.#from;
     const sent = this.#hub.carry(from, this.#to, OPENING_BYTES, 'control', () => this.#reached());
     if (!sent)
-      this.#hub.later(() => this.#end(this.near, 'LINK_LOST', `there is no way from ${from} to ${this.#to}`));
+      this.#hub.later(() => this.#end(this.near, 'LINK_LOST', `no route from ${from} to ${this.#to}`));
   }
 
   /** Returns true if this wire connects `a` and `b`. */
@@ -92,7 +92,7 @@ export class MemoryWire {
     const target = this.#hub.find(this.#to);
     const from = this.#from.address;
     if (!target) {
-      const why = `nobody listens at ${this.#to}: check the address, and that the node runs`;
+      const why = `connection refused at ${this.#to}: check the address, and that the node is running`;
       const back = (): void => this.#end(this.near, 'LINK_LOST', why);
       this.#hub.carry(this.#to, from, OPENING_BYTES, 'control', back);
       return;

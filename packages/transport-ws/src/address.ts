@@ -25,7 +25,7 @@ export function addressOption(name: string, text: string): HostPort {
   if (address) return address;
   throw new SmaltiError(
     'BAD_OPTION',
-    `${name} must be host:port, e.g. 127.0.0.1:9001, and ${JSON.stringify(text)} is not`,
+    `${name} must be host:port, e.g. 127.0.0.1:9001, but got ${JSON.stringify(text)}`,
   );
 }
 

@@ -61,7 +61,7 @@ export class Admission {
         fromHost >= maxStrangersPerAddress ? `${fromHost} from ${host}` : `${this.#strangers.size}`;
       this.#turnedAway(
         'TOO_MANY',
-        `there are ${most} connections that have not proven to be members: something else than a member connects here`,
+        `there are ${most} unauthenticated connections: something other than a member is connecting to this port`,
         remoteOf(socket),
       );
       return false;
@@ -87,8 +87,8 @@ export class Admission {
       stranger.bytes += bytes;
       if (stranger.bytes <= this.#limits.strangerBytes) return;
       socket.destroy();
-      const detail = `more than ${this.#limits.strangerBytes} bytes came before any proof of membership`;
-      this.#turnedAway('BAD_HANDSHAKE', `${detail}: what connects here must be a Smalti node`, address);
+      const detail = `received more than ${this.#limits.strangerBytes} bytes before authentication`;
+      this.#turnedAway('BAD_HANDSHAKE', `${detail}: only Smalti nodes can connect here`, address);
     };
     const onData = (chunk: Buffer): void => count(chunk.length);
     // This listener runs after the WebSocket's, so a proof takes effect before the data that follows it in the same chunk is

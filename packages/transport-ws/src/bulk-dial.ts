@@ -49,7 +49,7 @@ export class BulkDial {
     this.#stopAttempt = stop;
     this.#timer = clock.setTimer(limits.handshakeMs, () => {
       stop();
-      this.#failed('HANDSHAKE_TIMEOUT', `no answer came within ${limits.handshakeMs} ms`);
+      this.#failed('HANDSHAKE_TIMEOUT', `timed out after ${limits.handshakeMs} ms`);
     });
   }
 
@@ -57,7 +57,8 @@ export class BulkDial {
     const { clock, random, logger, limits } = this.#deps;
     const told = { code, detail, address: this.#address };
     // Warn only once, because retries continue for the lifetime of the link.
-    if (this.#failures === 0) logger.warn('the bulk connection failed, control goes on without it', told);
+    if (this.#failures === 0)
+      logger.warn('the bulk connection failed; continuing on the control connection', told);
     else logger.debug('still no bulk connection', told);
     const longest = Math.min(limits.redialMaxMs, limits.redialMinMs * 2 ** Math.min(this.#failures, 20));
     this.#failures += 1;

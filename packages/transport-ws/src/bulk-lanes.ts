@@ -79,7 +79,7 @@ export class BulkLanes {
       if (!link) {
         ws.close(1008, 'BAD_PROOF');
         const detail =
-          'a bulk connection belongs to no link here, or has no proof for it: it was not opened by a member';
+          'a bulk connection matches no link or failed authentication: it was not opened by a member';
         turnedAway('BAD_PROOF', detail, remoteOf(socket));
         return;
       }

@@ -62,7 +62,7 @@ export class Dialler {
     const rest = `://${place ? showAddress(place) : ''}${PATHS[lane]}`;
     // Some hosts pass `parseAddress` but are invalid, such as 256.1.1.1.
     if (!place || place.port === 0 || !URL.canParse(`ws${rest}`)) {
-      const detail = `${JSON.stringify(address.slice(0, 80))} cannot be dialled: an address is host:port`;
+      const detail = `cannot connect to ${JSON.stringify(address.slice(0, 80))}: an address must be host:port`;
       queueMicrotask(() => once(() => events.failed('LINK_LOST', detail)));
       return () => once(() => {});
     }
@@ -113,13 +113,15 @@ export class Dialler {
       events.connected(ws, socket);
     });
     ws.on('error', (error) => fail(...lossOf(error, address), wasReached(error)));
-    ws.on('close', () => fail('LINK_LOST', `${address}: the connection was closed before it stood`, true));
+    ws.on('close', () =>
+      fail('LINK_LOST', `${address}: the connection was closed before it was established`, true),
+    );
     ws.on('unexpected-response', (_request, response) => {
       const status = response.statusCode ?? 0;
       response.destroy();
       fail(
         'BAD_HANDSHAKE',
-        `${address} answers HTTP status ${status}: check that the address is a Smalti node`,
+        `${address} responded with HTTP status ${status}: check that the address is a Smalti node`,
         false,
       );
       ws.terminate();

@@ -19,7 +19,7 @@ const MAX_HTTP_HEAD = 8 * 1024;
 /** Errors of an address or name that the machine may still get, from DHCP, a VPN or a name server. */
 const NOT_YET_ASSIGNED: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAI_AGAIN', 'ENOTFOUND']);
 const ADVICE =
-  'This is a node of a Smalti cluster. It speaks WebSocket to its peers, and nothing to anyone else.\n';
+  'This is the peer port of a Smalti node. It accepts only WebSocket connections from other nodes.\n';
 
 /** The dependencies of a {@link Listener}. */
 export interface ListenerDeps {
@@ -58,7 +58,7 @@ export class Listener {
     });
     this.#http.on('clientError', (error, socket) => {
       if ('remoteAddress' in socket)
-        this.#turnedAway(socket as Socket, `what came is not HTTP (${error.message})`);
+        this.#turnedAway(socket as Socket, `the request is not HTTP (${error.message})`);
       if (socket.writable) socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
       else socket.destroy();
     });
@@ -87,7 +87,7 @@ export class Listener {
     if (tls === undefined || this.#tls === null) {
       throw new SmaltiError(
         'BAD_OPTION',
-        'this transport was made without tls, and shows no certificate: make it with one',
+        'this transport was created without tls, so it has no certificate to replace: create it with tls',
       );
     }
     checkKeyPair(certificate);
@@ -146,7 +146,7 @@ export class Listener {
     if (lane === null) {
       this.#turnedAway(
         socket,
-        `${short(request.url)} is not where links are: another release of Smalti, or none`,
+        `unknown path ${short(request.url)}: the client is another release of Smalti, or another program`,
       );
       socket.end('HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\n');
       return;
@@ -185,13 +185,13 @@ function cannotListen(error: NodeJS.ErrnoException, at: HostPort): SmaltiError {
       : 'stop it, or choose another port';
     return new SmaltiError(
       'ADDRESS_IN_USE',
-      `cannot listen at ${address}: another process has that port: ${advice}`,
+      `cannot listen at ${address}: address already in use: ${advice}`,
       { cause: error, details },
     );
   }
   return new SmaltiError(
     'BAD_OPTION',
-    `cannot listen at ${address}: ${error.message}: use an address of this machine, or try again when it is assigned`,
+    `cannot listen at ${address}: ${error.message}: use an address of this machine, or retry once the address is assigned`,
     {
       cause: error,
       details,

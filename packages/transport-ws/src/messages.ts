@@ -105,7 +105,7 @@ export function readBatch(message: Uint8Array, take: (frame: Uint8Array) => bool
     let length = 0;
     for (let shift = 0; ; shift += 7) {
       const byte = message[at++];
-      if (byte === undefined || shift > 21) throw new DecodeError('a length that is none', at);
+      if (byte === undefined || shift > 21) throw new DecodeError('invalid length', at);
       length |= (byte & 0x7f) << shift;
       if (byte < 0x80) break;
     }

@@ -153,7 +153,7 @@ export class WsLink implements Link {
     // Reconnecting one lane could leave a gap in its messages, so close the whole link.
     this.lost(
       'LINK_LOST',
-      `the ${lane} connection with ${this.address} was closed by the other side or the network`,
+      `the ${lane} connection with ${this.address} was closed by the peer or the network`,
     );
   }
 
@@ -163,7 +163,7 @@ export class WsLink implements Link {
     const message = new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.length);
     const events = this.#events;
     try {
-      if (!isBinary) throw new DecodeError('text, where only binary messages are used', 0);
+      if (!isBinary) throw new DecodeError('a text message, but only binary messages are allowed', 0);
       switch (message[0]) {
         case MessageKind.single:
           events.frame(lane, message.subarray(1));
@@ -183,7 +183,7 @@ export class WsLink implements Link {
           return;
         }
         default:
-          throw new DecodeError('an unknown kind of message', 0);
+          throw new DecodeError('unknown message kind', 0);
       }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;

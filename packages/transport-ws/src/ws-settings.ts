@@ -50,12 +50,9 @@ export function checkKeyPair({ cert, key }: WsCertificate): void {
     if (new X509Certificate(chain).checkPrivateKey(createPrivateKey(secret))) return;
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw new SmaltiError('BAD_OPTION', `the certificate and its key cannot be used: ${why}`, {
+    throw new SmaltiError('BAD_OPTION', `the certificate or its key is invalid: ${why}`, {
       cause: error,
     });
   }
-  throw new SmaltiError(
-    'BAD_OPTION',
-    'the key is not that of the certificate: give the two that belong together',
-  );
+  throw new SmaltiError('BAD_OPTION', 'the key does not match the certificate: give a matching pair');
 }

@@ -35,7 +35,7 @@ const HANDSHAKE_MS = 1_000;
 const LOCAL_HANDSHAKE_MS = 250;
 /** The share of `handshakeMs` that a name lookup may take: the dial then fails with an error that names the cause. */
 const LOOKUP_SHARE = 0.8;
-const CUT_OFF = 'this node was cut off from all others, for a rehearsal';
+const CUT_OFF = 'this node was cut off from its peers by an injected fault';
 
 /** A {@link Transport} over WebSockets. */
 class WebSocketTransport implements WsTransport, LinkOwner {
@@ -215,7 +215,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
       bytes += chunk.length;
       if (trusted || bytes <= this.limits.strangerBytes) return;
       unwatch();
-      const much = `more than ${this.limits.strangerBytes} bytes came from ${link.address} before any proof`;
+      const much = `received more than ${this.limits.strangerBytes} bytes from ${link.address} before authentication`;
       link.lost('BAD_HANDSHAKE', `${much}: check that the address is a Smalti node`);
     };
     const unwatch = (): void => {

@@ -144,7 +144,7 @@ describe('a client that is not a member', () => {
     drip();
     await until('it was closed', () => slow.closed);
     await until('the group was told', () =>
-      node.refusals.some(({ detail }) => /before any proof/.test(detail)),
+      node.refusals.some(({ detail }) => /before authentication/.test(detail)),
     );
     expect(slow.socket.bytesWritten).toBeLessThan(1024 * 1024);
     expect(node.peers).toEqual(['friend']);

@@ -49,7 +49,10 @@ describe('dialling', () => {
       const a = await Node.start('a', { listen: null });
       a.group.dial(address);
       await until('it failed', () => a.refusals.length > 0);
-      expect(a.refusals[0]).toMatchObject({ code: 'LINK_LOST', detail: /cannot be dialled: / });
+      expect(a.refusals[0]).toMatchObject({
+        code: 'LINK_LOST',
+        detail: /cannot connect to .*: an address must be/,
+      });
     },
   );
 });

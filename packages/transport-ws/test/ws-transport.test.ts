@@ -115,8 +115,8 @@ describe('a WebSocket transport', () => {
     expect(await shown()).toBe('smalti test');
     const odd = [
       [{ cert: SECOND.cert, key: FIRST.key }, /key values mismatch/],
-      [{ cert: SECOND.cert.slice(0, 300), key: SECOND.key }, /cannot be used/],
-      [{ cert: SECOND.cert, key: '' }, /cannot be used/],
+      [{ cert: SECOND.cert.slice(0, 300), key: SECOND.key }, /certificate or its key is invalid/],
+      [{ cert: SECOND.cert, key: '' }, /certificate or its key is invalid/],
     ] as const;
     for (const [pair, rule] of odd) {
       expect(() => a.transport.renewCertificate(pair)).toThrow(rule);

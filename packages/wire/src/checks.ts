@@ -35,22 +35,22 @@ function atMost(limit: number, list: readonly unknown[], what: string): void {
 
 function short({ bytes }: { readonly bytes: Uint8Array }): void {
   if (bytes.length > MAX_QUESTION_BYTES)
-    refuse(`a question or an answer of ${bytes.length} bytes, at most ${MAX_QUESTION_BYTES} are allowed`);
+    refuse(`a question or an answer has ${bytes.length} bytes, at most ${MAX_QUESTION_BYTES} are allowed`);
 }
 
 const CHECKS: Checks = {
   forward: ({ envelopes }) => atMost(MAX_FORWARDED, envelopes, 'forwarded commands'),
-  syncOffers: ({ offers }) => atMost(MAX_OFFERS, offers, 'strategies are offered'),
+  syncOffers: ({ offers }) => atMost(MAX_OFFERS, offers, 'offered strategies'),
   memberRequest: ({ changes }) => atMost(MAX_MEMBER_CHANGES, changes, 'changes'),
   memberReply: ({ addresses }) => atMost(MAX_ADDRESSES, addresses, 'addresses'),
 
   catchUp({ rowFirsts: { length }, rowTerms, anchorRoot }) {
     if (length !== rowTerms.length || length > MAX_TERM_ROWS) {
-      const most = `as many, and at most ${MAX_TERM_ROWS}, are allowed`;
+      const most = `the counts must be equal, and at most ${MAX_TERM_ROWS}`;
       refuse(`a table of ${length} indices and ${rowTerms.length} terms: ${most}`);
     }
     if (anchorRoot.length !== 0 && anchorRoot.length !== ROOT_BYTES)
-      refuse(`a root of ${anchorRoot.length} bytes: ${ROOT_BYTES}, or none, are allowed`);
+      refuse(`a root of ${anchorRoot.length} bytes, but it must have ${ROOT_BYTES} or be empty`);
   },
 
   checkpointReport({ marker, root, failedIndex, failedTerm }) {
@@ -62,14 +62,14 @@ const CHECKS: Checks = {
 
   greeting({ knownMark, knownNonce, founders }) {
     if (knownNonce.length !== (knownMark === 0 ? 0 : NONCE_BYTES))
-      refuse(`a greeting with mark ${knownMark} and a nonce of ${knownNonce.length} bytes`);
+      refuse(`a hello message with mark ${knownMark} and a nonce of ${knownNonce.length} bytes`);
     atMost(MAX_MEMBERS, founders, 'founders');
   },
 
   mark({ number, nonce, of }) {
     if (number === 0 || nonce.length !== NONCE_BYTES)
       refuse(`mark ${number} with a nonce of ${nonce.length} bytes`);
-    if (of !== '' && !MEMBER_KEY.test(of)) refuse('a mark of a directory without a name');
+    if (of !== '' && !MEMBER_KEY.test(of)) refuse('a directory mark without a node id');
   },
 
   presence({ discovered }) {
@@ -81,9 +81,9 @@ const CHECKS: Checks = {
   questionReply: short,
 
   memory({ limit, full }) {
-    if (limit === 0) refuse('memory without a limit');
+    if (limit === 0) refuse('a memory report without a limit');
     if (full.length > MAX_MEMBERS || !full.every((key) => MEMBER_KEY.test(key)))
-      refuse(`${full.length} members that are full, too many or without a name`);
+      refuse(`invalid list of ${full.length} members that are out of memory: too long, or an id is empty`);
   },
 };
 

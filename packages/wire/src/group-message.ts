@@ -59,7 +59,7 @@ export function decodeFields(bytes: Uint8Array): { readonly message: Decoded; re
     throw new DecodeError(`not a group message: ${(error as Error).message}`, 0);
   }
   const { body: field } = message;
-  if (field === undefined) throw new DecodeError('a group message without a body that this version knows', 0);
+  if (field === undefined) throw new DecodeError('a group message with an unknown or missing body', 0);
   checkMessage(message, field);
   return { message, field };
 }

@@ -254,7 +254,7 @@ describe('group messages', () => {
     expect(Buffer.from(bytes).toString('hex').endsWith(tail)).toBe(true);
     expect(decodeMessage(bytes)).toEqual({ cluster: 7, body });
     const short = written({ catchUp: { anchorIndex: 290, anchorTerm: 6, anchorRoot: new Uint8Array(31) } });
-    expect(() => decodeMessage(short)).toThrow('a root of 31 bytes: 32, or none, are allowed');
+    expect(() => decodeMessage(short)).toThrow('a root of 31 bytes, but it must have 32 or be empty');
   });
 
   it('are numbers, never Long objects, and refused beyond 2^53 - 1', () => {
@@ -271,12 +271,12 @@ describe('group messages', () => {
     const none = { ...EXAMPLES.memory, limit: 0 };
     expect(() => decodeMessage(encode(1, none))).toThrow('without a limit');
     const nameless = { ...EXAMPLES.memory, full: ['n3'] };
-    expect(() => decodeMessage(encode(1, nameless))).toThrow('without a name');
+    expect(() => decodeMessage(encode(1, nameless))).toThrow('an id is empty');
   });
 
   it('carry application requests up to the size limit', () => {
     const long = { ...EXAMPLES.question, bytes: new Uint8Array(65_537) };
-    expect(() => decodeMessage(encode(1, long))).toThrow('of 65537 bytes, at most 65536 are allowed');
+    expect(() => decodeMessage(encode(1, long))).toThrow('has 65537 bytes, at most 65536 are allowed');
   });
 
   it('carry a mark completely or not at all', () => {
@@ -285,7 +285,7 @@ describe('group messages', () => {
     const none = { ...EXAMPLES.mark, number: 0 };
     expect(() => decodeMessage(encode(1, none))).toThrow('mark 0');
     const nameless = { ...EXAMPLES.mark, of: 'n3' };
-    expect(() => decodeMessage(encode(1, nameless))).toThrow('without a name');
+    expect(() => decodeMessage(encode(1, nameless))).toThrow('without a node id');
   });
 
   it('that are truncated or corrupted are rejected or decode as another message, and never crash', () => {

@@ -3,7 +3,7 @@ import { reasonOf, unexpectedEnd } from '../src/field/exits.ts';
 import { refusalFault } from '../src/nemeses/bitflip.ts';
 
 const CORRUPT =
-  'smalti: STORAGE_CORRUPT /tmp/n2/wal-0000000001.log, byte 4096: a batch is damaged, and there are later ones.';
+  'smalti: STORAGE_CORRUPT /tmp/n2/wal-0000000001.log, byte 4096: a batch is damaged, and later batches exist.';
 const LOG = '{"level":30,"msg":"started"}\n';
 
 describe('a process that ended though nothing was done that ends it', () => {

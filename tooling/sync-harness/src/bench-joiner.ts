@@ -273,7 +273,7 @@ export class BenchJoiner<M extends Said> {
 
   #append(entries: readonly Entry[], answer: StoreCallback): void {
     const bytes = entries.reduce((sum, { frame }) => sum + frame.length, 0);
-    if (this.#writing >= MAX_APPENDS) this.#refuse(`${this.#writing} answers are owed already`);
+    if (this.#writing >= MAX_APPENDS) this.#refuse(`${this.#writing} appends are already pending`);
     const most = this.#writing === 0 || this.#writingBytes + bytes <= MAX_APPEND_BYTES;
     invariant(most, 'a session has so much under way at most');
     this.#writing += 1;

@@ -280,7 +280,7 @@ describe('smalti doctor', () => {
     const { code, report } = await doctor();
     expect(code).toBe(1);
     expect(report.nodes[0].findings[0].message).toMatch(
-      /identity, byte 0: the file is missing, and there is a log/,
+      /identity, byte 0: the file is missing, but a log exists/,
     );
   });
 });

@@ -77,7 +77,7 @@ export class Held implements AsyncDisposable {
       onAbort([caller], (reason) => this.#stop.abort(reason)),
       onAbort([closeSignal], stop),
       () => lateStop?.cancel(),
-      onAbort([shutdown.timedOut], () => this.#lose('close() timed out, so it is not renewed any more')),
+      onAbort([shutdown.timedOut], () => this.#lose('close() timed out, so it is no longer renewed')),
       onAbort([client.ended], () => this.#lose('this process has left the group')),
     ];
     onAbort([this.#over.signal], () => {
@@ -113,7 +113,7 @@ export class Held implements AsyncDisposable {
       return await this.#shutdown.track(
         this.#claim.release({ timeoutMs: Math.min(terms.ttlMs, MAX_RELEASE_MS) }),
       );
-    this.#error = this.#notHeld('it was given back');
+    this.#error = this.#notHeld('it was released');
     this.#stop.abort(this.#error);
     // The release waits behind the holder's unawaited writes. Renewals go on until it is applied, so that those do not land under the next holder.
     void this.#shutdown.track(this.#claim.release()).then(() => this.#endRenewals());
@@ -146,7 +146,7 @@ export class Held implements AsyncDisposable {
         timeoutMs: Math.max(0, this.#until - client.clock.now()),
       });
       if (signal.aborted) return;
-      if (until === null) this.#lose('the group has let others have it');
+      if (until === null) this.#lose('the group has granted it to others');
       else this.#keepUntil(until);
     } catch (error) {
       if (signal.aborted) return;
@@ -165,7 +165,7 @@ export class Held implements AsyncDisposable {
 
   #expire(): void {
     this.#lose(
-      `the group was not reached for ${this.#claim.terms.ttlMs} ms, or this process was paused or its event loop blocked`,
+      `the group was unreachable for ${this.#claim.terms.ttlMs} ms, or this process was paused or its event loop blocked`,
     );
   }
 
@@ -186,6 +186,6 @@ export class Held implements AsyncDisposable {
   }
 
   #notHeld(why: string, cause?: unknown): SmaltiError {
-    return new SmaltiError('LOCK_LOST', `${this.#claim.terms.where} is held no more: ${why}`, { cause });
+    return new SmaltiError('LOCK_LOST', `${this.#claim.terms.where} is no longer held: ${why}`, { cause });
   }
 }

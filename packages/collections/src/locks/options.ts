@@ -39,11 +39,11 @@ export function termsOf(name: Name, options: LockOptions): Terms {
   const { ttlMs = DEFAULT_TTL_MS, permits = 1, note = '' } = readOptions(where, options, LOCK_OPTIONS);
   const ttl = Math.ceil(ttlMs);
   if (stored.length > MAX_LOCK_NAME_BYTES) {
-    const text = `${where}: name has ${stored.length} bytes, and can have ${MAX_LOCK_NAME_BYTES}`;
+    const text = `${where}: name has ${stored.length} bytes, but at most ${MAX_LOCK_NAME_BYTES} are allowed`;
     throw new SmaltiError('BAD_OPTION', text, { details: { option: 'name' } });
   }
   if (!(Number.isSafeInteger(ttl) && ttl >= MIN_TTL_MS))
-    throw badOption(where, 'ttlMs', ttlMs, `a number of milliseconds from ${MIN_TTL_MS} on`);
+    throw badOption(where, 'ttlMs', ttlMs, `at least ${MIN_TTL_MS} ms`);
   if (!(Number.isInteger(permits) && permits >= 1 && permits <= MAX_PERMITS))
     throw badOption(where, 'permits', permits, `a whole number from 1 to ${MAX_PERMITS}`);
   return { name: stored, where, ttlMs: ttl, permits, note: toStored(note, `the note of ${where}`) };

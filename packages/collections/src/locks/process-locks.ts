@@ -13,7 +13,7 @@ import { Waiters } from './waiters.ts';
 
 /** A wait for a lock that this process itself holds is logged as a possible deadlock after this time. */
 const SELF_WAIT_MS = 5_000;
-const NOT_REENTRANT = 'locks are not reentrant, so taking a lock inside its own work waits for ever';
+const NOT_REENTRANT = 'locks are not reentrant, so taking a lock inside its own work deadlocks';
 
 /** The permits of one lock that this process holds. */
 interface Holding {

@@ -86,7 +86,7 @@ export class DeadJobs<V> {
   #kept(id: string): string {
     const kept = idOf(id);
     if (kept !== null) return kept;
-    const text = `${this.#at.where}: ${JSON.stringify(id)} is no id of a job, such as 1798140000000000-0`;
+    const text = `${this.#at.where}: invalid job id ${JSON.stringify(id)}; expected one such as 1798140000000000-0`;
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
   }
 

@@ -150,14 +150,14 @@ export class JobLease {
   }
 
   #refuse(): SmaltiError {
-    this.#refusal ??= this.#notMine('its lease ran out, and another worker may have it');
+    this.#refusal ??= this.#notMine('its lease expired, and another worker may have it');
     this.#lose(this.#refusal);
     this.#settled();
     return this.#refusal;
   }
 
   #notMine(why: string): SmaltiError {
-    const text = `${this.at.where}: job ${this.id} is not this worker's any more: ${why}`;
+    const text = `${this.at.where}: job ${this.id} no longer belongs to this worker: ${why}`;
     return new SmaltiError('REJECTED', text, { outcome: 'not-applied', details: { reason: 'lost' } });
   }
 
@@ -185,7 +185,7 @@ export class JobLease {
     const { clock } = this.at.client;
     this.#expiry?.cancel();
     this.#expiry = clock.setTimer(Math.max(0, this.#until - clock.now()), () => {
-      const text = `${this.at.where}: the lease of job ${this.id} ran out: the job was not ended or extended within ${this.terms.leaseMs} ms`;
+      const text = `${this.at.where}: the lease of job ${this.id} expired: the job was not finished or extended within ${this.terms.leaseMs} ms`;
       // If the job is being ended, the answer shows whether the lease was lost.
       if (!this.isEnded) this.#lose(new SmaltiError('TIMEOUT', text));
       if (!this.#isRunning) this.#dispose();

@@ -99,7 +99,7 @@ export class Attempt implements Transaction {
   }
 
   #call({ where, make }: Source, name: PropertyKey, given: readonly unknown[]): unknown {
-    const what = `${typeof name === 'symbol' ? 'a loop' : String(name)} of ${where}`;
+    const what = `${typeof name === 'symbol' ? 'iteration' : String(name)} of ${where}`;
     if (this.#over) throw tooLate(what);
     if (isUnfit(name)) throw unfit(what);
     const call = (client: Backend): unknown => {
@@ -108,7 +108,7 @@ export class Attempt implements Transaction {
     };
     if (!isWrite(name)) {
       if (this.#calls.length > 0)
-        throw bad(`${what} comes after something was written: a transaction reads first, and then writes`);
+        throw bad(`${what} comes after a write: a transaction must do all its reads first`);
       return this.#noted(what, call(this.#reading(what)));
     }
     const steps: KvStep[] = [];
@@ -205,11 +205,13 @@ function only<T extends object>(what: string, allowed: Partial<T>): T {
 }
 
 function unfit(what: string): SmaltiError {
-  return bad(`${what} cannot be part of a transaction: read what is there, and write what is to be`);
+  return bad(`${what} is not supported in a transaction: read the current value, and write the new one`);
 }
 
 function tooLate(what: string): SmaltiError {
-  return bad(`${what} comes after the end of its transaction: await in its work all that belongs to it`);
+  return bad(
+    `${what} was called after its transaction ended: await every call inside the transaction's callback`,
+  );
 }
 
 function bad(text: string): SmaltiError {

@@ -44,16 +44,16 @@ export async function transact(
   const { if: given = [] } = read;
   if (!Array.isArray(given) || !given.every((each) => typeof each?.key === 'string')) {
     const text =
-      'transaction: if has to be an array of conditions: `unchanged` of what `see` gives, or `held` of a lock';
+      'transaction: if must be an array of conditions: `unchanged` from the result of `see`, or `held` from a lock';
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'if' } });
   }
   let tries = 0;
   const turn = new Turn(client, callOf(read), MAX_TURN_MS, (timeoutMs) => {
     const why =
       tries === 1
-        ? 'its work took longer, or it was queued behind others'
-        : `others had changed what it had read, ${tries} times`;
-    return `the transaction was not written within ${timeoutMs} ms: ${why}`;
+        ? 'its callback took too long, or it was queued behind others'
+        : `it conflicted with other writes ${tries} times`;
+    return `the transaction timed out after ${timeoutMs} ms: ${why}`;
   });
   let fresh: Promise<Placed> | null = null;
   const upToDate = (): Promise<Placed> => {
@@ -111,5 +111,5 @@ export async function transact(
 /** @throws SmaltiError `REJECTED` if a step has failed. That step is the last one then, and nothing was written. */
 function check(results: readonly KvResult[], written: readonly WrittenStep[]): void {
   const last = results.at(-1);
-  if (last !== undefined) checked(last, `nothing is written: ${written[results.length - 1]?.what}`);
+  if (last !== undefined) checked(last, `nothing was written: ${written[results.length - 1]?.what}`);
 }

@@ -18,7 +18,7 @@ const signal: Rule = (where, option, value) => {
 const timeout: Rule = (where, option, value) => {
   const ms = toNumber(where, option, value);
   if (Number.isFinite(ms) && ms >= 0) return ms;
-  throw badOption(where, option, ms, 'a finite number of milliseconds of at least 0');
+  throw badOption(where, option, ms, 'a finite number of milliseconds, at least 0');
 };
 
 /** An option has the same type wherever it occurs in the typed API. Its range is checked where it is used. */
@@ -76,7 +76,7 @@ export function wholeNumber(where: string, option: string, value: number, min: n
     where,
     option,
     value,
-    `a whole number${min === Number.MIN_SAFE_INTEGER ? '' : ` from ${min} on`}`,
+    `a whole number${min === Number.MIN_SAFE_INTEGER ? '' : ` of at least ${min}`}`,
   );
 }
 
@@ -88,6 +88,6 @@ export function checkFunction<T>(where: string, option: string, value: T): T {
 
 /** @param expected completes "must be". */
 export function badOption(where: string, option: string, value: unknown, expected: string): SmaltiError {
-  const text = `${where}: ${option} is ${typeof value === 'number' ? value : kindOf(value)}, and must be ${expected}`;
+  const text = `${where}: ${option} is ${typeof value === 'number' ? value : kindOf(value)}, but must be ${expected}`;
   return new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option } });
 }

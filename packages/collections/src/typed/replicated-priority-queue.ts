@@ -96,7 +96,7 @@ export class ReplicatedPriorityQueue<V> {
     this.#at = new StoredKey(client, 'priority queue', name);
     this.#values = new Values(this.#at, options);
     if (capacity !== null && !(Number.isSafeInteger(capacity) && capacity > 0))
-      throw bad(`the capacity of ${this.#at.where} is ${capacity}, and has to be a whole number from 1 on`);
+      throw bad(`the capacity of ${this.#at.where} is ${capacity}, but must be a whole number of at least 1`);
     this.#capacity = capacity;
   }
 
@@ -153,7 +153,9 @@ export class ReplicatedPriorityQueue<V> {
       if (!this.#values.matches(current, expected)) return { at, exchanged: false, current };
       const priority = options.priority ?? entry?.priority;
       if (priority === undefined && written !== null)
-        throw bad(`${this.#at.where} has no ${toText(member)} yet: name the priority of what you write`);
+        throw bad(
+          `${this.#at.where} does not contain ${toText(member)} yet: give a priority for the new entry`,
+        );
       const steps: readonly KvStep[] =
         written === null
           ? [{ op: 'zrem', key: this.#at.key, members: [member] }]
@@ -224,7 +226,7 @@ export class ReplicatedPriorityQueue<V> {
   async *entries(options: EntriesOptions = {}): AsyncIterableIterator<QueueEntry<V>> {
     const { order = 'up', ...read } = this.#at.options(options, ENTRIES_OPTIONS);
     if (order !== 'up' && order !== 'down')
-      throw bad(`${this.#at.where}: order is ${kindOf(order)}, and has to be up or down`);
+      throw bad(`${this.#at.where}: order is ${kindOf(order)}, but must be up or down`);
     for await (const page of this.#at.pages(this.#range(order, null), read))
       yield* this.#all(page, (decode) => [decode()]);
   }
@@ -317,7 +319,7 @@ export class ReplicatedPriorityQueue<V> {
 
   #checked(priority: number): number {
     if (typeof priority !== 'number' || Number.isNaN(priority))
-      throw bad(`${String(priority)} is no priority for ${this.#at.where}: it has to be a number`);
+      throw bad(`invalid priority ${String(priority)} for ${this.#at.where}: must be a number`);
     return priority;
   }
 }

@@ -13,7 +13,7 @@ export function checked(result: KvResult, where: string): KvResult {
     );
   }
   const isOther = isOfAnother(result);
-  const text = isOther ? `there is something else at that name` : result.message;
+  const text = isOther ? 'the name is in use by another type of collection' : result.message;
   const reason = isOther ? 'wrong-type' : 'refused';
   throw new SmaltiError('REJECTED', `${where}: ${text}`, { outcome: 'not-applied', details: { reason } });
 }

@@ -12,7 +12,7 @@ export const texts: Codec<string> = {
   encode: (value) => {
     // A number that was converted here would be read back as a string.
     if (typeof value !== 'string')
-      throw new TypeError(`${kindOf(value)} is no text: name a codec for others`);
+      throw new TypeError(`${kindOf(value)} is not a string: use another codec for other types`);
     return encoder.encode(value);
   },
   decode: (bytes) => decoder.decode(bytes),
@@ -27,7 +27,7 @@ export const texts: Codec<string> = {
 export function toStored(name: Name, what: string): string {
   if (typeof name === 'string') return latin1Of(encoder.encode(name), 0);
   if (isBytes(name)) return latin1Of(name, 0);
-  const text = `${what} is ${kindOf(name)}, and has to be a text, or bytes`;
+  const text = `${what} is ${kindOf(name)}, but must be a string or bytes`;
   throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
 }
 

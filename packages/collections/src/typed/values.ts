@@ -18,9 +18,9 @@ export class Values<V> {
   constructor(at: StoredKey, { codec = json as Codec<V>, schema }: ValueOptions<V> = {}) {
     const { where } = at;
     if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function')
-      throw bad(`${where}: codec is ${kindOf(codec)}, and has to have encode and decode, as textCodec does`);
+      throw bad(`${where}: codec is ${kindOf(codec)}, but must have encode and decode, like textCodec`);
     if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function')
-      throw bad(`${where}: schema is no Standard Schema, as those of Zod, Valibot and ArkType are`);
+      throw bad(`${where}: schema is not a Standard Schema, such as one from Zod, Valibot or ArkType`);
     this.#at = at;
     this.#where = where;
     this.codec = codec;
@@ -42,9 +42,7 @@ export class Values<V> {
   /** Like `toStored`, for several values in order. */
   allToStored(values: Iterable<V>): string[] | Promise<string[]> {
     if (typeof values?.[Symbol.iterator] !== 'function')
-      throw bad(
-        `several values for ${this.#where} are an array, or another iterable, and not ${kindOf(values)}`,
-      );
+      throw bad(`the values for ${this.#where} must be an array or another iterable, not ${kindOf(values)}`);
     const stored = Array.from(values, (value) => this.toStored(value));
     return stored.every((each) => typeof each === 'string') ? stored : Promise.all(stored);
   }
@@ -80,10 +78,10 @@ export class Values<V> {
     try {
       const bytes = this.codec.encode(value);
       if (bytes.length === 0 && (this.codec === json || isNothing(value))) {
-        const advice = value === undefined ? 'delete it instead' : 'JSON leaves it out';
-        throw new TypeError(`${kindOf(value)} is no value: ${advice}`);
+        const advice = value === undefined ? 'delete it instead' : 'JSON omits it';
+        throw new TypeError(`${kindOf(value)} cannot be stored: ${advice}`);
       }
-      return toStored(bytes, 'what its codec has made');
+      return toStored(bytes, 'the output of its codec');
     } catch (cause) {
       throw new SmaltiError('ENCODING', `a value of ${this.#where} cannot be written: ${messageOf(cause)}`, {
         outcome: 'not-applied',
@@ -104,7 +102,7 @@ export class Values<V> {
       const key = typeof name === 'function' ? name() : name;
       const advice =
         this.codec === json
-          ? '; if another program has written it, open it with the codec of that: { codec: textCodec } for texts'
+          ? "; if another program wrote it, use that program's codec, such as { codec: textCodec } for plain strings"
           : '';
       const value = key === undefined ? 'a value' : `the value at ${JSON.stringify(key)}`;
       const text = `${value} of ${this.#where} cannot be read: ${messageOf(cause)}${advice}`;
@@ -118,7 +116,7 @@ export class Values<V> {
       const place = path.map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
       return place === '' ? message : `${place}: ${message}`;
     });
-    const text = `a value for ${this.#where} is not as its schema wants it: ${texts.join('; ')}`;
+    const text = `a value for ${this.#where} does not match its schema: ${texts.join('; ')}`;
     throw bad(text, { issues: result.issues });
   }
 }

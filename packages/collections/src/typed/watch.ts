@@ -123,7 +123,7 @@ async function* eventsOf<State, Event extends object>(
 function startOf(stored: StoredKey, from: number | string): FeedStart {
   if (typeof from !== 'string') return { index: stored.whole('from', from, 0) };
   const [, index, ordinal] = /^(\d{1,15})(?::(\d{1,15}|end))?$/.exec(from) ?? [];
-  if (index === undefined) throw badOption(stored.where, 'from', from, 'the position or the at of a change');
+  if (index === undefined) throw badOption(stored.where, 'from', from, 'the `position` or `at` of a change');
   if (ordinal === undefined) return { index: Number(index) };
   return { index: Number(index), ordinal: ordinal === 'end' ? Number.POSITIVE_INFINITY : Number(ordinal) };
 }

@@ -180,7 +180,7 @@ describe('misuse of a lock is reported', () => {
     await sim.runFor(11_000);
     void held.release();
     expect(held.lostSignal.reason).toMatchObject({ code: 'LOCK_LOST' });
-    expect(warningsOf(a)).toMatch(/^lock x is held no more: .*event loop blocked$/);
+    expect(warningsOf(a)).toMatch(/^lock x is no longer held: .*event loop blocked$/);
   });
 });
 

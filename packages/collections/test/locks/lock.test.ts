@@ -81,14 +81,14 @@ describe('a lock', () => {
   });
 
   it.each([
-    [{ ttlMs: 99 }, 'ttlMs is 99, and must be a number of milliseconds from 100 on'],
+    [{ ttlMs: 99 }, 'ttlMs is 99, but must be at least 100 ms'],
     [{ ttlMs: Number.NaN }, 'ttlMs is NaN'],
-    [{ permits: 0 }, 'permits is 0, and must be a whole number from 1'],
+    [{ permits: 0 }, 'permits is 0, but must be a whole number from 1'],
     [{ permits: 1.5 }, 'permits is 1.5'],
   ])('is refused with %j', (options, text) => {
     const { a } = two();
     expect(() => a.collections.lock('x', options)).toThrow(text);
-    expect(() => a.collections.lock('ü'.repeat(512))).toThrow('name has 1024 bytes, and can have 1023');
+    expect(() => a.collections.lock('ü'.repeat(512))).toThrow('name has 1024 bytes, but at most 1023');
   });
 });
 
@@ -126,7 +126,7 @@ describe('a holder', () => {
     expect(next.held).toBe(null);
     await bench.sim.complete(waiting);
     expect(next.at).toBeGreaterThan(at + TTL / 20);
-    expect(() => held.check()).toThrow('lock x is held no more: the group was not reached for 1000 ms');
+    expect(() => held.check()).toThrow('lock x is no longer held: the group was unreachable for 1000 ms');
     expect(held.signal.reason).toMatchObject({ code: 'LOCK_LOST' });
   });
 
@@ -158,7 +158,7 @@ describe('a holder', () => {
     const { member } = held.held as { readonly member: string };
     bench.machine.apply({ op: 'release', name: 'x', holder: member }, { time: bench.time });
     await bench.sim.runFor(TTL);
-    expect(() => held.check()).toThrow('lock x is held no more: the group has let others have it');
+    expect(() => held.check()).toThrow('lock x is no longer held: the group has granted it to others');
   });
 
   it('holds nothing once it was given back, its process has left the group, or cannot ask it any more', async () => {
@@ -169,10 +169,10 @@ describe('a holder', () => {
     await bench.sim.complete(waiting);
     const other = await bench.sim.complete(b.collections.lock('y').acquire());
     b.end.abort();
-    expect(() => other.check()).toThrow('lock y is held no more: this process has left the group');
+    expect(() => other.check()).toThrow('lock y is no longer held: this process has left the group');
     const c = await bench.sim.complete(bench.process('c').collections.lock('z').acquire());
     await bench.sim.complete(c[Symbol.asyncDispose]());
-    expect(() => c.check()).toThrow('it was given back');
+    expect(() => c.check()).toThrow('it was released');
     expect(next.held?.signal.aborted).toBe(true);
   });
 });

@@ -73,7 +73,7 @@ describe('work', () => {
     expect(at).toHaveLength(6);
     for await (const { id } of queue.dead) await sim.complete(queue.dead.remove([id]));
     expect(await queue.dead.size()).toBe(0);
-    await expect(queue.dead.remove('x')).rejects.toThrow('queue mails: "x" is no id of a job');
+    await expect(queue.dead.remove('x')).rejects.toThrow('queue mails: invalid job id "x"');
     stop.abort();
     await sim.complete(working);
   });
@@ -115,7 +115,7 @@ describe('work', () => {
     await bench.sim.complete(working);
     await expect(queueOf(a).work(() => {}, { concurrency: 0 })).rejects.toThrow('concurrency is 0');
     expect(() => queueOf(a, { leaseMs: 5 })).toThrow(
-      'queue mails: leaseMs is 5, and must be a whole number from 100',
+      'queue mails: leaseMs is 5, but must be a whole number of at least 100',
     );
     expect(() => queueOf(a, { attempts: 0 })).toThrow('attempts is 0');
     await expect(queueOf(a).put('x', { delayMs: -1 })).rejects.toThrow('delayMs is -1');

@@ -243,7 +243,7 @@ describe('a transaction', () => {
     await expect(failed).rejects.toMatchObject({
       code: 'REJECTED',
       outcome: 'not-applied',
-      message: 'nothing is written: push of vec v: there is something else at that name',
+      message: 'nothing was written: push of vec v: the name is in use by another type of collection',
       details: { reason: 'wrong-type' },
     });
     expect(machine.query({ op: 'exists', keys: ['m'] })).toEqual({ kind: 'integer', value: 0 });
@@ -288,26 +288,29 @@ describe('a transaction', () => {
     const wrong: readonly (readonly [Parameters<Collections['transaction']>[0], string])[] = [
       [
         (tx) => (tx.on(map) as never as typeof map).compareExchange('a', 1, 2),
-        'compareExchange of map m cannot be part',
+        'compareExchange of map m is not supported in a transaction',
       ],
-      [(tx) => (tx.on(once) as never as typeof once).wait(), 'wait of once o cannot be part'],
+      [
+        (tx) => (tx.on(once) as never as typeof once).wait(),
+        'wait of once o is not supported in a transaction',
+      ],
       [
         async (tx) => {
           for await (const _ of (tx.on(map) as never as typeof map).watch()) return;
         },
-        'watch of map m cannot be part',
+        'watch of map m is not supported in a transaction',
       ],
-      [(tx) => tx.on(collections.queue('q')).size(), 'size of queue q cannot be part'],
+      [(tx) => tx.on(collections.queue('q')).size(), 'size of queue q is not supported in a transaction'],
       [
         async (tx) => {
           tx.on(map).set('a', 1);
           await tx.on(map).get('a');
         },
-        'get of map m comes after something was written',
+        'get of map m comes after a write',
       ],
-      [(tx) => void tx.on(map).get('a'), 'get of map m comes after the end of its transaction'],
+      [(tx) => void tx.on(map).get('a'), 'get of map m was called after its transaction ended'],
       [(tx) => tx.on(other).set('a', 1), 'of the same group'],
-      [(tx) => tx.on({}), 'tx.on takes what'],
+      [(tx) => tx.on({}), 'tx.on needs a collection'],
     ];
     for (const [work, message] of wrong) {
       await expect(collections.transaction(work)).rejects.toMatchObject({
@@ -319,7 +322,7 @@ describe('a transaction', () => {
     await collections.transaction((tx) => {
       late = () => tx.on(map).set('a', 1);
     });
-    expect(late).toThrow('set of map m comes after the end');
+    expect(late).toThrow('set of map m was called after its transaction ended');
     expect(log).toEqual([]);
   });
 });

@@ -113,7 +113,7 @@ describe('a map', () => {
     const map = collections.map<number>('ages', { schema });
     await expect(map.set('ada', 'old' as never)).rejects.toMatchObject({
       code: 'BAD_OPTION',
-      message: expect.stringContaining('map ages is not as its schema wants it: age: a number'),
+      message: expect.stringContaining('map ages does not match its schema: age: a number'),
     });
     await expect(collections.map('m').set('a', undefined)).rejects.toMatchObject({ code: 'ENCODING' });
     machine.apply({ op: 'mset', items: [['ages', '1']] }, { time: 1 });

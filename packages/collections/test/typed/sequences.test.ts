@@ -171,7 +171,7 @@ describe('a priority queue', () => {
     await queue.set('high', 9, 9);
     expect((await all(queue)).map(({ priority }) => priority)).toEqual([4, 5, 9]);
     expect(log).toHaveLength(3);
-    expect(() => collections.priorityQueue('q', { capacity: 0 })).toThrow('from 1 on');
+    expect(() => collections.priorityQueue('q', { capacity: 0 })).toThrow('of at least 1');
     await expect(queue.set('a', Number.NaN, 1)).rejects.toMatchObject({ code: 'BAD_OPTION' });
   });
 

@@ -150,7 +150,7 @@ describe('options', () => {
     ['delayMs is an object', () => queue.put(1, { delayMs: wrong(new Date()) })],
     ['attempts is 0', () => queue.put(1, { attempts: 0 })],
     [
-      'signal is an object, and must be an AbortSignal: pass controller.signal',
+      'signal is an object, but must be an AbortSignal: pass controller.signal',
       () => lock.acquire({ signal: wrong(new AbortController()) }),
     ],
     ['signal is the boolean true', () => map.watch({ signal: wrong(true) })],

@@ -27,20 +27,20 @@ describe('an option that nobody knows', () => {
     [
       'a map',
       (smalti) => smalti.map('x', { codek: textCodec }),
-      'map x: codek is no option; did you mean codec?',
+      'map x: unknown option codek; did you mean codec?',
     ],
     ['a priority queue', (smalti) => smalti.priorityQueue('x', { capasity: 1 }), 'did you mean capacity?'],
     ['a queue', (smalti) => smalti.queue('x', { lease: 1 }), 'did you mean leaseMs?'],
-    ['a lock', (smalti) => smalti.lock('x', ttl), 'lock x: ttl is no option; did you mean ttlMs?'],
+    ['a lock', (smalti) => smalti.lock('x', ttl), 'lock x: unknown option ttl; did you mean ttlMs?'],
     [
       'an election',
       (smalti) => smalti.elect('x', () => {}, { permits: 2 }),
-      'permits is no option; known are',
+      'unknown option permits; expected one of',
     ],
     [
       'an entry',
       (smalti) => smalti.map('x').set('a', 1, ttl),
-      'map x: ttl is no option; did you mean ttlMs?',
+      'map x: unknown option ttl; did you mean ttlMs?',
     ],
     ['a cell', (smalti) => smalti.cell('x').set(1, ttl), 'did you mean ttlMs?'],
     ['a command', (smalti) => smalti.set('x').add('a', timeout), 'did you mean timeoutMs?'],
@@ -71,12 +71,12 @@ describe('an option that nobody knows', () => {
 });
 
 it.each<Call>([
-  ['a name', (smalti) => smalti.map(undefined), 'the name of a map is undefined, and has to be a text'],
+  ['a name', (smalti) => smalti.map(undefined), 'the name of a map is undefined, but must be a string'],
   ['a lock', (smalti) => smalti.lock(5), 'the name of a lock is the number 5'],
   [
     'a key',
     (smalti) => smalti.map('x').set(1, 'a'),
-    'a key of map x is the number 1, and has to be a text, or bytes',
+    'a key of map x is the number 1, but must be a string or bytes',
   ],
   ['a key to read', (smalti) => smalti.map('x').get(1), 'a key of map x is the number 1'],
   ['a key to see', (smalti) => smalti.map('x').peek({}), 'a key of map x is an object'],
@@ -91,28 +91,28 @@ it.each<Call>([
   [
     'an index',
     (smalti) => smalti.vec('x').get('0'),
-    'vec x: the index is the string 0, and must be a whole number',
+    'vec x: the index is the string 0, but must be a whole number',
   ],
   ['a length', (smalti) => smalti.vec('x').truncate(1.5), 'vec x: the length is 1.5'],
-  ['values', (smalti) => smalti.queue('x').putAll({ a: 1 }), 'several values for queue x are an array'],
-  ['a time', (smalti) => smalti.map('x').set('a', 1, { ttlMs: -1 }), 'map x: ttlMs is -1, and must be'],
+  ['values', (smalti) => smalti.queue('x').putAll({ a: 1 }), 'the values for queue x must be an array'],
+  ['a time', (smalti) => smalti.map('x').set('a', 1, { ttlMs: -1 }), 'map x: ttlMs is -1, but must be'],
   [
     'a choice',
     (smalti) => smalti.map('x').set('a', 1, { if: 'absnt' }),
-    'if is the string absnt, and has to be absent',
+    'if is the string absnt, but must be absent',
   ],
   [
     'a condition',
     (smalti) => smalti.transaction(() => {}, { if: 'absent' }),
-    'if has to be an array of conditions',
+    'if must be an array of conditions',
   ],
-  ['a place', (smalti) => smalti.reaches({ at: 1 }), 'reaches: at is an object, and must be a whole number'],
+  ['a place', (smalti) => smalti.reaches({ at: 1 }), 'reaches: at is an object, but must be a whole number'],
   [
     'a codec',
     (smalti) => smalti.map('x', { codec: 'utf8' }),
-    'map x: codec is the string utf8, and has to have encode',
+    'map x: codec is the string utf8, but must have encode',
   ],
-  ['a schema', (smalti) => smalti.map('x', { schema: {} }), 'map x: schema is no Standard Schema'],
+  ['a schema', (smalti) => smalti.map('x', { schema: {} }), 'map x: schema is not a Standard Schema'],
 ])('refuses what cannot be %s', async (_, call, message) => {
   expect(await errorOf(call)).toMatchObject({
     code: 'BAD_OPTION',
@@ -136,7 +136,7 @@ describe('a value that JSON has no text of', () => {
       (smalti) => smalti.queue('x').put(value),
     ];
     for (const call of calls) {
-      const message = expect.stringContaining(`cannot be written: ${what} is no value`);
+      const message = expect.stringContaining(`cannot be written: ${what} cannot be stored`);
       expect(await errorOf(call)).toMatchObject({ code: 'ENCODING', outcome: 'not-applied', message });
     }
   });
@@ -153,7 +153,7 @@ it('has texts in a set, and no others that would be texts when they are read', a
   const error = await errorOf((smalti) => smalti.set<Untyped>('x').add([1]));
   expect(error).toMatchObject({
     code: 'ENCODING',
-    message: expect.stringContaining('the number 1 is no text'),
+    message: expect.stringContaining('the number 1 is not a string'),
   });
 });
 
@@ -170,7 +170,7 @@ it('says how to read what others have written as text', async () => {
   machine.apply(written, { time: 1_000, at: { index: 1, term: 1 } as never });
   await expect(collections.cell('x').get()).rejects.toMatchObject({
     code: 'ENCODING',
-    message: expect.stringContaining('open it with the codec of that: { codec: textCodec } for texts'),
+    message: expect.stringContaining("use that program's codec, such as { codec: textCodec }"),
   });
   expect(await collections.cell('x', { codec: textCodec }).get()).toBe('from task one');
 });

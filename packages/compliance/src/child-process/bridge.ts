@@ -18,7 +18,7 @@ const child = fork(program, [JSON.stringify(options)], { serialization: 'advance
 function answer(reply: Reply): void {
   let packed = serialize(reply);
   if (packed.length > mailbox.bytes.length && reply.type === 'answer') {
-    const error = packError(new RangeError(`an answer of ${packed.length} bytes is too long`));
+    const error = packError(new RangeError(`a reply of ${packed.length} bytes is too large`));
     packed = serialize({ ...reply, error, value: undefined });
   }
   mailbox.bytes.set(packed);

@@ -66,7 +66,9 @@ export class ChildStore {
         opened.resolve();
       } else if (reply.type === 'refused') opened.reject(unpackError(reply.error));
       else if (reply.type === 'exited') {
-        opened.reject(new Error(`the child has ended with ${reply.signal ?? reply.code} before it was open`));
+        opened.reject(
+          new Error(`the child process exited with ${reply.signal ?? reply.code} before the store was open`),
+        );
         exited.resolve();
       } else this.#onMessage(reply);
     });
@@ -105,10 +107,12 @@ export class ChildStore {
     Atomics.store(state, 0, 0);
     this.#worker.postMessage({ ...request, id });
     if (Atomics.wait(state, 0, 0, REPLY_TIMEOUT_MS) === 'timed-out') {
-      throw new Error(`the child did not answer to ${request.name} within ${REPLY_TIMEOUT_MS} ms`);
+      throw new Error(
+        `timed out after ${REPLY_TIMEOUT_MS} ms waiting for the child process to reply to ${request.name}`,
+      );
     }
     const reply = deserialize(bytes.slice(0, Atomics.load(state, 1))) as Reply;
-    if (reply.type !== 'answer') throw new Error(`the child has ended, and was asked for ${request.name}`);
+    if (reply.type !== 'answer') throw new Error(`cannot call ${request.name}: the child process has exited`);
     if (reply.error === null) return reply.value;
     this.#waiting.delete(id);
     throw unpackError(reply.error);

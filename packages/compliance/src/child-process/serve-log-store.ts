@@ -50,7 +50,7 @@ function serve(store: LogStore): void {
     try {
       const object = objects.get(target);
       const member: unknown = object === undefined ? undefined : Reflect.get(object, name, object);
-      if (kind !== 'get' && typeof member !== 'function') throw new TypeError(`there is no ${name}`);
+      if (kind !== 'get' && typeof member !== 'function') throw new TypeError(`unknown request ${name}`);
       const call = member as (...given: readonly unknown[]) => unknown;
       let value = member;
       if (kind === 'call') value = call.apply(object, [...args]);

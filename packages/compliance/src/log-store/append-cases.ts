@@ -11,7 +11,7 @@ const write = (entries: ReturnType<typeof commands>): Change => ({ kind: 'write'
 export const appendCases: readonly LogStoreCase[] = [
   {
     id: 'empty',
-    title: 'is empty when new, and says whose it is',
+    title: 'is empty when new, and reports its identity',
     async run(bench) {
       const { store, log } = await bench.openLog();
       checkDescriptor(store.descriptor, 'log-store');
@@ -38,7 +38,7 @@ export const appendCases: readonly LogStoreCase[] = [
   },
   {
     id: 'frames',
-    title: 'gives back the frames that were written, byte for byte, small and large',
+    title: 'returns the frames that were written, byte for byte, small and large',
     async run(bench) {
       const { log } = await bench.openLog();
       const entries = [0, 1, 475, 476, 477, 5000, 300_000].flatMap((bytes, i) =>
@@ -51,7 +51,7 @@ export const appendCases: readonly LogStoreCase[] = [
   },
   {
     id: 'read-range',
-    title: 'reads a range, inclusive, clamped to what is there',
+    title: 'reads an inclusive range, clamped to the entries it has',
     async run(bench) {
       const { log } = await bench.openLog();
       await bench.make(log, write(commands(1, 10, 1)));
@@ -84,7 +84,7 @@ export const appendCases: readonly LogStoreCase[] = [
   },
   {
     id: 'ordered-completions',
-    title: 'completes writes in the order of submission, once each, never within the call',
+    title: 'completes writes in submission order, once each, and never synchronously',
     async run(bench) {
       const { log } = await bench.openLog();
       const order: number[] = [];
@@ -113,14 +113,14 @@ export const appendCases: readonly LogStoreCase[] = [
   },
   {
     id: 'refuses-holes',
-    title: 'refuses entries that do not follow, and is as before',
+    title: 'rejects non-consecutive entries, and stays unchanged',
     async run(bench) {
       const { log } = await bench.openLog();
       const changes = [write(commands(1, 5, 2)), { kind: 'prune', through: 2 } as const];
       await bench.make(log, ...changes);
       const state = changes.reduce(after, EMPTY);
       const never = (): void => {};
-      throwsNow(() => log.write({ entries: commands(7, 7, 2) }, never), 'InvariantError', 'a hole');
+      throwsNow(() => log.write({ entries: commands(7, 7, 2) }, never), 'InvariantError', 'a gap');
       throwsNow(
         () => log.write({ entries: commands(5, 6, 2) }, never),
         'InvariantError',
@@ -155,7 +155,7 @@ export const appendCases: readonly LogStoreCase[] = [
   },
   {
     id: 'close',
-    title: 'completes what is under way when it is closed, and refuses what comes after',
+    title: 'completes writes in flight when it is closed, and rejects later ones',
     async run(bench) {
       const { store, log } = await bench.openLog();
       let completed = 0;

@@ -106,7 +106,7 @@ export class Bench {
     const answer = new Promise<T>((resolve, reject) => {
       let within = true;
       submitted((error, value) => {
-        if (within) reject(new ComplianceError('a callback came within the call that it was given to'));
+        if (within) reject(new ComplianceError('a callback was called synchronously'));
         else if (error !== null) reject(error);
         else resolve(value);
       });
@@ -126,8 +126,8 @@ export function throwsNow(work: () => void, name: string, what: string): void {
   try {
     work();
   } catch (error) {
-    check((error as Error).name === name, `${what} should throw ${name}, and threw ${String(error)}`);
+    check((error as Error).name === name, `${what} should throw ${name}, but threw ${String(error)}`);
     return;
   }
-  throw new ComplianceError(`${what} should throw ${name}, and did not`);
+  throw new ComplianceError(`${what} should throw ${name}, but did not`);
 }

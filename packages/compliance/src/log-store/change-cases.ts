@@ -56,7 +56,7 @@ const truncate = (from: number, to: number, term: number): Change => ({
 export const changeCases: readonly LogStoreCase[] = [
   {
     id: 'lists',
-    title: 'knows terms, runs of terms and configurations',
+    title: 'tracks terms, runs of terms and configurations',
     run: steps(),
   },
   {
@@ -66,12 +66,12 @@ export const changeCases: readonly LogStoreCase[] = [
   },
   {
     id: 'truncate-all',
-    title: 'replaces everything there is',
+    title: 'replaces the whole log',
     run: steps(truncate(1, 3, 7)),
   },
   {
     id: 'truncate-nothing',
-    title: 'takes a truncation after the end for nothing',
+    title: 'ignores a truncation beyond its end',
     run: steps(truncate(11, 12, 4)),
   },
   {
@@ -94,12 +94,12 @@ export const changeCases: readonly LogStoreCase[] = [
   },
   {
     id: 'prune-all',
-    title: 'prunes everything, and goes on after it',
+    title: 'prunes everything, and accepts further appends',
     run: steps(prune(10), prune(10), prune(3)),
   },
   {
     id: 'prune-beyond',
-    title: 'refuses to prune beyond its end, and is as before',
+    title: 'refuses to prune beyond its end, and stays unchanged',
     async run(bench) {
       const { log } = await bench.openLog();
       await bench.make(log, LOG);
@@ -114,7 +114,7 @@ export const changeCases: readonly LogStoreCase[] = [
   },
   {
     id: 'reset-keeps-suffix',
-    title: 'keeps what follows the cursor of a reset if exactly that entry is there (H36)',
+    title: 'keeps the entries after the cursor of a reset if it has exactly that entry (H36)',
     run: steps(
       reset(2, 6, configurationEntry(5, 2)),
       reset(3, 7, configurationEntry(5, 2)),
@@ -123,7 +123,7 @@ export const changeCases: readonly LogStoreCase[] = [
   },
   {
     id: 'reset-drops-suffix',
-    title: 'drops what follows the cursor of a reset if another term is there',
+    title: 'drops the entries after the cursor of a reset if that entry has another term',
     run: steps(reset(3, 6, configurationEntry(6, 3))),
   },
   {
@@ -133,12 +133,12 @@ export const changeCases: readonly LogStoreCase[] = [
   },
   {
     id: 'reset-without-configuration',
-    title: 'knows no configuration before the cursor if the reset gives none',
+    title: 'has no configuration before the cursor if the reset gives none',
     run: steps({ kind: 'reset', cursor: cursor(9, 30), hardState: hardState(9), configuration: null }),
   },
   {
     id: 'many-terms',
-    title: 'is right about a log with many terms, pruned and truncated within them',
+    title: 'stays correct when a log with many terms is pruned and truncated within them',
     async run(bench) {
       const { log } = await bench.openLog();
       const entries = Array.from({ length: 300 }, (_, i) =>

@@ -9,7 +9,7 @@ import { randomChange } from './workload.ts';
 export const crashCases: readonly LogStoreCase[] = [
   {
     id: 'crash-completed',
-    title: 'has everything that completed after a crash at that very moment (H5, H23)',
+    title: 'keeps every completed write after an immediate crash (H5, H23)',
     requires: ['crash'],
     seeded: true,
     async run(bench, seed) {
@@ -27,7 +27,7 @@ export const crashCases: readonly LogStoreCase[] = [
   },
   {
     id: 'crash-anywhere',
-    title: 'has what completed, and a beginning of what was under way, after a crash at any point',
+    title: 'keeps completed writes, and a prefix of those in flight, after a crash at any point',
     requires: ['crash'],
     seeded: true,
     async run(bench, seed) {
@@ -48,7 +48,7 @@ export const crashCases: readonly LogStoreCase[] = [
   },
   {
     id: 'crash-while-opening',
-    title: 'recovers after crashes within its recovery',
+    title: 'recovers from crashes during its recovery',
     requires: ['crash'],
     seeded: true,
     async run(bench, seed) {
@@ -68,7 +68,7 @@ export const crashCases: readonly LogStoreCase[] = [
   },
   {
     id: 'crash-new',
-    title: 'comes to be after crashes at any point of its first opening',
+    title: 'can be created despite crashes at any point of its first opening',
     requires: ['crash'],
     seeded: true,
     async run(bench, seed) {
@@ -83,7 +83,7 @@ export const crashCases: readonly LogStoreCase[] = [
   },
   {
     id: 'crash-truncated',
-    title: 'never shows again what a completed write has cut',
+    title: 'never brings back entries that a completed write truncated',
     requires: ['crash'],
     seeded: true,
     async run(bench, seed) {
@@ -136,7 +136,7 @@ export const crashCases: readonly LogStoreCase[] = [
   },
   {
     id: 'crash-reset',
-    title: 'resets as one step: base, hard state and configuration together, or nothing',
+    title: 'resets atomically: base, hard state and configuration change together, or not at all',
     requires: ['crash'],
     seeded: true,
     async run(bench, seed) {

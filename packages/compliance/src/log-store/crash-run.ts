@@ -62,20 +62,23 @@ export class Expected {
     const states = allowed.map(({ hardState }) => hardState);
     const ballot = states.some((state) => shown(state) === shown(found));
     const words = states.map((state) => JSON.stringify(showHardState(state))).join(' or ');
-    check(ballot, `term and vote are ${shown(found)} after a crash, and what may be there is ${words} (H5)`);
+    check(
+      ballot,
+      `term and vote are ${shown(found)} after a crash, but the allowed values are ${words} (H5)`,
+    );
     const commit = states.some((state) => state.commit === found.commit);
-    check(commit, `the commit is ${found.commit} after a crash, and what may be there is ${words}`);
+    check(commit, `the commit index is ${found.commit} after a crash, but the allowed values are ${words}`);
     const doubt = found.doubt || states.some((state) => !state.doubt);
-    check(doubt, 'a doubt that was durable is gone after a crash (H42)');
+    check(doubt, 'a durable doubt flag was lost in a crash (H42)');
     return found;
   }
 
   #explain(found: string, allowed: readonly GroupState[]): string {
     const lines = allowed.map((state, i) => {
       const change = i === 0 ? null : this.#submitted[this.#completed + i - 1];
-      return `  ${contentOf(state.base, state.entries)}${change ? ` (after a ${describe(change)} under way)` : ''}`;
+      return `  ${contentOf(state.base, state.entries)}${change ? ` (after a ${describe(change)} in flight)` : ''}`;
     });
-    return `after a crash the log is\n  ${found}\nand what may be there is\n${lines.join('\n')}`;
+    return `after a crash the log is\n  ${found}\nbut the allowed logs are\n${lines.join('\n')}`;
   }
 }
 
@@ -110,7 +113,7 @@ export class CrashRun {
     const { identity } = this.#store;
     check(
       before === undefined || before.incarnation === identity.incarnation,
-      'the incarnation is another one after a crash',
+      'the incarnation is different after a crash',
     );
     this.#logs = [];
     for (const [number, expected] of this.#groups.entries()) {

@@ -6,7 +6,7 @@ import type { LogStoreCase } from './case-list.ts';
 export const declaredCases: readonly LogStoreCase[] = [
   {
     id: 'descriptor',
-    title: 'is a log store of the version that this core speaks',
+    title: 'is a log store of the contract version that this core supports',
     async run(bench) {
       const store = await bench.open();
       checkDescriptor(store.descriptor, 'log-store');
@@ -15,15 +15,14 @@ export const declaredCases: readonly LogStoreCase[] = [
   },
   {
     id: 'durable',
-    title:
-      'says that it is durable only if it is declared to reopen and to survive crashes, which are tested',
+    title: 'claims to be durable only if it declares the abilities to reopen and to survive crashes',
     async run(bench) {
       const store = await bench.open();
       for (const ability of ['reopen', 'crash'] as const) {
         const declared = bench.abilities.includes(ability);
         check(
           !store.durable || declared,
-          `it says that it is durable: declare ${ability}, or say that it is not`,
+          `it claims to be durable: declare ${ability}, or set durable to false`,
         );
       }
       await bench.close(store);
@@ -31,7 +30,7 @@ export const declaredCases: readonly LogStoreCase[] = [
   },
   {
     id: 'undeclared',
-    title: 'is asked for nothing that was not declared',
+    title: 'is not tested for abilities that it did not declare',
     async run(bench) {
       const { harness, abilities } = bench;
       const wants = {
@@ -45,7 +44,7 @@ export const declaredCases: readonly LogStoreCase[] = [
           () => '',
           (error: unknown) => String(error),
         );
-        check(told.includes(ability), `to ask for ${ability}, which was not declared, should be refused`);
+        check(told.includes(ability), `using the undeclared ability ${ability} should be refused`);
       }
     },
   },

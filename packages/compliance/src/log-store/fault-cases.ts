@@ -13,7 +13,7 @@ const ENTRY_BYTES = 16_000;
 export const faultCases: readonly LogStoreCase[] = [
   {
     id: 'full',
-    title: 'refuses as a whole what finds no space, and goes on when there is space again (H23, H32)',
+    title: 'rejects a whole write when the disk is full, and resumes when space is free (H23, H32)',
     requires: ['full'],
     async run(bench) {
       const { store, log } = await bench.openLog();
@@ -46,7 +46,7 @@ export const faultCases: readonly LogStoreCase[] = [
   },
   {
     id: 'full-crash',
-    title: 'has after a crash what it had when it was full, and nothing that it refused',
+    title: 'keeps its data after a crash while full, and none of the rejected writes',
     requires: ['full', 'crash'],
     seeded: true,
     async run(bench, seed) {
@@ -60,7 +60,7 @@ export const faultCases: readonly LogStoreCase[] = [
   },
   {
     id: 'failure',
-    title: 'fails for good when its medium fails (H23)',
+    title: 'fails permanently when its medium fails (H23)',
     requires: ['failure'],
     seeded: true,
     async run(bench, seed) {
@@ -89,12 +89,12 @@ export const faultCases: readonly LogStoreCase[] = [
         'prunePrefix after a failure',
       );
       await refused(bench.read(log, 1, 2), 'STORAGE_FAILED', 'a read after a failure');
-      check(faults.length <= 1, `the listener of faults was called ${faults.length} times`);
+      check(faults.length <= 1, `the fault listener was called ${faults.length} times`);
     },
   },
   {
     id: 'lock',
-    title: 'refuses a second opening, and goes on with the first (H35)',
+    title: 'refuses a second opening, and the first keeps working (H35)',
     requires: ['lock'],
     async run(bench) {
       const { store, log } = await bench.openLog();
@@ -108,7 +108,7 @@ export const faultCases: readonly LogStoreCase[] = [
   },
   {
     id: 'foreign',
-    title: 'refuses to open what belongs to another node, names both, and changes nothing (H35)',
+    title: "refuses to open another node's data, names both nodes, and changes nothing (H35)",
     requires: ['foreign', 'reopen'],
     async run(bench) {
       const { store, log } = await bench.openLog();
@@ -186,7 +186,7 @@ async function writeUntilFull(bench: Bench, log: GroupLog, start: GroupState): P
     if (refusals > 0) return state;
   }
   throw new Error(
-    `${MAX_WRITES} writes of ${ENTRY_BYTES} bytes found room after fill(): use a store with small files`,
+    `${MAX_WRITES} writes of ${ENTRY_BYTES} bytes succeeded after fill(): use a store with small files`,
   );
 }
 

@@ -9,7 +9,7 @@ import type { Change } from './model.ts';
 export const recordCases: readonly LogStoreCase[] = [
   {
     id: 'record',
-    title: 'keeps the record that it was given last, however long, beside its logs',
+    title: 'keeps the latest record, of any length, beside its logs',
     async run(bench) {
       const { store, log } = await bench.openLog();
       if (store.record === undefined) return;
@@ -30,7 +30,7 @@ export const recordCases: readonly LogStoreCase[] = [
   {
     id: 'record-crash',
     title:
-      'has the old record or the new one after a crash at any point, and the new one once that completed',
+      'has the old or the new record after a crash at any point, and the new one once its write completed',
     requires: ['crash'],
     seeded: true,
     async run(bench, seed) {
@@ -55,7 +55,7 @@ export const recordCases: readonly LogStoreCase[] = [
   },
   {
     id: 'record-full',
-    title: 'keeps the old record where there is no room for a new one, and goes on',
+    title: 'keeps the old record when there is no space for a new one, and keeps working',
     requires: ['full'],
     async run(bench) {
       const { store, log } = await bench.openLog();
@@ -71,7 +71,7 @@ export const recordCases: readonly LogStoreCase[] = [
         );
       check(
         code === null || code === 'STORAGE_FULL',
-        `a record without room should be refused as full, not ${code}`,
+        `a record that does not fit should fail with STORAGE_FULL, not ${code}`,
       );
       expectOneOf(store, [code === null ? large : old]);
       await bench.harness.free();
@@ -94,7 +94,7 @@ function bytesOf(length: number, salt: number): Uint8Array<ArrayBuffer> {
 function expectOneOf(store: LogStore, expected: readonly Uint8Array[]): void {
   const shown = nameOf(recordOf(store).bytes);
   const names = expected.map(nameOf);
-  check(names.includes(shown), `the record should be ${names.join(' or ')}, and is ${shown}`);
+  check(names.includes(shown), `the record should be ${names.join(' or ')}, but is ${shown}`);
 }
 
 function nameOf(bytes: Uint8Array): string {

@@ -9,7 +9,7 @@ import { randomChange } from './workload.ts';
 export const reopenCases: readonly LogStoreCase[] = [
   {
     id: 'reopen-empty',
-    title: 'is the same incarnation when it is opened again',
+    title: 'keeps its incarnation when it is reopened',
     requires: ['reopen'],
     async run(bench) {
       const store = await bench.open();
@@ -20,7 +20,7 @@ export const reopenCases: readonly LogStoreCase[] = [
   },
   {
     id: 'reopen',
-    title: 'has log and hard state when it is opened again, groups apart',
+    title: "keeps each group's log and hard state when it is reopened",
     requires: ['reopen'],
     async run(bench) {
       const changes: Change[] = [
@@ -40,7 +40,7 @@ export const reopenCases: readonly LogStoreCase[] = [
   },
   {
     id: 'random',
-    title: 'is as the contract says after any changes, opened again or not',
+    title: "matches the contract's model after random changes and reopenings",
     seeded: true,
     async run(bench, seed) {
       const random = new SimRandom(`random ${seed}`);

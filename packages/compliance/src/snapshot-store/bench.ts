@@ -53,12 +53,12 @@ export class Bench {
   /** Asserts that a checkpoint is stored completely and unchanged. */
   async expectWhole(store: SnapshotStore, { manifest, parts }: Checkpoint): Promise<void> {
     const shown = store.manifests().find(({ root }) => root === manifest.root);
-    check(shown !== undefined, `the checkpoint at ${manifest.anchor.index} is not there`);
+    check(shown !== undefined, `the checkpoint at ${manifest.anchor.index} is missing`);
     for (const [name, bytes] of parts) {
       check(store.has(name), `part ${name} of the checkpoint at ${manifest.anchor.index} is missing`);
       const got = await this.get(store, name);
       check(got !== null, `part ${name} of the checkpoint at ${manifest.anchor.index} cannot be read`);
-      check(Buffer.from(got).equals(bytes), `part ${name} has other bytes than were put`);
+      check(Buffer.from(got).equals(bytes), `part ${name} differs from the bytes that were put`);
     }
   }
 
@@ -73,8 +73,7 @@ export class Bench {
       let within = true;
       let told = false;
       submitted((error, value) => {
-        if (within || told)
-          throw new ComplianceError('a callback came within the call that it was given to, or twice');
+        if (within || told) throw new ComplianceError('a callback was called synchronously, or twice');
         told = true;
         if (error !== null) reject(error);
         else resolve(value);

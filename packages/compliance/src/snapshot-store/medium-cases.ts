@@ -9,7 +9,7 @@ import { type Checkpoint, checkpoint } from './checkpoints.ts';
 export const mediumCases: readonly SnapshotStoreCase[] = [
   {
     id: 'reopen',
-    title: 'has, when it is opened again, what it had',
+    title: 'keeps its data when it is reopened',
     requires: ['reopen'],
     async run(bench) {
       let store = await bench.open();
@@ -31,14 +31,14 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'crash',
-    title: 'has, after crashes, every checkpoint that was committed, whole, and none that was dropped',
+    title: 'keeps every committed checkpoint complete after crashes, and no dropped one',
     requires: ['crash'],
     seeded: true,
     run: crashRun,
   },
   {
     id: 'full',
-    title: 'refuses when it is full, goes on reading, and goes on writing when there is room',
+    title: 'rejects writes when full, still serves reads, and resumes when space is free',
     requires: ['full'],
     async run(bench) {
       const store = await bench.open();
@@ -54,7 +54,10 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
           full = error;
         }
       }
-      check((full as { code?: string } | null)?.code === 'STORAGE_FULL', `a full store says ${String(full)}`);
+      check(
+        (full as { code?: string } | null)?.code === 'STORAGE_FULL',
+        `a full store failed with ${String(full)}`,
+      );
       check(
         (full as { retryable?: boolean }).retryable === true,
         '`STORAGE_FULL` is not marked as retryable',
@@ -68,7 +71,7 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'failure',
-    title: 'fails for good when its medium does, and has after a restart what had completed',
+    title: 'fails permanently when its medium fails, and keeps completed writes after a restart',
     requires: ['failure', 'crash'],
     async run(bench, seed) {
       const store = await bench.open();
@@ -85,7 +88,7 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'lock',
-    title: 'is opened by one at a time',
+    title: 'cannot be opened twice at the same time',
     requires: ['lock'],
     async run(bench) {
       const store = await bench.open();
@@ -97,7 +100,7 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'damage',
-    title: 'finds a damaged part when it is read, is without it then, and takes it again',
+    title: 'detects a damaged part on read, reports it as missing, and accepts it again',
     requires: ['damage'],
     async run(bench) {
       const store = await bench.open();

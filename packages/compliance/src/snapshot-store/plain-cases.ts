@@ -10,7 +10,7 @@ const unknown = '00'.repeat(32) as PartName;
 export const plainCases: readonly SnapshotStoreCase[] = [
   {
     id: 'put-get',
-    title: 'gives the parts that were put, and null for others',
+    title: 'returns the parts that were put, and null for others',
     async run(bench) {
       const store = await bench.open();
       checkDescriptor(store.descriptor, 'snapshot-store');
@@ -18,7 +18,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
       await bench.put(store, new Map());
       await bench.put(store, parts);
       for (const [name, bytes] of parts) {
-        check(store.has(name), `part ${name} was put, and \`has\` is false`);
+        check(store.has(name), `part ${name} was put, but \`has\` is false`);
         same([...((await bench.get(store, name)) ?? [])], [...bytes], `part ${name}`);
       }
       same([store.has(unknown), await bench.get(store, unknown)], [false, null], 'a part that was never put');
@@ -26,7 +26,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'put-misnamed',
-    title: 'refuses parts whose name is not the hash of their bytes, and stores nothing then',
+    title: 'rejects parts whose name is not the hash of their bytes, and stores nothing',
     async run(bench) {
       const store = await bench.open();
       const [good] = checkpoint(1).parts;
@@ -37,7 +37,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'put-reused',
-    title: 'keeps what was put, whatever the caller writes over it when that is done',
+    title: 'keeps the bytes that were put, even if the caller reuses its buffer afterwards',
     async run(bench) {
       const store = await bench.open();
       const { parts } = checkpoint(1);
@@ -53,7 +53,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'put-overlapping',
-    title: 'takes the same parts from several at once, and again later',
+    title: 'accepts the same parts from concurrent callers, and again later',
     async run(bench) {
       const store = await bench.open();
       const { manifest, parts } = checkpoint(1);
@@ -67,7 +67,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'commit',
-    title: 'shows checkpoints that were committed, oldest first, the newest word of each',
+    title: 'lists committed checkpoints, oldest first, with the latest manifest of each',
     async run(bench) {
       const store = await bench.open();
       const [first, second] = [checkpoint(10), checkpoint(20)];
@@ -85,7 +85,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'commit-whole',
-    title: 'refuses a checkpoint of which any part is missing, and takes it when that was put',
+    title: 'rejects a checkpoint with a missing part, and accepts it once the part is put',
     async run(bench) {
       const { manifest, parts } = checkpoint(1);
       for (const missing of parts.keys()) {
@@ -110,7 +110,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'drop',
-    title: 'forgets a checkpoint that was dropped, and later what nothing else reaches',
+    title: 'forgets a dropped checkpoint, and later collects its unreferenced parts',
     async run(bench) {
       const store = await bench.open();
       const [first, second] = [checkpoint(10), checkpoint(20)];
@@ -132,7 +132,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'lease',
-    title: 'keeps what a leased root reaches until the lease is released or ends',
+    title: 'keeps the parts under a leased root until the lease is released or expires',
     async run(bench) {
       const store = await bench.open();
       for (const how of ['release', 'end'] as const) {
@@ -144,20 +144,21 @@ export const plainCases: readonly SnapshotStoreCase[] = [
         await bench.drop(store, kept);
         await bench.collected();
         for (const name of kept.parts.keys())
-          check(store.has(name), `part ${name} is gone in spite of a lease`);
+          check(store.has(name), `part ${name} was collected despite a lease`);
         if (how === 'release') lease.release();
         else await bench.harness.wait(400_000);
         lease.renew(bench.harness.now() + 400_000);
         await bench.collected();
         for (const name of kept.parts.keys())
-          check(!store.has(name), `part ${name} is there after its lease`);
+          check(!store.has(name), `part ${name} was not collected after its lease ended`);
         lease.release();
       }
     },
   },
   {
     id: 'lease-of-puts',
-    title: 'keeps what is put while a lease without a root lasts, old parts that are put again included',
+    title:
+      'keeps parts that are put during a lease without a root, including existing parts that are put again',
     async run(bench) {
       const store = await bench.open();
       const { manifest, parts } = checkpoint(10);
@@ -178,7 +179,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'closed',
-    title: 'answers STORAGE_CLOSED after close, and completes what was under way',
+    title: 'fails with STORAGE_CLOSED after close, and completes operations in flight',
     async run(bench) {
       const store = await bench.open();
       const { manifest, parts } = checkpoint(1);
@@ -195,7 +196,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'own-copies',
-    title: 'has its own copies of what it was given, and gives them away as copies',
+    title: 'copies the bytes that it receives and returns',
     async run(bench) {
       const store = await bench.open();
       const bytes = Uint8Array.of(3, 1, 2, 3);

@@ -26,12 +26,12 @@ function isOfVersions(machine: AnyStateMachine): boolean {
 export const plainCases: readonly MachineCase[] = [
   {
     id: 'descriptor',
-    title: 'is a state machine of the version that this core speaks',
+    title: 'is a state machine of the contract version that this core supports',
     run: (factory) => checkDescriptor(factory.create().descriptor, 'state-machine'),
   },
   {
     id: 'declared',
-    title: 'has what is declared of it, and nothing else',
+    title: 'has exactly the abilities that it declares',
     run(factory) {
       const machine = factory.create();
       const has = {
@@ -43,24 +43,24 @@ export const plainCases: readonly MachineCase[] = [
       for (const [ability, there] of Object.entries(has)) {
         const declared = factory.abilities.includes(ability as keyof typeof has);
         check(declared || !there, `it has ${ability}: declare it, so that it is tested`);
-        check(there || !declared, `it declares ${ability}, and does not have it`);
+        check(there || !declared, `it declares ${ability}, but does not have it`);
       }
     },
   },
   {
     id: 'identity',
-    title: 'says the same of itself each time it is made',
+    title: 'has the same signature and versions in every instance',
     run(factory) {
       const [one, other] = [factory.create(), factory.create()];
-      check(one !== other, 'create gives a fresh machine each time');
+      check(one !== other, 'create should return a new machine each time');
       check(one.signature !== '', 'the signature is empty');
       same(one.signature, other.signature, 'the signature');
-      same(versionsOf(one), versionsOf(other), 'the versions that it knows');
+      same(versionsOf(one), versionsOf(other), 'the supported versions');
     },
   },
   {
     id: 'deterministic',
-    title: 'does the same on every replica: no clock, chance, or order but that of the log',
+    title: 'is deterministic: every replica depends only on the log, not on clocks or randomness',
     seeded: true,
     run(factory, seed) {
       const steps = historyOf(factory, seed, LENGTH);
@@ -70,15 +70,15 @@ export const plainCases: readonly MachineCase[] = [
       elsewhere(() => {
         const there = new Replica(factory);
         for (const [i, outcome] of there.run(steps).entries()) {
-          same(outcome, outcomes[i], `what became of entry ${i + 1} on another replica`);
+          same(outcome, outcomes[i], `the outcome of entry ${i + 1} on another replica`);
         }
-        same(there.look(seed), seen, 'what another replica shows');
+        same(there.look(seed), seen, 'the state of another replica');
       });
     },
   },
   {
     id: 'isolated',
-    title: 'shares nothing with other machines of its process',
+    title: 'shares no state with other machines in its process',
     seeded: true,
     run(factory, seed) {
       const steps = historyOf(factory, seed, LENGTH);
@@ -86,14 +86,14 @@ export const plainCases: readonly MachineCase[] = [
       const [one, other] = [new Replica(factory), new Replica(factory)];
       const others = historyOf(factory, seed + 1000, LENGTH);
       for (const [i, step] of steps.entries()) {
-        same(one.run([step]), [alone[i]], `what became of entry ${i + 1} beside another group’s machine`);
+        same(one.run([step]), [alone[i]], `the outcome of entry ${i + 1} beside another group’s machine`);
         other.run(others.slice(i, i + 1));
       }
     },
   },
   {
     id: 'rejects',
-    title: 'changes nothing when it refuses a command',
+    title: 'changes nothing when it rejects a command',
     requires: ['rejects'],
     seeded: true,
     run(factory, seed) {
@@ -109,26 +109,29 @@ export const plainCases: readonly MachineCase[] = [
         replica.run([step]);
         const after = replica.look(seed);
         if (replica.rejected > rejected) {
-          same(after, before, `what it shows after it has refused entry ${step.context.at.index}`);
+          same(after, before, `the state after it rejected entry ${step.context.at.index}`);
         }
         before = after;
       }
-      check(replica.rejected > 0, 'none of its commands was refused: let the factory draw some that are');
+      check(
+        replica.rejected > 0,
+        'none of its commands was rejected: make the factory generate some that are',
+      );
     },
   },
   {
     id: 'undeclared-rejects',
-    title: 'declares that it refuses commands, if it does',
+    title: 'declares that it rejects commands, if it does',
     run(factory) {
       const replica = new Replica(factory);
       replica.run(historyOf(factory, 1, LENGTH));
       const declared = factory.abilities.includes('rejects');
-      check(declared || replica.rejected === 0, 'it has refused a command: declare `rejects`');
+      check(declared || replica.rejected === 0, 'it rejected a command: declare `rejects`');
     },
   },
   {
     id: 'own-copies',
-    title: 'keeps no hold of the commands that it is given and of the results that it gives',
+    title: 'keeps no references to the commands it receives or the results it returns',
     seeded: true,
     run(factory, seed) {
       const steps = historyOf(factory, seed, LENGTH);
@@ -142,30 +145,30 @@ export const plainCases: readonly MachineCase[] = [
         same(
           outcome,
           outcomes[i],
-          `what became of entry ${i + 1} after earlier commands and results were changed`,
+          `the outcome of entry ${i + 1} after earlier commands and results were mutated`,
         );
       }
-      same(changed.look(seed), kept.look(seed), 'what it shows after commands and results were changed');
+      same(changed.look(seed), kept.look(seed), 'the state after commands and results were mutated');
     },
   },
   {
     id: 'queries-change-nothing',
-    title: 'answers queries without changing anything, and twice the same',
+    title: 'answers queries without changing the state, and repeatably',
     seeded: true,
     run(factory, seed) {
       const steps = historyOf(factory, seed, LENGTH);
       const [asked, other] = [new Replica(factory), new Replica(factory)];
       for (const [i, step] of steps.entries()) {
         const first = i % 20 === 0 ? asked.look(seed) : null;
-        if (first !== null) same(asked.look(seed), first, 'a query, asked again');
-        same(asked.run([step]), other.run([step]), `entry ${i + 1}, among queries and without them`);
+        if (first !== null) same(asked.look(seed), first, 'a repeated query');
+        same(asked.run([step]), other.run([step]), `entry ${i + 1}, with and without queries in between`);
       }
-      same(asked.look(seed), other.look(seed), 'what is shown, after queries and without them');
+      same(asked.look(seed), other.look(seed), 'the state, with and without queries');
     },
   },
   {
     id: 'batches',
-    title: 'does the same with batches, wherever they end',
+    title: 'gives the same results with batches of any size',
     requires: ['batches'],
     seeded: true,
     run(factory, seed) {
@@ -175,14 +178,14 @@ export const plainCases: readonly MachineCase[] = [
       for (const most of [1, 3, 50]) {
         const batched = new Replica(factory);
         const random = new SimRandom(`batches ${seed} ${most}`);
-        same(batched.runInBatches(steps, most, random), outcomes, `what became of batches of up to ${most}`);
-        same(batched.look(seed), single.look(seed), `what it shows after batches of up to ${most}`);
+        same(batched.runInBatches(steps, most, random), outcomes, `the outcomes of batches of up to ${most}`);
+        same(batched.look(seed), single.look(seed), `the state after batches of up to ${most}`);
       }
     },
   },
   {
     id: 'deadlines',
-    title: 'names deadlines that are times or null, and no other if it is asked again',
+    title: 'returns a time or null as its next deadline, and the same when called again',
     requires: ['time'],
     seeded: true,
     run(factory, seed) {
@@ -191,13 +194,13 @@ export const plainCases: readonly MachineCase[] = [
         replica.run([step]);
         const deadline = replica.machine.nextDeadline?.() ?? null;
         check(deadline === null || Number.isFinite(deadline), `its next deadline is ${deadline}`);
-        same(replica.machine.nextDeadline?.() ?? null, deadline, 'the deadline, asked again');
+        same(replica.machine.nextDeadline?.() ?? null, deadline, 'the deadline, on a second call');
       }
     },
   },
   {
     id: 'codecs',
-    title: 'reads what it wrote: commands, queries and results',
+    title: 'round-trips commands, queries and results through its codecs',
     seeded: true,
     run(factory, seed) {
       const random = new SimRandom(`codecs ${seed}`);
@@ -214,7 +217,7 @@ export const plainCases: readonly MachineCase[] = [
   },
   {
     id: 'codecs-garbage',
-    title: 'throws at bytes that it did not write, or reads a proper command or query (H31)',
+    title: 'throws on invalid bytes, or decodes a valid command or query (H31)',
     seeded: true,
     run(factory, seed) {
       const random = new SimRandom(`garbage ${seed}`);
@@ -230,7 +233,7 @@ export const plainCases: readonly MachineCase[] = [
   },
   {
     id: 'poison',
-    title: 'applies whatever its codec lets through, or refuses it: it never stops (H31)',
+    title: 'applies or rejects everything that its codec decodes, and never fails (H31)',
     seeded: true,
     run(factory, seed) {
       const random = new SimRandom(`poison ${seed}`);

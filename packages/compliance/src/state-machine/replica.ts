@@ -95,7 +95,7 @@ export class Replica<C, Q, R> {
     const { machine } = this;
     check(
       isSnapshotStateMachine(machine),
-      'it declares `snapshot`, and has no createSnapshot and installSnapshot',
+      'it declares `snapshot`, but has no createSnapshot and installSnapshot',
     );
     return machine;
   }
@@ -139,7 +139,7 @@ export class Replica<C, Q, R> {
     const results = machine.applyBatch?.(commands, contexts) ?? [];
     check(
       results.length === steps.length,
-      `applyBatch gave ${results.length} results for ${steps.length} commands`,
+      `applyBatch returned ${results.length} results for ${steps.length} commands`,
     );
     return results.map((result, i) => {
       if (result instanceof Error) return this.#refused(result, contexts[i]?.at.index ?? 0);
@@ -149,7 +149,7 @@ export class Replica<C, Q, R> {
 
   #refused(error: unknown, index: number): string {
     if (!(error instanceof RejectCommand)) {
-      const text = `apply of entry ${index} threw ${String(error)}, which is no RejectCommand: every replica would stop`;
+      const text = `apply of entry ${index} threw ${String(error)}, which is not a RejectCommand: every replica would stop`;
       throw new ComplianceError(text, { cause: error });
     }
     this.rejected += 1;

@@ -44,7 +44,7 @@ export function built(
 export const snapshotCases: readonly MachineCase[] = [
   {
     id: 'snapshot-order',
-    title: 'gives its items in the unsigned byte order of their keys, each key once',
+    title: 'returns its items in the unsigned byte order of their keys, each key once',
     requires: ['snapshot'],
     seeded: true,
     run(factory, seed) {
@@ -58,7 +58,7 @@ export const snapshotCases: readonly MachineCase[] = [
   },
   {
     id: 'snapshot-ranges',
-    title: 'gives any range of its items',
+    title: 'returns any range of its items',
     requires: ['snapshot'],
     seeded: true,
     run(factory, seed) {
@@ -76,7 +76,7 @@ export const snapshotCases: readonly MachineCase[] = [
   },
   {
     id: 'snapshot-held',
-    title: 'holds snapshots still while commands go on, several at once',
+    title: 'keeps several snapshots unchanged while commands are applied',
     requires: ['snapshot'],
     seeded: true,
     run(factory, seed) {
@@ -96,7 +96,7 @@ export const snapshotCases: readonly MachineCase[] = [
   },
   {
     id: 'snapshot-install',
-    title: 'is, after an install, what it was taken of, and goes on as that does',
+    title: "equals the snapshot's source after an install, and behaves the same afterwards",
     requires: ['snapshot'],
     seeded: true,
     run(factory, seed) {
@@ -109,15 +109,15 @@ export const snapshotCases: readonly MachineCase[] = [
       const { version } = original;
       copy.install(built(copy, version, items, new SimRandom(`install ${seed}`)), version);
       same(copy.items().map(showItem), items.map(showItem), 'the items after an install');
-      same(copy.look(seed), original.look(seed), 'what is shown after an install');
+      same(copy.look(seed), original.look(seed), 'the state after an install');
       const rest = steps.slice(LENGTH);
-      same(copy.run(rest), original.run(rest), 'what becomes of later entries');
-      same(copy.look(seed), original.look(seed), 'what is shown after later entries');
+      same(copy.run(rest), original.run(rest), 'the outcomes of later entries');
+      same(copy.look(seed), original.look(seed), 'the state after later entries');
     },
   },
   {
     id: 'snapshot-canonical',
-    title: 'gives the same items for the same state, whatever the way to it',
+    title: 'returns the same items for the same state, regardless of its history',
     requires: ['snapshot'],
     seeded: true,
     run(factory, seed) {
@@ -145,7 +145,7 @@ export const snapshotCases: readonly MachineCase[] = [
   },
   {
     id: 'snapshot-empty',
-    title: 'begins with the empty snapshot, and an install of it leaves nothing',
+    title: 'starts with an empty snapshot, and installing that clears the state',
     requires: ['snapshot'],
     run(factory) {
       const fresh = new Replica<unknown, unknown, unknown>(factory);
@@ -157,7 +157,7 @@ export const snapshotCases: readonly MachineCase[] = [
       used.install(empty, version);
       const other = new Replica<unknown, unknown, unknown>(factory);
       other.install(other.snapshots.emptySnapshot(version), version);
-      same(used.look(1), other.look(1), 'what is shown after an install of nothing');
+      same(used.look(1), other.look(1), 'the state after installing an empty snapshot');
     },
   },
 ];

@@ -10,7 +10,7 @@ const LENGTH = 200;
 
 /** Returns a factory for the older release that compares states with the same queries. */
 function olderOf(factory: AnyMachineFactory): AnyMachineFactory {
-  check(factory.older !== undefined, 'it declares `versions`, and has no `older` to compare it with');
+  check(factory.older !== undefined, 'it declares `versions`, but has no `older` to compare it with');
   return { ...factory, ...factory.older };
 }
 
@@ -32,34 +32,41 @@ function raised(steps: readonly Step[], version: number): Step[] {
 export const versionCases: readonly MachineCase[] = [
   {
     id: 'versions-overlap',
-    title: 'follows older code of the same machine, and knows a newer version besides',
+    title: 'is compatible with older code of the same machine, and supports a newer version',
     requires: ['versions'],
     run(factory) {
       const [machine, old] = [factory.create(), olderOf(factory).create()];
       const [here, there] = [versionsOf(machine), versionsOf(old)];
       same(machine.signature, old.signature, 'the signature of older code');
-      check(here.newest > there.newest, `it knows ${here.newest}, and older code ${there.newest}`);
+      check(
+        here.newest > there.newest,
+        `it supports up to version ${here.newest}, and older code up to ${there.newest}`,
+      );
       check(
         here.oldest <= there.newest,
-        `it knows ${here.oldest} at least, and older code ${there.newest} at most: they cannot work together`,
+        `it needs at least version ${here.oldest}, but older code supports at most ${there.newest}: they cannot work together`,
       );
     },
   },
   {
     id: 'versions-alike',
-    title: 'does what older code does for as long as that code\u2019s version is in force',
+    title: 'behaves like older code while that code’s version is active',
     requires: ['versions'],
     seeded: true,
     run(factory, seed) {
       const older = olderOf(factory);
       const [old, young] = [new Replica(older), new Replica(factory)];
       for (const [i, step] of oldLog(older, seed).entries()) {
-        same(young.run([step]), old.run([step]), `what becomes of entry ${i + 1}, by older code and by this`);
+        same(
+          young.run([step]),
+          old.run([step]),
+          `the outcome of entry ${i + 1}, in older code and in this code`,
+        );
         if (i % 20 === 19) {
           same(
             young.look(seed),
             old.look(seed),
-            `what is shown after entry ${i + 1}, by older code and by this`,
+            `the state after entry ${i + 1}, in older code and in this code`,
           );
         }
       }
@@ -67,7 +74,7 @@ export const versionCases: readonly MachineCase[] = [
   },
   {
     id: 'versions-take-over',
-    title: 'goes on from what older code has left, and from its own past, in the same way',
+    title: "continues identically from older code's state and from its own",
     requires: ['versions', 'snapshot'],
     seeded: true,
     run(factory, seed) {
@@ -80,9 +87,9 @@ export const versionCases: readonly MachineCase[] = [
       const random = new SimRandom(`take over ${seed}`);
       joiner.install(built(joiner, old.version, old.items(), random), old.version);
       const rest = raised(steps.slice(LENGTH / 2), versionsOf(long.machine).newest);
-      same(joiner.run(rest), long.run(rest), 'what becomes of entries after the newest version is in force');
-      same(joiner.items().map(showItem), long.items().map(showItem), 'the items after them');
-      same(joiner.look(seed), long.look(seed), 'what is shown after them');
+      same(joiner.run(rest), long.run(rest), 'the outcomes of entries after the newest version is activated');
+      same(joiner.items().map(showItem), long.items().map(showItem), 'the items after those entries');
+      same(joiner.look(seed), long.look(seed), 'the state after those entries');
     },
   },
 ];

@@ -73,7 +73,7 @@ export class Scene {
   /** The first lagging node. */
   get joiner(): string {
     const [joiner] = this.joiners;
-    if (joiner === undefined) throw new Error('nobody catches up');
+    if (joiner === undefined) throw new Error('no node is catching up');
     return joiner;
   }
 
@@ -107,8 +107,8 @@ export class Scene {
     const { cluster, joiner, entries } = this;
     const most = (): number => cluster.totals(joiner).entries;
     const over = (): boolean => cluster.totals(joiner).done + cluster.totals(joiner).failed > 0;
-    await cluster.until(`${share * 100} % are fetched`, () => over() || most() >= share * entries);
-    same(over(), false, `whether a session was over before ${share * 100} % of ${entries} entries`);
+    await cluster.until(`${share * 100} % is fetched`, () => over() || most() >= share * entries);
+    same(over(), false, `whether a session ended before ${share * 100} % of ${entries} entries`);
   }
 
   /** Returns the follower that has sent the most to the lagging node, or the leader if no follower has sent anything. */
@@ -120,7 +120,7 @@ export class Scene {
     const [most] = followers;
     const leading = leader?.id;
     if (most !== undefined && (this.bytesFrom(most) > 0 || leading === undefined)) return most;
-    if (leading === undefined) throw new Error('nobody is there');
+    if (leading === undefined) throw new Error('no node is running');
     return leading;
   }
 
@@ -160,10 +160,10 @@ export class Scene {
     for (const id of this.joiners) {
       const { sessions, done, failed, entries } = this.cluster.totals(id);
       const state = this.cluster.show();
-      check(done > 0, `no session of ${id} was done (${sessions} began, ${failed} failed)\n${state}`);
-      check(entries > 0, `sessions of ${id} have appended nothing\n${state}`);
+      check(done > 0, `no session of ${id} finished (${sessions} started, ${failed} failed)\n${state}`);
+      check(entries > 0, `sessions of ${id} appended nothing\n${state}`);
       const why = this.cluster.observer.problems.join('; ');
-      check(!must || failed === 0, `${failed} sessions of ${id} have failed ${why}\n${state}`);
+      check(!must || failed === 0, `${failed} sessions of ${id} failed ${why}\n${state}`);
     }
   }
 
@@ -175,13 +175,13 @@ export class Scene {
     await cluster.sim.runFor(1000);
     this.proper();
     const faults = [...cluster.members.values()].flatMap((member) => member.faults);
-    same(faults, [], 'what stopped nodes');
-    same(writer.problems(), [], 'what is wrong with the states of nodes');
+    same(faults, [], 'errors that stopped nodes');
+    same(writer.problems(), [], 'inconsistencies in the states of nodes');
   }
 
   /** Asserts that no strategy has violated the contract. */
   proper(): void {
     const { problems, leftOvers } = this.cluster.observer;
-    same([...new Set([...problems, ...leftOvers])], [], 'what strategies did that they may not');
+    same([...new Set([...problems, ...leftOvers])], [], 'contract violations by strategies');
   }
 }

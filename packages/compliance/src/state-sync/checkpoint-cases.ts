@@ -9,7 +9,7 @@ async function pruned(bench: SyncBench): Promise<Scene> {
   const scene = await bench.gap({ checkpoints: true, entries: 300, bytes: 400 });
   const { cluster } = scene;
   const last = cluster.member(scene.joiner).logs[0]?.last.index ?? 0;
-  await cluster.until('logs are pruned beyond what the node has', () =>
+  await cluster.until("logs are pruned beyond the node's last entry", () =>
     scene.others().every((id) => (cluster.member(id).logs[0]?.base.index ?? 0) > last),
   );
   return scene;
@@ -17,14 +17,14 @@ async function pruned(bench: SyncBench): Promise<Scene> {
 
 function installed({ cluster, joiner }: Scene): void {
   const base = cluster.member(joiner).logs[0]?.base.index ?? 0;
-  check(base > 0, `${joiner} has installed nothing: its log begins at ${base + 1}\n${cluster.show()}`);
+  check(base > 0, `${joiner} installed no checkpoint: its log starts at ${base + 1}\n${cluster.show()}`);
 }
 
 /** Cases in which the log has been pruned, so that the lagging node must install a checkpoint. */
 export const checkpointCases: readonly SyncCase[] = [
   {
     id: 'pruned',
-    title: 'installs a checkpoint where the log was pruned, and goes on with the log after it',
+    title: 'installs a checkpoint when the log was pruned, and continues with the later entries',
     requires,
     async run(bench) {
       const scene = await pruned(bench);
@@ -32,7 +32,7 @@ export const checkpointCases: readonly SyncCase[] = [
       await scene.equal();
       installed(scene);
       const { done } = scene.cluster.totals(scene.joiner);
-      check(done > 0, `no session was done\n${scene.cluster.show()}`);
+      check(done > 0, `no session finished\n${scene.cluster.show()}`);
     },
   },
   {
@@ -49,7 +49,7 @@ export const checkpointCases: readonly SyncCase[] = [
   },
   {
     id: 'pruned-killed',
-    title: 'gets there though the node is killed again and again, at any point of it',
+    title: 'catches up although the node is killed repeatedly, at any point',
     requires,
     async run(bench) {
       const scene = await pruned(bench);
@@ -66,7 +66,7 @@ export const checkpointCases: readonly SyncCase[] = [
   },
   {
     id: 'pruned-providers',
-    title: 'gets there though those who serve it are killed one after the other, and the leader too',
+    title: 'catches up although its providers and the leader are killed one after the other',
     requires,
     async run(bench) {
       const scene = await pruned(bench);

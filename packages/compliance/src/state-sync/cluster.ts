@@ -249,7 +249,9 @@ export class SyncCluster {
     const end = this.sim.now + limitMs;
     while (!holds()) {
       if (this.sim.now >= end) {
-        throw new ComplianceError(`not within ${limitMs} virtual ms: ${what}\n${this.show()}`);
+        throw new ComplianceError(
+          `timed out after ${limitMs} virtual ms waiting for: ${what}\n${this.show()}`,
+        );
       }
       await this.sim.runFor(POLL_INTERVAL_MS);
     }

@@ -7,14 +7,14 @@ import { type ClusterOptions, copyOf } from './cluster.ts';
 export const declaredCases: readonly SyncCase[] = [
   {
     id: 'descriptor',
-    title: 'is a plugin for state sync, of the version that this core speaks',
+    title: 'is a state sync plugin of the contract version that this core supports',
     async run({ factory }) {
       checkDescriptor(factory.create('n1').descriptor, 'state-sync');
     },
   },
   {
     id: 'unknown-contract',
-    title: 'is refused by the host if it names a version of the contract that this core does not speak',
+    title: 'is refused by the host if it names an unsupported contract version',
     async run(bench) {
       const strategy: ClusterOptions['strategy'] = (_, usual) => ({
         ...copyOf(usual),
@@ -26,7 +26,7 @@ export const declaredCases: readonly SyncCase[] = [
   },
   {
     id: 'undeclared-reports',
-    title: 'declares that it reports, if it does',
+    title: 'declares that it reports progress, if it does',
     async run(bench) {
       const scene = await bench.gap({ entries: 60 });
       await scene.boot();
@@ -34,7 +34,7 @@ export const declaredCases: readonly SyncCase[] = [
       const reports = scene.cluster.observer.sessions.some((session) => session.reports.length > 0);
       check(
         !reports || bench.has('reports'),
-        'it reports its progress: declare `reports`, so that it is looked at',
+        'it reports its progress: declare `reports`, so that it is tested',
       );
     },
   },

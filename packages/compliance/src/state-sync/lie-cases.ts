@@ -25,17 +25,17 @@ const LIES: Readonly<Record<string, readonly [title: string, lie: ByteLie]>> = {
     'sends random bytes',
     ({ bytes }, _, random) => only(random.bytes(1 + random.below(bytes.length))),
   ],
-  empty: ['sends messages without a byte', () => only(new Uint8Array(0))],
+  empty: ['sends empty messages', () => only(new Uint8Array(0))],
   'cut-short': [
-    'sends the beginnings of messages',
+    'sends truncated messages',
     ({ bytes }, _, random) => only(bytes.subarray(0, random.below(bytes.length))),
   ],
   'too-long': [
-    'sends more than there is',
+    'sends messages with trailing bytes',
     ({ bytes }, _, random) => changed(new Uint8Array([...bytes, ...random.bytes(9)]), () => {}),
   ],
   damaged: [
-    'sends messages of which one bit is wrong, anywhere',
+    'sends messages with one flipped bit',
     ({ bytes }, _, random) =>
       changed(bytes, (copy) => {
         const at = random.below(copy.length);
@@ -50,15 +50,12 @@ const LIES: Readonly<Record<string, readonly [title: string, lie: ByteLie]>> = {
       }),
   ],
   stale: [
-    'sends what it has sent before instead',
+    'replays earlier messages instead',
     ({ bytes }, earlier) => only((earlier.at(-1)?.bytes ?? bytes).slice()),
   ],
-  first: [
-    'sends its very first answer again and again',
-    ({ bytes }, earlier) => only((earlier[0]?.bytes ?? bytes).slice()),
-  ],
+  first: ['repeats its first response', ({ bytes }, earlier) => only((earlier[0]?.bytes ?? bytes).slice())],
   babbling: [
-    'says everything five times, and random bytes',
+    'sends everything five times, and random bytes',
     ({ bytes }, _, random) => [...Array.from({ length: 5 }, () => ({ bytes })), { bytes: random.bytes(100) }],
   ],
 };
@@ -87,7 +84,7 @@ async function told(bench: SyncBench, lie: ByteLie): Promise<void> {
     await cluster.until('a session is done', () => cluster.totals(joiner).done > 0, 180_000);
     await scene.recover();
     scene.caughtUp('peers');
-    check(cluster.tampering.tampered > 0, 'nobody was lied to');
+    check(cluster.tampering.tampered > 0, 'no message was tampered with');
   }
 }
 
@@ -124,14 +121,14 @@ export const lieCases: readonly SyncCase[] = [
   ),
   {
     id: 'lie-old-session',
-    title: 'passes over answers that were given to an older session',
+    title: 'ignores responses that were meant for an older session',
     async run(bench) {
       const scene = await bench.gap({ entries: 100 });
       const { cluster, joiner } = scene;
       await scene.boot();
       await scene.equal();
       const old = cluster.tampering.said.filter(({ to }) => to === joiner);
-      check(old.length > 0, 'nobody has answered anything');
+      check(old.length > 0, 'no peer responded');
       await scene.fallBehind(200, 300, [joiner]);
       lying(scene, scene.others(), ({ from, bytes }) => {
         const theirs = old.filter((passing) => passing.from === from).slice(-20);
@@ -145,7 +142,7 @@ export const lieCases: readonly SyncCase[] = [
   },
   {
     id: 'lie-echo',
-    title: 'a peer sends back what it was asked',
+    title: 'a peer echoes requests',
     async run(bench) {
       const scene = await bench.gap({ entries: 200 });
       const { cluster, joiner } = scene;
@@ -165,7 +162,7 @@ export const lieCases: readonly SyncCase[] = [
   },
   {
     id: 'lie-other-mouth',
-    title: 'passes over what one peer says in the place of another',
+    title: 'ignores responses that come from the wrong peer',
     async run(bench) {
       const scene = await bench.gap({ entries: 200 });
       const { cluster, joiner } = scene;
@@ -185,8 +182,7 @@ export const lieCases: readonly SyncCase[] = [
   },
   {
     id: 'lie-questions',
-    title:
-      'providers pass over garbage, and serve on: questions come with it, for two seconds damaged ones too',
+    title: 'providers ignore garbage and keep serving, including two seconds of corrupted requests',
     async run(bench) {
       const scene = await bench.gap({ entries: 200 });
       const { cluster, joiner } = scene;

@@ -14,16 +14,17 @@ async function hopeless(bench: SyncBench, hinder: (scene: Scene) => Promise<void
   await scene.fetched(0.2);
   const { cluster, joiner } = scene;
   await hinder(scene);
-  await cluster.until('the session is over', () => cluster.totals(joiner).failed > 0, DEADLINE_MS);
-  await cluster.until('why is told', () => cluster.status(joiner).sync?.failure != null, DEADLINE_MS);
+  await cluster.until('the session ends', () => cluster.totals(joiner).failed > 0, DEADLINE_MS);
+  await cluster.until(
+    'the failure is reported',
+    () => cluster.status(joiner).sync?.failure != null,
+    DEADLINE_MS,
+  );
   const failure = cluster.status(joiner).sync?.failure;
   same(failure?.code, 'CANNOT_SYNC', 'the code');
   check((failure?.message.length ?? 0) > 10, `the failure should say why: ${failure?.message}`);
   const { role, leader } = cluster.status(joiner);
-  check(
-    role === 'follower' && leader !== null,
-    'the node should follow its leader, whatever becomes of sessions',
-  );
+  check(role === 'follower' && leader !== null, 'the node should follow its leader, even if sessions fail');
   return scene;
 }
 
@@ -58,7 +59,7 @@ async function digestOf(bench: SyncBench, seed: number): Promise<string> {
 export const lifeCases: readonly SyncCase[] = [
   {
     id: 'deadline',
-    title: 'ends with a typed failure when nobody answers, and gets there when somebody does',
+    title: 'fails with a typed error when no peer responds, and catches up once one does',
     async run(bench) {
       const scene = await hopeless(bench, ({ cluster, joiner }) => {
         cluster.tampering.add(({ to }) => (to === joiner ? [] : null));
@@ -69,7 +70,7 @@ export const lifeCases: readonly SyncCase[] = [
   },
   {
     id: 'deadline-of-questions',
-    title: 'ends with a typed failure when nobody hears it',
+    title: 'fails with a typed error when its requests reach no peer',
     async run(bench) {
       const scene = await hopeless(bench, ({ cluster, joiner }) => {
         cluster.tampering.add(({ from }) => (from === joiner ? [] : null));
@@ -80,7 +81,7 @@ export const lifeCases: readonly SyncCase[] = [
   },
   {
     id: 'deadline-of-liars',
-    title: 'ends with a typed failure when everybody sends garbage, and gets there when they stop',
+    title: 'fails with a typed error when all peers send garbage, and catches up once they stop',
     async run(bench) {
       const scene = await hopeless(bench, ({ cluster, joiner }) => {
         const { random } = cluster.sim;
@@ -94,7 +95,7 @@ export const lifeCases: readonly SyncCase[] = [
   },
   {
     id: 'again-and-again',
-    title: 'tries on, and is no burden meanwhile',
+    title: 'keeps retrying, without flooding its peers',
     async run(bench) {
       const scene = await hopeless(bench, ({ cluster, joiner }) => {
         cluster.tampering.add(({ to }) => (to === joiner ? [] : null));
@@ -104,18 +105,18 @@ export const lifeCases: readonly SyncCase[] = [
       const before = asked();
       const { sessions } = cluster.totals(joiner);
       await cluster.sim.runFor(WHILE_MS);
-      check(cluster.totals(joiner).sessions > sessions, 'no further session has begun');
+      check(cluster.totals(joiner).sessions > sessions, 'no further session started');
       const more = asked() - before;
       // Allow two unanswered requests per heartbeat for each of the four peers.
       const plenty = 2 * 4 * (WHILE_MS / HEARTBEAT_MS);
-      check(more < plenty, `${more} questions were sent in ${WHILE_MS} ms, in vain`);
+      check(more < plenty, `${more} unanswered requests were sent in ${WHILE_MS} ms`);
       await scene.recover();
       scene.caughtUp('the node');
     },
   },
   {
     id: 'ended-by-close',
-    title: 'leaves nothing behind when the group is left in the middle',
+    title: 'leaks nothing when the group is closed during a session',
     async run(bench) {
       const { cluster, joiner } = await ended(bench, (scene) =>
         scene.cluster.sim.complete(scene.cluster.member(scene.joiner).group.close()),
@@ -126,7 +127,7 @@ export const lifeCases: readonly SyncCase[] = [
   },
   {
     id: 'ended-by-full-disk',
-    title: 'leaves nothing behind when the disk is full, and gets there when there is room again',
+    title: 'leaks nothing when the disk is full, and catches up once space is free',
     async run(bench) {
       const scene = await ended(bench, async ({ cluster, joiner }) => {
         cluster.member(joiner).store.capacity = 1;
@@ -138,7 +139,7 @@ export const lifeCases: readonly SyncCase[] = [
   },
   {
     id: 'ended-by-success',
-    title: 'leaves nothing behind when it is done: late answers change nothing',
+    title: 'leaks nothing when it is done: late responses have no effect',
     async run(bench) {
       const scene = await bench.gap();
       const { cluster, joiner } = scene;
@@ -152,7 +153,7 @@ export const lifeCases: readonly SyncCase[] = [
   },
   {
     id: 'progress',
-    title: 'reports what grows, is no more than there is, and gets to the end',
+    title: 'reports progress that increases, stays within the total, and completes',
     requires: ['reports'],
     async run(bench) {
       const scene = await bench.gap();
@@ -165,15 +166,18 @@ export const lifeCases: readonly SyncCase[] = [
       check(first !== undefined && last !== undefined, 'nothing was reported');
       check(
         last.bytesDone > first.bytesDone,
-        `${first.bytesDone} bytes at first, and ${last.bytesDone} at last`,
+        `${first.bytesDone} bytes at the start, and ${last.bytesDone} at the end`,
       );
       const least = 900 * scene.entries;
-      check(last.bytesDone >= least, `${last.bytesDone} bytes at last, and ${least} at least were fetched`);
+      check(
+        last.bytesDone >= least,
+        `${last.bytesDone} bytes reported at the end, but at least ${least} were fetched`,
+      );
     },
   },
   {
     id: 'bounded',
-    title: 'holds no more than its bound when the disk is slower than its peers',
+    title: 'stays within its memory bound when the disk is slower than its peers',
     async run(bench) {
       const bound = bench.factory.heldBytes ?? HELD_BYTES;
       const entries = Math.ceil((4 * bound) / 4200);
@@ -191,12 +195,12 @@ export const lifeCases: readonly SyncCase[] = [
       await scene.equal();
       scene.caughtUp();
       const held = Math.max(...cluster.observer.sessions.map((session) => session.held));
-      check(held <= bound, `${held} bytes had come and were not durable, and its bound is ${bound}`);
+      check(held <= bound, `${held} bytes were received and not durable, but its bound is ${bound}`);
     },
   },
   {
     id: 'other-version',
-    title: 'does without a peer with which it has no version of its messages in common',
+    title: 'catches up without a peer that has no message version in common',
     async run(bench) {
       let other = '';
       const scene = await bench.gap({
@@ -219,26 +223,26 @@ export const lifeCases: readonly SyncCase[] = [
       scene.caughtUp();
       const said = cluster.tampering.said.slice(before);
       const mixed = said.filter(({ from, to }) => from === other || to === other);
-      same(mixed.length, 0, 'messages to or from the other one');
+      same(mixed.length, 0, 'messages to or from the incompatible peer');
     },
   },
   {
     id: 'pruned-everywhere',
-    title: 'ends with a typed failure, or gets there otherwise, when every follower has pruned its log',
+    title: 'fails with a typed error, or catches up another way, when every follower has pruned its log',
     async run(bench) {
       const scene = await bench.gap({ entries: 200 });
       await scene.fetched(0.2);
       const { cluster, joiner } = scene;
       for (const id of scene.others()) if (id !== cluster.leader?.id) await cluster.prune(id);
       const over = (): boolean => cluster.totals(joiner).done + cluster.totals(joiner).failed > 0;
-      await cluster.until('a session is over', over, DEADLINE_MS);
+      await cluster.until('a session ends', over, DEADLINE_MS);
       await scene.recover();
       scene.caughtUp('peers');
     },
   },
   {
     id: 'deterministic',
-    title: 'does the same in every run with one seed: no clock, chance or order but the context’s',
+    title: 'is deterministic for a seed: it uses only the context’s clock and randomness',
     async run(bench) {
       for (const seed of [5, 6]) {
         const [one, other] = [await digestOf(bench, seed), await digestOf(bench, seed)];

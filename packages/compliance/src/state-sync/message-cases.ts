@@ -21,7 +21,7 @@ async function messagesOf(bench: SyncBench): Promise<readonly TransitMessage[]> 
     lengths.set(bytes.length, before + 1);
     return before < PER_LENGTH;
   });
-  check(chosen.length > 0, 'nothing was said');
+  check(chosen.length > 0, 'no message was sent');
   return chosen.slice(0, MAX_SAMPLED_MESSAGES);
 }
 
@@ -29,10 +29,10 @@ async function messagesOf(bench: SyncBench): Promise<readonly TransitMessage[]> 
 export const messageCases: readonly SyncCase[] = [
   {
     id: 'identity',
-    title: 'says the same of itself each time it is made',
+    title: 'has the same name, signature and versions in every instance',
     async run({ factory }) {
       const [one, other] = [factory.create('n1'), factory.create('n2')];
-      check(one !== other, 'create gives a fresh strategy for each process');
+      check(one !== other, 'create should return a new strategy for each process');
       const facts = ({ name, signature, wireVersions }: typeof one): unknown => [
         name,
         signature,
@@ -48,7 +48,7 @@ export const messageCases: readonly SyncCase[] = [
   },
   {
     id: 'codec',
-    title: 'reads what it wrote',
+    title: 'round-trips its messages through its codec',
     async run(bench) {
       const strategy = bench.factory.create('n1');
       for (const { version, bytes } of await messagesOf(bench)) {
@@ -59,7 +59,7 @@ export const messageCases: readonly SyncCase[] = [
   },
   {
     id: 'codec-garbage',
-    title: 'throws at bytes that it did not write, or reads a proper message',
+    title: 'throws on invalid bytes, or decodes a valid message',
     async run(bench) {
       const strategy = bench.factory.create('n1');
       const random = new SimRandom('codec');

@@ -13,7 +13,7 @@ function under(rule: (scene: Scene) => Rule): SyncCase['run'] {
     await cluster.until('a session is done', () => cluster.totals(joiner).done > 0, 120_000);
     await scene.recover();
     scene.caughtUp('messages');
-    check(cluster.tampering.tampered > 0, 'no message went by');
+    check(cluster.tampering.tampered > 0, 'no message was sent');
   };
 }
 
@@ -58,12 +58,12 @@ async function slowLine(bench: SyncBench, bytesPerMs: number): Promise<void> {
 
 /** Cases for network faults. */
 export const networkCases: readonly SyncCase[] = [
-  { id: 'questions-lost', title: 'asks again: half of the questions are lost', run: lost(0.5, 'questions') },
-  { id: 'answers-lost', title: 'asks again: half of the answers are lost', run: lost(0.5, 'answers') },
-  { id: 'both-lost', title: 'a third of everything is lost', run: lost(0.33, 'both') },
+  { id: 'questions-lost', title: 'retries when half of the requests are lost', run: lost(0.5, 'questions') },
+  { id: 'answers-lost', title: 'retries when half of the responses are lost', run: lost(0.5, 'answers') },
+  { id: 'both-lost', title: 'a third of all messages are lost', run: lost(0.33, 'both') },
   {
     id: 'first-lost',
-    title: 'asks again: the first three messages to each peer, and from each, are lost',
+    title: 'retries when the first three messages to and from each peer are lost',
     run: under(({ joiner }) => {
       const passed = new Map<string, number>();
       return ({ from, to, bytes }) => {
@@ -76,12 +76,12 @@ export const networkCases: readonly SyncCase[] = [
   },
   {
     id: 'twice',
-    title: 'every message comes twice',
+    title: 'every message is duplicated',
     run: under(() => ({ bytes }) => [{ bytes }, { bytes }]),
   },
   {
     id: 'late-again',
-    title: 'every answer comes once more, 700 ms later',
+    title: 'every response is duplicated 700 ms later',
     run: under(
       ({ joiner }) =>
         ({ to, bytes }) =>
@@ -90,12 +90,12 @@ export const networkCases: readonly SyncCase[] = [
   },
   {
     id: 'late',
-    title: 'every message comes up to 100 ms late, and answers of peers in any order',
+    title: 'every message is delayed by up to 100 ms, and responses are reordered across peers',
     run: under(({ cluster }) => ({ bytes }) => [{ bytes, lateMs: cluster.sim.random.between(0, 100) }]),
   },
   {
     id: 'breaking',
-    title: 'connections break all the time',
+    title: 'connections break continually',
     async run(bench) {
       const scene = await bench.gap();
       const { cluster, joiner } = scene;
@@ -113,19 +113,19 @@ export const networkCases: readonly SyncCase[] = [
   },
   {
     id: 'deaf',
-    title: 'who serves is not heard any more, and hears',
+    title: 'messages from the provider are lost, but not those to it',
     run: (bench) =>
       cutting(bench, ({ cluster, joiner }, provider) => cluster.sim.network.cutOneWay(provider, joiner)),
   },
   {
     id: 'mute',
-    title: 'who serves does not hear any more, and is heard',
+    title: 'messages to the provider are lost, but not those from it',
     run: (bench) =>
       cutting(bench, ({ cluster, joiner }, provider) => cluster.sim.network.cutOneWay(joiner, provider)),
   },
   {
     id: 'only-the-leader',
-    title: 'nobody but the leader can be reached',
+    title: 'only the leader is reachable',
     run: (bench) =>
       cutting(bench, (scene) => {
         const { cluster, joiner } = scene;
@@ -135,13 +135,13 @@ export const networkCases: readonly SyncCase[] = [
   },
   {
     id: 'not-the-leader',
-    title: 'everybody but the leader can be reached',
+    title: 'all peers except the leader are reachable',
     run: (bench) =>
       cutting(bench, ({ cluster, joiner }) => cluster.sim.network.cut(joiner, cluster.leader?.id ?? '')),
   },
   {
     id: 'nobody-for-a-while',
-    title: 'nobody can be reached for five seconds',
+    title: 'no peer is reachable for five seconds',
     async run(bench) {
       const scene = await bench.gap();
       await scene.fetched(0.3);
@@ -157,7 +157,7 @@ export const networkCases: readonly SyncCase[] = [
   },
   {
     id: 'leaders-come-and-go',
-    title: 'the leader changes every second, and what was fetched stays (H24)',
+    title: 'the leader changes every second, and fetched entries are kept (H24)',
     async run(bench) {
       const scene = await bench.gap({ entries: 800 });
       const { cluster, joiner } = scene;
@@ -181,13 +181,14 @@ export const networkCases: readonly SyncCase[] = [
   },
   {
     id: 'slow-line',
-    title: 'a slow line under load deposes nobody',
+    title: 'a slow link under load does not depose the leader',
     // A reply takes half an election timeout.
     run: (bench) => slowLine(bench, 128),
   },
   {
     id: 'very-slow-line',
-    title: 'a line on which an answer takes several election timeouts deposes nobody, and is enough',
+    title:
+      'a link on which a response takes several election timeouts suffices, and does not depose the leader',
     requires: ['slow-lines'],
     run: (bench) => slowLine(bench, 12),
   },

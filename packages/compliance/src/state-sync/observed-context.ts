@@ -38,7 +38,7 @@ export function observedContext<C extends object>(
     };
     const proxy = new Proxy(context, {
       get: (target, name) => {
-        if (seen.over) host.wrong(`a ${seen.role} on ${seen.node} uses ${String(name)} after its end`);
+        if (seen.over) host.wrong(`a ${seen.role} on ${seen.node} uses ${String(name)} after it ended`);
         if (typeof name === 'string' && Object.hasOwn(own, name)) return own[name];
         const value: unknown = Reflect.get(target, name, target);
         return typeof value === 'function' ? value.bind(target) : value;

@@ -105,7 +105,9 @@ export class Observer {
   get leftOvers(): readonly string[] {
     return this.#ended.flatMap(({ seen, isAlive }) =>
       seen.underWay > 0 && isAlive()
-        ? [`a ${seen.role} on ${seen.node} has ended, and work that it started goes on: heed its signal`]
+        ? [
+            `a ${seen.role} on ${seen.node} has ended, but work that it started is still running: observe its signal`,
+          ]
         : [],
     );
   }
@@ -142,7 +144,7 @@ export class Observer {
         try {
           return inner.receive(message, sender, observe(cx));
         } catch (error) {
-          this.problems.push(`the provider of ${seen.node} threw at a message: ${String(error)}`);
+          this.problems.push(`the provider of ${seen.node} threw on a message: ${String(error)}`);
           throw error;
         }
       },
@@ -197,13 +199,15 @@ export class Observer {
       seen.outcomes.push('failed');
       const { code, message } = answer.failed;
       if (code !== 'CANNOT_SYNC' || message === '')
-        this.problems.push(`a session on ${seen.node} failed with ${code}, and not with CANNOT_SYNC and why`);
+        this.problems.push(
+          `a session on ${seen.node} failed with ${code}, instead of CANNOT_SYNC with a reason`,
+        );
       return;
     }
     seen.outcomes.push('done');
     if (verified.index >= position.index) return;
-    const where = `${answer.done.index}, and what is verified ends at ${verified.index} of ${position.index}`;
-    this.problems.push(`a session on ${seen.node} says that it is done at ${where}`);
+    const where = `${answer.done.index}, but the verified entries end at ${verified.index} of ${position.index}`;
+    this.problems.push(`a session on ${seen.node} reports done at ${where}`);
   }
 
   /** Wraps the calls that a session makes to the runtime. */

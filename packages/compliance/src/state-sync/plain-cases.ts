@@ -14,7 +14,7 @@ function fetching(options: Parameters<SyncBench['gap']>[0]): SyncCase['run'] {
 
 /** Cases for gaps of every kind, with well-behaved peers. */
 export const plainCases: readonly SyncCase[] = [
-  { id: 'gap', title: 'fetches what a node lacks, in one session', run: fetching({}) },
+  { id: 'gap', title: "fetches a node's missing entries in one session", run: fetching({}) },
   { id: 'gap-of-one', title: 'fetches a gap of two small entries', run: fetching({ entries: 2, bytes: 1 }) },
   {
     id: 'many-small',
@@ -59,7 +59,7 @@ export const plainCases: readonly SyncCase[] = [
   },
   {
     id: 'empty-state',
-    title: 'lets a blank node into a group in which nothing was ever written',
+    title: 'lets an uninitialized node into a group that has no commands yet',
     async run(bench) {
       const scene = await bench.cluster();
       const leader = await scene.cluster.untilLeader();
@@ -72,7 +72,7 @@ export const plainCases: readonly SyncCase[] = [
   },
   {
     id: 'empty-gap',
-    title: 'is not in the way of a node that restarts and lacks nothing',
+    title: 'does not delay a node that restarts with a complete log',
     async run(bench) {
       const scene = await bench.gap({ entries: 20 });
       await scene.boot();
@@ -86,7 +86,7 @@ export const plainCases: readonly SyncCase[] = [
   },
   {
     id: 'blank-node',
-    title: 'gives everything to a node that lost its disk',
+    title: 'restores everything on a node that lost its disk',
     async run(bench) {
       const scene = await bench.gap();
       scene.cluster.wipe(scene.joiner);
@@ -97,7 +97,7 @@ export const plainCases: readonly SyncCase[] = [
   },
   {
     id: 'under-load',
-    title: 'gets there while the group commits',
+    title: 'catches up while the group keeps committing',
     async run(bench) {
       const scene = await bench.gap();
       scene.writer.start(200);
@@ -111,7 +111,7 @@ export const plainCases: readonly SyncCase[] = [
   },
   {
     id: 'ceiling',
-    title: 'never asks to write above the ceiling, though peers have more',
+    title: 'never writes above the ceiling, even if peers have more',
     async run(bench) {
       const scene = await bench.gap({ entries: 50, bytes: 10 });
       const { cluster, joiner } = scene;
@@ -168,7 +168,7 @@ export const plainCases: readonly SyncCase[] = [
   },
   {
     id: 'deposed-leader',
-    title: 'replaces what a deposed leader wrote and nobody committed (H1)',
+    title: 'replaces uncommitted entries of a deposed leader (H1)',
     async run(bench) {
       const scene = await bench.cluster();
       const { cluster } = scene;
@@ -181,7 +181,7 @@ export const plainCases: readonly SyncCase[] = [
       }
       await cluster.until('it steps down', () => cluster.status(old.id).role !== 'leader');
       scene.joiners = [old.id];
-      await cluster.until('another one leads', () => cluster.leader !== null);
+      await cluster.until('another node becomes leader', () => cluster.leader !== null);
       await scene.writer.write(300, 200);
       cluster.sim.network.heal();
       await scene.equal();
@@ -192,7 +192,7 @@ export const plainCases: readonly SyncCase[] = [
   },
   {
     id: 'all-restart',
-    title: 'goes on when the whole group has restarted',
+    title: 'continues after the whole group has restarted',
     async run(bench) {
       const scene = await bench.gap();
       const { cluster } = scene;
@@ -204,7 +204,7 @@ export const plainCases: readonly SyncCase[] = [
   },
   {
     id: 'several-sources',
-    title: 'takes from several peers in one session',
+    title: 'fetches from several peers in one session',
     requires: ['several'],
     async run(bench) {
       const scene = await bench.gap();
@@ -217,7 +217,7 @@ export const plainCases: readonly SyncCase[] = [
   },
   {
     id: 'spares-leader',
-    title: 'takes nothing from the leader while followers give',
+    title: 'fetches nothing from the leader while followers can serve',
     requires: ['spares-leader'],
     async run(bench) {
       const scene = await bench.gap();
@@ -226,7 +226,7 @@ export const plainCases: readonly SyncCase[] = [
       await scene.equal();
       scene.caughtUp();
       const bytes = scene.bytesFrom(leader.id);
-      check(bytes < 2000, `the leader has sent ${bytes} bytes, and followers had everything`);
+      check(bytes < 2000, `the leader sent ${bytes} bytes, although followers had everything`);
     },
   },
 ];

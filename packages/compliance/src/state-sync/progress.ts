@@ -9,13 +9,13 @@ export function progressProblem(before: SyncProgress | undefined, now: SyncProgr
     return `${bytesDone} of ${bytesTotal} bytes`;
   }
   if (remainingMs !== null && !(Number.isFinite(remainingMs) && remainingMs >= 0)) {
-    return `${remainingMs} ms that remain`;
+    return `${remainingMs} ms remaining`;
   }
-  if ([...sources.values()].some((count) => !isCount(count))) return 'sources that are no counts';
+  if ([...sources.values()].some((count) => !isCount(count))) return 'sources with invalid counts';
   if (before === undefined) return null;
   if (bytesDone < before.bytesDone) return `${bytesDone} bytes after ${before.bytesDone}`;
   for (const [peer, count] of before.sources) {
-    if ((sources.get(peer) ?? 0) < count) return `less of ${peer} than before`;
+    if ((sources.get(peer) ?? 0) < count) return `a lower count for ${peer} than before`;
   }
   return null;
 }

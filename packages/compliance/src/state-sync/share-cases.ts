@@ -14,7 +14,7 @@ interface Event {
 const EVENTS: readonly Event[] = [
   {
     id: 'provider-killed',
-    title: 'whoever serves is killed, and comes back',
+    title: 'the provider is killed, and comes back',
     hits: 'peers',
     async happen({ cluster }, provider) {
       cluster.kill(provider);
@@ -24,13 +24,13 @@ const EVENTS: readonly Event[] = [
   },
   {
     id: 'provider-gone',
-    title: 'whoever serves is killed, and stays away',
+    title: 'the provider is killed, and stays down',
     hits: 'peers',
     happen: ({ cluster }, provider) => cluster.kill(provider),
   },
   {
     id: 'provider-paused',
-    title: 'whoever serves is paused, and resumes late',
+    title: 'the provider is paused, and resumes late',
     hits: 'peers',
     async happen({ cluster }, provider) {
       const { sim } = cluster.member(provider);
@@ -41,7 +41,7 @@ const EVENTS: readonly Event[] = [
   },
   {
     id: 'provider-wiped',
-    title: 'whoever serves loses its disk',
+    title: 'the provider loses its disk',
     hits: 'peers',
     async happen({ cluster }, provider) {
       cluster.wipe(provider);
@@ -50,13 +50,13 @@ const EVENTS: readonly Event[] = [
   },
   {
     id: 'provider-pruned',
-    title: 'whoever serves prunes its log under the session',
+    title: 'the provider prunes its log during the session',
     hits: 'peers',
     happen: ({ cluster }, provider) => cluster.prune(provider),
   },
   {
     id: 'provider-silent',
-    title: 'whoever serves falls silent, and is there',
+    title: 'the provider stays connected, but stops responding',
     hits: 'peers',
     happen: ({ cluster, joiner }, provider) => {
       cluster.tampering.add(({ from, to }) => (from === provider && to === joiner ? [] : null));
@@ -116,7 +116,10 @@ async function keeps(bench: SyncBench, share: number): Promise<void> {
   await scene.equal();
   scene.caughtUp('the node');
   const again = cluster.totals(joiner).entries;
-  check(again <= entries - before + 10, `${again} entries came, and ${entries - before} were missing`);
+  check(
+    again <= entries - before + 10,
+    `${again} entries were received, but only ${entries - before} were missing`,
+  );
 }
 
 /** Cases that inject each fault near the start, in the middle and near the end of a session. */

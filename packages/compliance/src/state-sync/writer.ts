@@ -52,13 +52,16 @@ export class Writer {
     const [first, ...others] = this.#cluster.running;
     for (const { id, machine } of others) {
       if (String(machine.numbers) !== String(first?.machine.numbers)) {
-        problems.push(`${id} holds ${machine.numbers.length} commands, and ${first?.id} others`);
+        problems.push(
+          `${id} holds ${machine.numbers.length} commands, which differ from those of ${first?.id}`,
+        );
       }
     }
     const held = new Set(first?.machine.numbers);
     if (held.size !== first?.machine.numbers.length) problems.push('a command was applied twice');
     const lost = [...this.#acknowledged].filter((number) => !held.has(number));
-    if (lost.length > 0) problems.push(`${lost.length} acknowledged commands are lost, ${lost[0]} first`);
+    if (lost.length > 0)
+      problems.push(`${lost.length} acknowledged commands are lost, starting with ${lost[0]}`);
     return problems;
   }
 

@@ -21,8 +21,11 @@ export function abilityCase(suite: string, declared: readonly string[], known: r
     missing: [],
     run: async () => {
       const unknown = declared.filter((ability) => !known.includes(ability));
-      check(unknown.length === 0, `unknown abilities: ${unknown.join(', ')}; there are ${known.join(', ')}`);
-      same(new Set(declared).size, declared.length, 'the number of different abilities');
+      check(
+        unknown.length === 0,
+        `unknown abilities: ${unknown.join(', ')}; expected some of ${known.join(', ')}`,
+      );
+      same(new Set(declared).size, declared.length, 'the number of distinct abilities');
     },
   };
 }

@@ -23,7 +23,7 @@ export function damaged(bytes: Uint8Array, random: SimRandom): Uint8Array[] {
 
 /** Asserts that decoding and re-encoding gives the same bytes. */
 export function roundTrips<T>(codec: Codec<T>, bytes: Uint8Array, what: string): void {
-  same([...codec.encode(codec.decode(Uint8Array.from(bytes)))], [...bytes], `${what}, read and written`);
+  same([...codec.encode(codec.decode(Uint8Array.from(bytes)))], [...bytes], `${what}, after a round trip`);
 }
 
 /** Asserts that decoding either throws an Error, or returns a value that survives a round trip. */
@@ -32,11 +32,11 @@ export function readsOrThrows<T>(codec: Codec<T>, bytes: Uint8Array): void {
   try {
     value = codec.decode(bytes);
   } catch (error) {
-    check(error instanceof Error, `decode threw ${String(error)}, which is no Error`);
+    check(error instanceof Error, `decode threw ${String(error)}, which is not an Error`);
     return;
   }
   const written = codec.encode(value);
-  same([...codec.encode(codec.decode(written))], [...written], 'what was decoded, written and read again');
+  same([...codec.encode(codec.decode(written))], [...written], 'the decoded value, after another round trip');
 }
 
 /** Returns true if the codec accepts the bytes but re-encodes them differently. */
@@ -52,5 +52,5 @@ export function misreads<T>(codec: Codec<T>, bytes: Uint8Array): boolean {
 export function refusesChance<T>(codec: Codec<T>, random: SimRandom): void {
   let misread = 0;
   for (let i = 0; i < 500; i++) if (misreads(codec, random.bytes(random.below(64)))) misread += 1;
-  check(misread < 50, `decode took random bytes for something else, ${misread} times of 500`);
+  check(misread < 50, `decode accepted random bytes ${misread} times out of 500`);
 }

@@ -13,7 +13,7 @@ export function check(condition: boolean, message: string): asserts condition {
 /** Compares by value, as JSON. @throws ComplianceError if they differ. */
 export function same(actual: unknown, expected: unknown, what: string): void {
   const [is, shouldBe] = [show(actual), show(expected)];
-  check(is === shouldBe, `${what} is ${is}, and should be ${shouldBe}`);
+  check(is === shouldBe, `${what} is ${is}, but should be ${shouldBe}`);
 }
 
 /** Asserts that `work` fails with `code`. @throws ComplianceError if it does not. */
@@ -22,11 +22,11 @@ export async function refused(work: Promise<unknown>, code: ErrorCode, what: str
     await work;
   } catch (error) {
     if (error instanceof SmaltiError && error.code === code) return error;
-    throw new ComplianceError(`${what} should fail with ${code}, and failed with ${String(error)}`, {
+    throw new ComplianceError(`${what} should fail with ${code}, but failed with ${String(error)}`, {
       cause: error,
     });
   }
-  throw new ComplianceError(`${what} should fail with ${code}, and succeeded`);
+  throw new ComplianceError(`${what} should fail with ${code}, but succeeded`);
 }
 
 function show(value: unknown): string {

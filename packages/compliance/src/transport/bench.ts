@@ -85,7 +85,11 @@ export class TransportBench {
         if (this.members.some(({ broken }) => broken !== null) || holds()) end(resolve);
       };
       const timer = this.harness.clock.setTimer(deadlineMs, () => {
-        end(() => reject(new ComplianceError(`not within ${deadlineMs} ms: ${what}; ${this.#state()}`)));
+        end(() =>
+          reject(
+            new ComplianceError(`timed out after ${deadlineMs} ms waiting for: ${what}; ${this.#state()}`),
+          ),
+        );
       });
       this.#waiting.add(look);
       look();

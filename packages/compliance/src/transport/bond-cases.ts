@@ -9,14 +9,15 @@ const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 export const bondCases: readonly TransportCase[] = [
   {
     id: 'bond',
-    title: 'makes a bond of which both sides know the other, and carries messages both ways on both lanes',
+    title:
+      'creates a bond in which each side identifies the other, and carries messages both ways on both lanes',
     async run(bench) {
       const a = await bench.member('a', { protocol: { min: 1, max: 3 } });
       const b = await bench.member('b', { protocol: { min: 2, max: 5 } });
       a.dial(bench.at('b'));
       await bench.until('both have a bond', () => a.peers.length === 1 && b.peers.length === 1);
-      same(a.bond('b').peer, b.local, 'who a has a bond with');
-      same(b.bond('a').peer, a.local, 'who b has a bond with');
+      same(a.bond('b').peer, b.local, 'the peer of a');
+      same(b.bond('a').peer, a.local, 'the peer of b');
       same([a.bond('b').protocol, b.bond('a').protocol], [3, 3], 'the protocol');
       same([a.bond('b').group, b.bond('a').group], [groupNumber(1), groupNumber(1)], 'the group');
       for (const lane of ['control', 'bulk'] as const) {
@@ -25,12 +26,12 @@ export const bondCases: readonly TransportCase[] = [
       }
       await bench.until('all arrived', () => a.received.length === 2 && b.received.length === 2);
       const seen = b.received.map(({ lane, bytes }) => `${lane}: ${new TextDecoder().decode(bytes)}`).sort();
-      same(seen, ['bulk: from a, bulk', 'control: from a, control'], 'what b got');
+      same(seen, ['bulk: from a, bulk', 'control: from a, control'], 'the messages that b received');
     },
   },
   {
     id: 'descriptor',
-    title: 'says what it is and where it can be dialled',
+    title: 'reports its capabilities and its address',
     async run(bench) {
       const transport = await bench.start('a');
       checkDescriptor(transport.descriptor, 'transport');
@@ -40,7 +41,8 @@ export const bondCases: readonly TransportCase[] = [
   },
   {
     id: 'mesh',
-    title: 'gives 4 nodes in 3 groups exactly the bonds of each group, though all dial all, themselves too',
+    title:
+      'gives 4 nodes in 3 groups exactly the bonds of each group, although each dials all nodes including itself',
     async run(bench) {
       const nodes = ['a', 'b', 'c', 'd'];
       const groups: readonly (readonly string[])[] = [
@@ -59,11 +61,11 @@ export const bondCases: readonly TransportCase[] = [
         );
       await bench.until('every group is a mesh', whole);
       await bench.pass(300);
-      check(whole(), 'the meshes should stay whole');
+      check(whole(), 'the meshes should stay complete');
       for (const { names, member } of members) {
-        same(member.made.length, names.length - 1, `bonds that ${member.name} made in all`);
+        same(member.made.length, names.length - 1, `the total number of bonds that ${member.name} made`);
         const wrong = member.refusals.filter(({ code }) => code === 'ALREADY_BONDED');
-        same(wrong, [], `what ${member.name} heard of dialling itself, or a node that was bonded`);
+        same(wrong, [], `the refusals that ${member.name} reported for dialling itself or a bonded node`);
       }
     },
   },
@@ -89,7 +91,7 @@ export const bondCases: readonly TransportCase[] = [
   },
   {
     id: 'dial-early',
-    title: 'goes on dialling until somebody listens',
+    title: 'keeps dialling until the peer listens',
     async run(bench) {
       const address = bench.harness.addressOf('late');
       if (address === null) return;
@@ -102,11 +104,11 @@ export const bondCases: readonly TransportCase[] = [
   },
   {
     id: 'close-group',
-    title: 'departs politely when a group is closed, and says nothing to it afterwards',
+    title: 'notifies its peers when a group is closed, and sends that group no more events',
     async run(bench) {
       const [a, b] = await bench.pair();
       a.close();
-      await bench.until('b knows', () => b.ended.length === 1);
+      await bench.until('b is notified', () => b.ended.length === 1);
       same(b.ended[0]?.reason.code, 'DEPARTED', 'the reason');
       same(b.peers, [], "b's bonds");
       await bench.pass(100);
@@ -114,12 +116,12 @@ export const bondCases: readonly TransportCase[] = [
   },
   {
     id: 'close-bond',
-    title: 'tells the other side why a bond was closed, and makes another one',
+    title: 'sends the peer the reason why a bond was closed, and reconnects',
     async run(bench) {
       const [a, b] = await bench.pair();
       const bond = a.bond('b');
       a.call(() => bond.close('BAD_MESSAGE', 'entry 7 makes no sense'));
-      await bench.until('both know', () => a.ended.length === 1 && b.ended.length === 1);
+      await bench.until('both are notified', () => a.ended.length === 1 && b.ended.length === 1);
       same([a.ended[0]?.reason.code, b.ended[0]?.reason.code], ['BAD_MESSAGE', 'BAD_MESSAGE'], 'the reasons');
       check(b.ended[0]?.reason.detail.includes('entry 7') === true, 'the detail should arrive');
       await bench.until('another bond', () => a.peers.length === 1 && b.peers.length === 1);
@@ -127,7 +129,7 @@ export const bondCases: readonly TransportCase[] = [
   },
   {
     id: 'undial',
-    title: 'keeps the bond of an address that is not dialled any more, and dials it no more',
+    title: 'keeps the bond of an address that is removed from the dial list, but does not redial it',
     async run(bench) {
       const [a, b] = await bench.pair();
       a.call((group) => group.undial(bench.at('b')));
@@ -135,30 +137,30 @@ export const bondCases: readonly TransportCase[] = [
       same(a.peers, ['b'], "a's bonds");
       const bond = b.bond('a');
       b.call(() => bond.close('LINK_LOST', 'a test'));
-      await bench.until('a knows', () => a.ended.length === 1);
+      await bench.until('a is notified', () => a.ended.length === 1);
       await bench.pass(300);
       same(a.peers, [], "a's bonds");
     },
   },
   {
     id: 'broken-link',
-    title: 'makes a new bond when the connection is lost, and nothing of the old one reaches it',
+    title: 'makes a new bond when the connection is lost, and delivers no message of the old bond on it',
     requires: ['break'],
     async run(bench) {
       const [a, b] = await bench.pair();
       const first = a.bond('b');
       for (let i = 0; i < 200; i++) a.send('b', 'control', text('old'));
       bench.breakLinks();
-      await bench.until('both know', () => a.ended.length >= 1 && b.ended.length >= 1);
+      await bench.until('both are notified', () => a.ended.length >= 1 && b.ended.length >= 1);
       same(a.ended[0]?.reason.code, 'LINK_LOST', 'the reason');
-      check(!first.send('control', text('old')), 'the old bond should take nothing');
+      check(!first.send('control', text('old')), 'the old bond should reject messages');
       await bench.until('another bond', () => a.peers.length === 1 && b.peers.length === 1);
       for (let i = 0; i < 10; i++) a.send('b', 'control', text('new'));
       const on = b.bond('a');
       const fresh = (): string[] =>
         b.received.filter(({ bond }) => bond === on).map(({ bytes }) => new TextDecoder().decode(bytes));
-      await bench.until('the new ones arrived', () => fresh().length === 10);
-      same(new Set(fresh()).size, 1, 'what came on the new bond');
+      await bench.until('the new messages arrived', () => fresh().length === 10);
+      same(new Set(fresh()).size, 1, 'the messages on the new bond');
     },
   },
   {
@@ -168,7 +170,7 @@ export const bondCases: readonly TransportCase[] = [
     async run(bench) {
       const [a] = await bench.pair();
       await bench.kill('b');
-      await bench.until('a knows', () => a.ended.length === 1);
+      await bench.until('a is notified', () => a.ended.length === 1);
       const again = await bench.member('b', { boot: 2 });
       again.dial(bench.at('a'));
       await bench.until('another bond', () => a.peers.length === 1 && again.peers.length === 1);
@@ -188,5 +190,5 @@ async function sendSoon(
   const writables = member.writables.length;
   if (member.send(to, lane, bytes)) return;
   await bench.until('the lane is writable', () => member.writables.length > writables);
-  check(member.send(to, lane, bytes), 'a writable lane should take a message');
+  check(member.send(to, lane, bytes), 'a writable lane should accept a message');
 }

@@ -5,7 +5,7 @@ import type { TransportCase } from './case-list.ts';
 export const declaredCases: readonly TransportCase[] = [
   {
     id: 'undeclared',
-    title: 'is asked for nothing that was not declared',
+    title: 'is not tested for abilities that it did not declare',
     async run(bench) {
       await bench.start('a');
       if (!bench.abilities.includes('kill')) await refusedFor('kill', () => bench.kill('a'));
@@ -20,5 +20,5 @@ async function refusedFor(ability: string, want: () => Promise<void>): Promise<v
   } catch (error) {
     if (String(error).includes(ability)) return;
   }
-  throw new ComplianceError(`to ask for ${ability}, which was not declared, should be refused`);
+  throw new ComplianceError(`using the undeclared ability ${ability} should be refused`);
 }

@@ -154,7 +154,8 @@ export class Member implements BondEvents {
     this.#note(() => {
       if (!this.#live.delete(bond)) this.#wrong(`the end of a bond with ${bond.peer.id} that does not exist`);
       if (this.group.bonds.includes(bond)) this.#wrong('a bond that has ended is still among the bonds');
-      if (bond.send('control', new Uint8Array(1))) this.#wrong('a bond that has ended still takes messages');
+      if (bond.send('control', new Uint8Array(1)))
+        this.#wrong('a bond that has ended still accepts messages');
       this.ended.push({ bond, reason });
     });
   }
@@ -165,8 +166,8 @@ export class Member implements BondEvents {
 
   #note(event: () => void): void {
     if (this.#closed) this.#wrong('an event after the group was closed');
-    if (this.#inside) this.#wrong('an event within another one');
-    if (this.#calling) this.#wrong('an event within a call to the transport');
+    if (this.#inside) this.#wrong('a reentrant event');
+    if (this.#calling) this.#wrong('a synchronous event during a call to the transport');
     this.#inside = true;
     event();
     this.#inside = false;

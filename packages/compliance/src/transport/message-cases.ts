@@ -14,14 +14,14 @@ const numberOf = (bytes: Uint8Array): number =>
 export const messageCases: readonly TransportCase[] = [
   {
     id: 'order',
-    title: 'delivers the messages of each lane whole, unchanged, once and in order',
+    title: 'delivers the messages of each lane complete, unchanged, once and in order',
     async run(bench) {
       const [a, b] = await bench.pair();
       const sizes = [4, 5, 100, 127, 128, 4000, 16_383, 16_384, 70_000];
       const count = 900;
       for (let i = 0; i < count; i++) {
         const bytes = filled(sizes[i % sizes.length] as number, i);
-        check(a.send('b', i % 3 === 0 ? 'bulk' : 'control', bytes), 'there should be room');
+        check(a.send('b', i % 3 === 0 ? 'bulk' : 'control', bytes), 'the lane should have space');
         if (i % 100 === 0) await bench.pass(0);
       }
       await bench.until('all arrived', () => b.received.length >= count);
@@ -48,7 +48,7 @@ export const messageCases: readonly TransportCase[] = [
   },
   {
     id: 'own-bytes',
-    title: "gives the receiver bytes of its own: changing them does not change the sender's",
+    title: "gives the receiver its own copy of the bytes: changing it does not affect the sender's",
     async run(bench) {
       const [a, b] = await bench.pair();
       const bytes = filled(100, 7);
@@ -60,13 +60,13 @@ export const messageCases: readonly TransportCase[] = [
   },
   {
     id: 'largest',
-    title: 'carries a message of the largest size, and takes none that is larger',
+    title: 'carries a message of the maximum size, and rejects a larger one',
     async run(bench) {
       const most = 2 * 1024 * 1024;
       const [a, b] = await bench.pair({ maxMessageBytes: most });
-      check(!a.send('b', 'control', new Uint8Array(most + 1)), 'a larger message should not be taken');
+      check(!a.send('b', 'control', new Uint8Array(most + 1)), 'a larger message should be rejected');
       for (const lane of ['control', 'bulk'] as const) {
-        check(a.send('b', lane, filled(most, 3)), 'a message of the largest size should be taken');
+        check(a.send('b', lane, filled(most, 3)), 'a message of the maximum size should be accepted');
       }
       await bench.until('both arrived', () => b.received.length === 2);
       same(
@@ -79,7 +79,8 @@ export const messageCases: readonly TransportCase[] = [
   },
   {
     id: 'back-pressure',
-    title: 'says no at the bound of a lane, says when there is room again, and loses nothing that it took',
+    title:
+      "applies backpressure at a lane's limit, signals when it is writable again, and loses no accepted message",
     async run(bench) {
       const bound = 256 * 1024;
       const [a, b] = await bench.pair({ controlQueueBytes: bound, bulkQueueBytes: bound });
@@ -88,11 +89,11 @@ export const messageCases: readonly TransportCase[] = [
         while (taken < 10_000 && a.send('b', lane, filled(8192, taken))) taken += 1;
         check(
           taken * 8192 >= bound / 2 && taken < 10_000,
-          `${taken} messages were taken by a lane of ${bound} bytes`,
+          `a lane of ${bound} bytes accepted ${taken} messages`,
         );
-        check(a.bond('b').queued(lane) <= bound + 1024, `${a.bond('b').queued(lane)} bytes wait`);
-        await bench.until('there is room', () => a.writables.some((each) => each.lane === lane));
-        check(a.send('b', lane, filled(8192, taken)), 'a writable lane should take a message');
+        check(a.bond('b').queued(lane) <= bound + 1024, `${a.bond('b').queued(lane)} bytes are queued`);
+        await bench.until('the lane has space', () => a.writables.some((each) => each.lane === lane));
+        check(a.send('b', lane, filled(8192, taken)), 'a writable lane should accept a message');
         const got = (): number => b.received.filter((each) => each.lane === lane).length;
         await bench.until('all arrived', () => got() === taken + 1);
       }
@@ -100,13 +101,14 @@ export const messageCases: readonly TransportCase[] = [
   },
   {
     id: 'lanes',
-    title: 'lets control pass while bulk is full (H28)',
+    title: 'delivers control messages while the bulk lane is full (H28)',
     async run(bench) {
       const [a, b] = await bench.pair({ bulkQueueBytes: 64 * 1024 * 1024 });
       a.send('b', 'bulk', filled(100, 0));
       await bench.until('bulk works', () => b.received.length === 1);
-      for (let i = 1; i <= 500; i++) check(a.send('b', 'bulk', filled(65_536, i)), 'there should be room');
-      check(a.send('b', 'control', filled(100, 1)), 'control should take it');
+      for (let i = 1; i <= 500; i++)
+        check(a.send('b', 'bulk', filled(65_536, i)), 'the lane should have space');
+      check(a.send('b', 'control', filled(100, 1)), 'the control lane should accept the message');
       await bench.until('control arrived', () => b.received.some(({ lane }) => lane === 'control'));
       const before = b.received.filter(({ lane }) => lane === 'bulk').length;
       check(before < 400, `${before} of 500 bulk messages came before it`);

@@ -8,7 +8,7 @@ function refused(code: Refusal['code'], a: MemberOptions, b: MemberOptions): Tra
     const one = await bench.member('a', a);
     const other = await bench.member('b', b);
     one.dial(bench.at('b'));
-    await bench.until('both were told', () => one.refusals.length > 0 && other.refusals.length > 0);
+    await bench.until('both report a refusal', () => one.refusals.length > 0 && other.refusals.length > 0);
     same([one.refusals[0]?.code, other.refusals[0]?.code], [code, code], 'the codes');
     for (const { detail } of [...one.refusals, ...other.refusals]) {
       check(detail.includes(': '), `a refusal should say what to do: ${detail}`);
@@ -57,27 +57,27 @@ export const refusalCases: readonly TransportCase[] = [
   },
   {
     id: 'version-mismatch',
-    title: 'refuses a node that speaks no version of the protocol in common',
+    title: 'refuses a node that has no protocol version in common',
     run: refused('VERSION_MISMATCH', { protocol: { min: 1, max: 2 } }, { protocol: { min: 3, max: 4 } }),
   },
   {
     id: 'key-rotation',
-    title: 'takes any of the accepted keys of both sides',
+    title: 'accepts any key that both sides list',
     run: accepted({ keys: [9, 8, 7] }, { keys: [1, 7] }, 1),
   },
   {
     id: 'blank-and-born',
-    title: 'gives a blank node the id of the group that was born, by an id in common',
+    title: 'gives an uninitialized node the id of the existing group, through an id that both know',
     run: accepted({ groups: [5, 2], cluster: 1 }, { groups: [2] }, 5),
   },
   {
     id: 'two-blank',
-    title: 'lets two blank nodes meet under any id in common',
+    title: 'connects two uninitialized nodes through any id that both know',
     run: accepted({ groups: [3, 4] }, { groups: [4] }, 4),
   },
   {
     id: 'oneself',
-    title: 'notices quietly that it dialled itself',
+    title: 'detects that it dialled itself, without reporting an error',
     async run(bench) {
       const a = await bench.member('a');
       a.dial(bench.at('a'));
@@ -105,10 +105,14 @@ export const refusalCases: readonly TransportCase[] = [
       same([a.made.length, a.ended.length], [1, 0], 'bonds made and ended');
       // The refusal may also come after authentication, as bonds that close as soon as they are established.
       const codes = second.ended.map(({ reason }) => reason.code);
-      same(codes, Array(second.made.length).fill('ALREADY_BONDED'), 'how the bonds of the second one ended');
+      same(
+        codes,
+        Array(second.made.length).fill('ALREADY_BONDED'),
+        "the end reasons of the second process's bonds",
+      );
       // The duplicate also dials the first node directly.
       second.dial(bench.at('b1'));
-      await bench.until('they notice each other', () => first.refusals.length > 0);
+      await bench.until('they detect each other', () => first.refusals.length > 0);
       same(first.refusals[0]?.code, 'ALREADY_BONDED', 'the code');
     },
   },

@@ -65,8 +65,9 @@ export function checkPart(
     throw new DamagedPart(name, what, cause);
   };
   const most = maxBytesOf(expected, format);
-  if (bytes.length > most) refuse(`${bytes.length} bytes, and at most ${most} are possible`);
-  if (!isNameOf(name, bytes, hasher)) refuse(`its bytes are those of ${nameOfPart(bytes, hasher)}`);
+  if (bytes.length > most) refuse(`${bytes.length} bytes, but at most ${most} are allowed`);
+  if (!isNameOf(name, bytes, hasher))
+    refuse(`hash mismatch: its content hashes to ${nameOfPart(bytes, hasher)}`);
   let part: Part;
   try {
     part = decodePart(bytes);
@@ -76,10 +77,9 @@ export function checkPart(
   if (expected.kind === 'split') return { part, below: belowSplit(part, expected.length, format, refuse) };
   const below = belowNode(part, expected.level, format, refuse);
   const items = part.kind === 'leaf' ? part.items : sum(below, (each) => (each as Child).items);
-  if (items !== expected.items) refuse(`${items} items below it, and ${expected.items} were announced`);
+  if (items !== expected.items) refuse(`it contains ${items} items, but its parent lists ${expected.items}`);
   const all = bytes.length + sum(below, (each) => bytesBelow(each, format));
-  if (all !== expected.bytes)
-    refuse(`${all} bytes with what is below it, and ${expected.bytes} were announced`);
+  if (all !== expected.bytes) refuse(`its subtree has ${all} bytes, but its parent lists ${expected.bytes}`);
   return { part, below };
 }
 
@@ -91,8 +91,10 @@ function belowNode(
   format: CheckpointFormat,
   refuse: Refuse,
 ): ExpectedPart[] {
-  if (part.kind !== 'leaf' && part.kind !== 'inner') return refuse(`a ${part.kind} where a node must be`);
-  if (level !== null && part.level !== level) refuse(`a node of level ${part.level}, where ${level} must be`);
+  if (part.kind !== 'leaf' && part.kind !== 'inner')
+    return refuse(`expected a tree node, but found a ${part.kind}`);
+  if (level !== null && part.level !== level)
+    refuse(`expected a tree node of level ${level}, but found level ${part.level}`);
   if (part.kind === 'inner') {
     return part.children.map((child) => ({ kind: 'node', level: part.level - 1, ...child }));
   }
@@ -106,15 +108,16 @@ function belowNode(
 
 function belowSplit(part: Part, length: number, format: CheckpointFormat, refuse: Refuse): ExpectedPart[] {
   if (length <= segmentBytes(format)) {
-    if (part.kind !== 'segment') return refuse(`a ${part.kind} where a segment must be`);
+    if (part.kind !== 'segment') return refuse(`expected a segment, but found a ${part.kind}`);
     if (part.bytes.length !== length)
-      refuse(`a segment of ${part.bytes.length} bytes, where ${length} must be`);
+      refuse(`expected a segment of ${length} bytes, but found ${part.bytes.length}`);
     return [];
   }
-  if (part.kind !== 'segments') return refuse(`a ${part.kind} where a list of segments must be`);
+  if (part.kind !== 'segments') return refuse(`expected a list of segments, but found a ${part.kind}`);
   const lengths = childLengths(length, format);
   const { names } = part;
-  if (names.length !== lengths.length) refuse(`${names.length} segments, where ${lengths.length} must be`);
+  if (names.length !== lengths.length)
+    refuse(`expected ${lengths.length} segments, but found ${names.length}`);
   return names.map((name, i) => ({ kind: 'split', name, length: lengths[i] as number }));
 }
 

@@ -49,15 +49,14 @@ export function checkFormat(format: CheckpointFormat): CheckpointFormat {
   const { version, minBytes, targetBytes, maxBytes } = format;
   if (version !== CHECKPOINT_VERSION) {
     throw new RangeError(
-      `format ${version} of checkpoints is not known here; this program knows ${CHECKPOINT_VERSION}`,
+      `unsupported checkpoint format ${version}; this program supports ${CHECKPOINT_VERSION}`,
     );
   }
   const whole = [minBytes, targetBytes, maxBytes].every(Number.isSafeInteger);
   const ordered = MIN_NODE_BYTES <= minBytes && minBytes < targetBytes && targetBytes < maxBytes;
   if (!whole || !ordered || maxBytes > MAX_NODE_BYTES) {
     throw new RangeError(
-      `bytes of parts must be ${MIN_NODE_BYTES} <= min < target < max <= ${MAX_NODE_BYTES}, ` +
-        `not ${minBytes}, ${targetBytes}, ${maxBytes}`,
+      `part sizes must satisfy ${MIN_NODE_BYTES} <= min < target < max <= ${MAX_NODE_BYTES}, but are ${minBytes}, ${targetBytes}, ${maxBytes}`,
     );
   }
   return format;

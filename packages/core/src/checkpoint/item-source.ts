@@ -22,7 +22,7 @@ export function* itemsOf(source: ItemSource, bytes: number): Generator<readonly 
     const count = Math.max(1, Math.min(MAX_BATCH_ITEMS, Math.floor(bytes / average)));
     const to = Math.min(source.length, at + count);
     const items = source.items(at, to);
-    invariant(items.length === to - at, `a snapshot gave ${items.length} items of ${to - at}`);
+    invariant(items.length === to - at, `a snapshot returned ${items.length} items instead of ${to - at}`);
     yield items;
     let length = 0;
     for (const { key, value } of items) length += key.length + value.length + 1;

@@ -23,7 +23,7 @@ export function encodeMarker({ format }: Marker): Uint8Array {
 export function decodeMarker(bytes: Uint8Array): Marker {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();
-  if (layout !== LAYOUT) throw new DecodeError(`marker layout ${layout}, known is ${LAYOUT}`, 0);
+  if (layout !== LAYOUT) throw new DecodeError(`unsupported marker layout ${layout}; expected ${LAYOUT}`, 0);
   const marker = { format: readFormat(reader) };
   reader.end();
   return marker;

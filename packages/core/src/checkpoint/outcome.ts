@@ -30,10 +30,10 @@ export function encodeOutcome(outcome: CheckpointOutcome): Uint8Array {
 export function decodeOutcome(bytes: Uint8Array): CheckpointOutcome {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();
-  if (layout !== LAYOUT) throw new DecodeError(`outcome layout ${layout}, known is ${LAYOUT}`, 0);
+  if (layout !== LAYOUT) throw new DecodeError(`unsupported outcome layout ${layout}; expected ${LAYOUT}`, 0);
   const at = reader.offset;
   const verdict = VERDICTS[reader.u8()];
-  if (verdict === undefined) throw new DecodeError('no outcome of a checkpoint', at);
+  if (verdict === undefined) throw new DecodeError('invalid checkpoint outcome', at);
   const marker = toIndex(reader.varint());
   const outcome: CheckpointOutcome =
     verdict === 'agreed'

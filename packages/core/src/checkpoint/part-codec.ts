@@ -111,14 +111,14 @@ export function decodePart(bytes: Uint8Array): Part {
     case PartKind.inner:
       return readInner(reader);
     case PartKind.segment:
-      if (reader.remaining === 0) throw new DecodeError('a segment without bytes', reader.offset);
+      if (reader.remaining === 0) throw new DecodeError('an empty segment', reader.offset);
       return { kind: 'segment', bytes: reader.raw(reader.remaining) };
     case PartKind.segments:
       return { kind: 'segments', names: readNames(reader) };
     case PartKind.root:
       return { kind: 'root', bytes };
     default:
-      throw new DecodeError(`a part of kind ${kind}, which is none`, 0);
+      throw new DecodeError(`unknown part kind ${kind}`, 0);
   }
 }
 
@@ -135,13 +135,13 @@ function readLeaf(bytes: Uint8Array, reader: ByteReader): Leaf {
       const key = reader.offset;
       reader.skip(head / 2);
       if (before >= 0 && compareWithin(bytes, before, beforeEnd, key, reader.offset) >= 0) {
-        throw new DecodeError('items that are not in the order of their keys', at);
+        throw new DecodeError('items are not sorted by key', at);
       }
       before = key;
       beforeEnd = reader.offset;
       reader.skip(reader.varint());
     } else {
-      if (head !== 1) throw new DecodeError('an entry of a leaf that is none', at);
+      if (head !== 1) throw new DecodeError('invalid leaf entry', at);
       splits.push(readSplit(reader, at));
     }
     items += 1;
@@ -198,7 +198,7 @@ function readInner(reader: ByteReader): Part {
     const at = reader.offset;
     const name = nameFromBytes(reader.raw(NAME_BYTES));
     const [items, bytes] = [reader.varint(), reader.varint()];
-    if (items === 0 || bytes === 0) throw new DecodeError('a child with nothing below it', at);
+    if (items === 0 || bytes === 0) throw new DecodeError('an empty subtree', at);
     children.push({ name, items, bytes });
   } while (reader.remaining > 0);
   return { kind: 'inner', level, children };

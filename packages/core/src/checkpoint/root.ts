@@ -63,7 +63,7 @@ export function encodeRoot(root: CheckpointRoot): Uint8Array {
   }
   const bytes = writer.finish();
   if (bytes.length > MAX_ROOT_BYTES) {
-    throw new RangeError(`a root of ${bytes.length} bytes, and at most ${MAX_ROOT_BYTES} are possible`);
+    throw new RangeError(`the root has ${bytes.length} bytes, but at most ${MAX_ROOT_BYTES} are allowed`);
   }
   return bytes;
 }
@@ -72,7 +72,7 @@ export function encodeRoot(root: CheckpointRoot): Uint8Array {
 export function decodeRoot(bytes: Uint8Array): CheckpointRoot {
   if (bytes.length > MAX_ROOT_BYTES) throw new DecodeError(`a root of ${bytes.length} bytes`, 0);
   const reader = new ByteReader(bytes);
-  if (reader.u8() !== PartKind.root) throw new DecodeError('no root of a checkpoint', 0);
+  if (reader.u8() !== PartKind.root) throw new DecodeError('not a checkpoint root', 0);
   const format = readFormat(reader);
   try {
     const header = {
@@ -115,11 +115,10 @@ function readSections(reader: ByteReader): Section[] {
 function checkSections(sections: readonly Section[]): void {
   if (sections.length > MAX_SECTIONS) throw new RangeError(`${sections.length} sections`);
   for (const [i, { name, top, items }] of sections.entries()) {
-    if (!/^[a-z0-9-]{1,64}$/.test(name))
-      throw new RangeError(`a section cannot be named ${JSON.stringify(name)}`);
+    if (!/^[a-z0-9-]{1,64}$/.test(name)) throw new RangeError(`invalid section name ${JSON.stringify(name)}`);
     const before = sections[i - 1]?.name;
     if (before !== undefined && before >= name) throw new RangeError(`section ${name} comes after ${before}`);
     if ((top === null) !== (items === 0))
-      throw new RangeError(`section ${name} has ${items} items, and no top`);
+      throw new RangeError(`section ${name} has ${items} items, but no top node`);
   }
 }

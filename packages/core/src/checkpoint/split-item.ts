@@ -37,9 +37,7 @@ export function mustSplit(item: InlineEntry, { maxBytes }: CheckpointFormat): bo
 export function splitLength({ key, value }: InlineEntry): number {
   const length = 4 + key.length + value.length;
   if (length > MAX_ITEM_BYTES) {
-    throw new RangeError(
-      `an item of a snapshot has ${length} bytes, and at most ${MAX_ITEM_BYTES} are possible`,
-    );
+    throw new RangeError(`a snapshot item has ${length} bytes, but at most ${MAX_ITEM_BYTES} are allowed`);
   }
   return length;
 }

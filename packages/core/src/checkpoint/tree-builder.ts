@@ -113,10 +113,7 @@ export class TreeBuilder {
   #follow(key: Uint8Array): number {
     if (this.#last !== null && compareBytes(this.#last, key) >= 0) {
       const [shown, before] = [toHex(key.subarray(0, 40)), toHex(this.#last.subarray(0, 40))];
-      invariant(
-        false,
-        `items of a snapshot come in the order of their keys, and ${shown} came after ${before}`,
-      );
+      invariant(false, `snapshot items must be sorted by key, but ${shown} came after ${before}`);
     }
     this.#last = key;
     return this.#hasher.crc32(key);

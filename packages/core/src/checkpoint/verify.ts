@@ -15,7 +15,7 @@ import { type Walk, type WalkStep, walkTree } from './walk.ts';
  */
 export function openRoot(name: PartName, bytes: Uint8Array, hasher: Hasher): CheckpointRoot {
   if (!isNameOf(name, bytes, hasher)) {
-    throw new DamagedPart(name, `its bytes are those of ${nameOfPart(bytes, hasher)}`);
+    throw new DamagedPart(name, `hash mismatch: its content hashes to ${nameOfPart(bytes, hasher)}`);
   }
   try {
     return decodeRoot(bytes);
@@ -48,10 +48,7 @@ export function* verifyCheckpoint(name: PartName, hasher: Hasher): Walk<Checkpoi
     }
     const { top } = builder.finish();
     if (top !== section.top) {
-      throw new DamagedPart(
-        section.top ?? name,
-        `section ${section.name} is cut at other places than it should be`,
-      );
+      throw new DamagedPart(section.top ?? name, `section ${section.name} has the wrong chunk boundaries`);
     }
   }
   return root;

@@ -98,7 +98,7 @@ class TreeWalker {
 
   #follows(leaf: ExpectedPart, { key }: SnapshotItem): void {
     if (this.#last === null || compareBytes(this.#last, key) < 0) return;
-    throw new DamagedPart(leaf.name, 'its items are not in the order of their keys');
+    throw new DamagedPart(leaf.name, 'its items are not sorted by key');
   }
 
   /** Reassembles split items from their top parts. Each segment has a known offset, so segments can be read in any order. */
@@ -138,7 +138,8 @@ class TreeWalker {
     } catch (error) {
       throw new DamagedPart(top.name, (error as Error).message, error);
     }
-    if (!mustSplit(item, this.#format)) throw new DamagedPart(top.name, 'an item is split that need not be');
+    if (!mustSplit(item, this.#format))
+      throw new DamagedPart(top.name, 'an item is split although it is small enough');
     return item;
   }
 

@@ -32,10 +32,11 @@ function keyBytes(key: SessionKey): Uint8Array {
 
 /** @throws DecodeError if the item was not written by {@link headItem}. */
 export function readHead({ key, value }: SnapshotItem): SessionTableHead {
-  if (key.length > 0) throw new DecodeError('a table of sessions without a head', 0);
+  if (key.length > 0) throw new DecodeError('the session table has no header', 0);
   const reader = new ByteReader(value);
   const format = reader.u8();
-  if (format !== FORMAT) throw new DecodeError(`session table format ${format}, known is ${FORMAT}`, 0);
+  if (format !== FORMAT)
+    throw new DecodeError(`unsupported session table format ${format}; expected ${FORMAT}`, 0);
   const head = { time: reader.varint(), stamp: reader.varint(), floor: reader.varint() };
   reader.end();
   return head;

@@ -21,7 +21,7 @@ export interface CommandId {
 export function toClientSessionId(text: string): ClientSessionId {
   if (!/^[0-9a-f]{32}$/.test(text)) {
     throw new RangeError(
-      `a client session must be 32 hex digits, and ${JSON.stringify(text.slice(0, 80))} is not`,
+      `invalid client session ${JSON.stringify(text.slice(0, 80))}: must be 32 hex digits`,
     );
   }
   return text as ClientSessionId;

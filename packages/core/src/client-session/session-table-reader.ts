@@ -22,14 +22,14 @@ export class SessionTableReader {
   #add(session: OpenSession): void {
     if (this.#sessions.size === MAX_SESSIONS) throw new DecodeError(`more than ${MAX_SESSIONS} sessions`, 0);
     if (this.#sessions.has(session.usedAt)) {
-      throw new DecodeError(`two sessions were used last by entry ${session.usedAt}`, 0);
+      throw new DecodeError(`two sessions have the same last entry, ${session.usedAt}`, 0);
     }
     this.#sessions.set(session.usedAt, session);
   }
 
   /** Returns the table after the last item. It evicts sessions in the same order as the table that was captured. */
   finish(): SessionTable {
-    if (this.#head === null) throw new DecodeError('a table of sessions without a head', 0);
+    if (this.#head === null) throw new DecodeError('the session table has no header', 0);
     const order = Float64Array.from(this.#sessions.keys()).sort();
     const sessions: OpenSession[] = [];
     for (const usedAt of order) sessions.push(this.#sessions.get(usedAt) as OpenSession);

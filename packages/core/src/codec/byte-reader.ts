@@ -59,13 +59,13 @@ export class ByteReader {
       const byte = this.u8();
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) {
-        if (byte === 0) throw new DecodeError('a number is written longer than it needs to be', start);
+        if (byte === 0) throw new DecodeError('a number has an overlong encoding', start);
         if (value > Number.MAX_SAFE_INTEGER) break;
         return value;
       }
       scale *= 0x80;
     }
-    throw new DecodeError('a number is beyond 2^53 - 1', start);
+    throw new DecodeError('a number exceeds 2^53 - 1', start);
   }
 
   /** Skips `length` bytes. */
@@ -83,7 +83,7 @@ export class ByteReader {
   bytes(limit: number = Number.MAX_SAFE_INTEGER): Uint8Array {
     const start = this.#at;
     const length = this.varint();
-    if (length > limit) throw new DecodeError(`${length} bytes where at most ${limit} are allowed`, start);
+    if (length > limit) throw new DecodeError(`${length} bytes, but at most ${limit} are allowed`, start);
     return this.raw(length);
   }
 
@@ -93,13 +93,13 @@ export class ByteReader {
     try {
       return textCodec.decode(bytes);
     } catch {
-      throw new DecodeError('text that is not UTF-8', start);
+      throw new DecodeError('invalid UTF-8', start);
     }
   }
 
   /** Asserts that all bytes were read. @throws DecodeError otherwise. */
   end(): void {
-    if (this.remaining > 0) throw new DecodeError(`${this.remaining} bytes too many`, this.#at);
+    if (this.remaining > 0) throw new DecodeError(`${this.remaining} trailing bytes`, this.#at);
   }
 
   get #view(): DataView {
@@ -124,6 +124,6 @@ export function readSafeInteger(view: DataView, at: number): number {
   const low = view.getUint32(at, true);
   // Avoid the multiplication: V8 treats the product as a float, changes the fields it is stored in, and deoptimizes their readers.
   if (high === 0) return low;
-  if (high > 0x1f_ffff) throw new DecodeError('a number is beyond 2^53 - 1', at);
+  if (high > 0x1f_ffff) throw new DecodeError('a number exceeds 2^53 - 1', at);
   return high * 0x1_0000_0000 + low;
 }

@@ -141,7 +141,7 @@ export function decodeEnvelope(bytes: Uint8Array, from = 0): CommandEnvelope {
   const opens = (first & OPENING) !== 0;
   const isRun = (first & RUN) !== 0;
   if (first >= 2 * RUN || (isRun && !isCommand) || (opens && (type === 'plain' || type === 'close'))) {
-    throw new DecodeError('an envelope of a type that is not known', 0);
+    throw new DecodeError('unknown envelope type', 0);
   }
   switch (type) {
     case 'plain': {
@@ -155,7 +155,7 @@ export function decodeEnvelope(bytes: Uint8Array, from = 0): CommandEnvelope {
       const session = readKey(reader, bytes);
       const sequence = reader.varint();
       const through = readThrough(reader, sequence, opens);
-      if (sequence === 0) throw new DecodeError('a command without a number', reader.offset);
+      if (sequence === 0) throw new DecodeError('a command has no sequence number', reader.offset);
       const opening = opens ? reader.varint() : null;
       if (!isRun) {
         const command = bytes.subarray(reader.offset);
@@ -170,7 +170,7 @@ export function decodeEnvelope(bytes: Uint8Array, from = 0): CommandEnvelope {
       const through = readThrough(reader, sequence, opens);
       const opening = opens ? reader.varint() : null;
       reader.end();
-      if (sequence === 0 && opening === null) throw new DecodeError('a fill of nothing', 0);
+      if (sequence === 0 && opening === null) throw new DecodeError('an empty fill command', 0);
       return { type, session, sequence, through, opening };
     }
     case 'close': {
@@ -190,7 +190,10 @@ function readKey(reader: ByteReader, bytes: Uint8Array): SessionKey {
 function readThrough(reader: ByteReader, sequence: number, opens: boolean): number {
   const through = Math.max(0, sequence - 1) - reader.varint();
   if (through < 0 || (opens && sequence > 1)) {
-    throw new DecodeError(`number ${sequence} of a session, replies read through ${through}`, reader.offset);
+    throw new DecodeError(
+      `sequence number ${sequence} is not above the acknowledged replies, ${through}`,
+      reader.offset,
+    );
   }
   return through;
 }

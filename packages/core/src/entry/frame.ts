@@ -89,8 +89,7 @@ export class Framer {
     const entries = readFrames(bytes);
     let at = 0;
     for (const entry of entries) {
-      if (!this.verify(entry))
-        throw new DecodeError(`the checksum of entry ${entry.index} does not hold`, at);
+      if (!this.verify(entry)) throw new DecodeError(`checksum mismatch in entry ${entry.index}`, at);
       at += entry.frame.length;
     }
     return entries;
@@ -112,13 +111,17 @@ export function readFrames(bytes: Uint8Array): Entry[] {
   const entries: Entry[] = [];
   let at = 0;
   while (at < bytes.length) {
-    if (bytes.length - at < FRAME_HEADER_BYTES) throw new DecodeError('an entry ends within its header', at);
+    if (bytes.length - at < FRAME_HEADER_BYTES)
+      throw new DecodeError('an entry is truncated in its header', at);
     const length = view.getUint32(at, true);
     const end = at + FRAME_HEADER_BYTES + length;
-    if (length > MAX_PAYLOAD_BYTES) throw new DecodeError(`an entry says it has ${length} bytes`, at);
-    if (end > bytes.length) throw new DecodeError('an entry ends within its payload', at);
+    if (length > MAX_PAYLOAD_BYTES) throw new DecodeError(`invalid entry length ${length}`, at);
+    if (end > bytes.length) throw new DecodeError('an entry is truncated in its payload', at);
     if (view.getUint8(at + 33) !== FORMAT) {
-      throw new DecodeError(`entry format ${view.getUint8(at + 33)}, known is ${FORMAT}`, at + 33);
+      throw new DecodeError(
+        `unsupported entry format ${view.getUint8(at + 33)}; expected ${FORMAT}`,
+        at + 33,
+      );
     }
     if (view.getUint16(at + 34, true) !== 0) throw new DecodeError('reserved bytes are not zero', at + 34);
     entries.push({

@@ -59,18 +59,17 @@ export function encodeSkip({ entry, by, reason }: Skip): Uint8Array {
 export function decodeSkip(bytes: Uint8Array): Skip {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();
-  if (layout !== LAYOUT) throw new DecodeError(`skip layout ${layout}, known is ${LAYOUT}`, 0);
+  if (layout !== LAYOUT) throw new DecodeError(`unsupported skip layout ${layout}; expected ${LAYOUT}`, 0);
   const entry = { index: toIndex(reader.varint()), term: toTerm(reader.varint()), checksum: reader.u32() };
   const at = reader.offset;
   const by = reader.text();
   const reason = reader.text();
   reader.end();
-  if (entry.index === 0) throw new DecodeError('a skip of no entry', 1);
-  if (!isSkipReason(reason))
-    throw new DecodeError('a skip without a reason, or with one that is too long', at);
+  if (entry.index === 0) throw new DecodeError('a skip has no entry index', 1);
+  if (!isSkipReason(reason)) throw new DecodeError('the reason of a skip is missing or too long', at);
   try {
     return { entry, by: toPeerId(by), reason };
   } catch (error) {
-    throw new DecodeError(`a skip by nobody: ${(error as Error).message}`, at);
+    throw new DecodeError(`a skip has an invalid node id: ${(error as Error).message}`, at);
   }
 }

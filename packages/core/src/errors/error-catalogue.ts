@@ -16,60 +16,58 @@ export interface ErrorWords {
   readonly advice: string;
 }
 
-const UNUSED = 'No release raises this code. It stays for programs that name it.';
+const UNUSED = 'No release raises this code. It remains for programs that refer to it.';
 
 /** What each error code means, and what to do about it. */
 export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
   NO_COMMANDS: {
     about: 'calls',
     meaning: '`executeMany` or `feedMany` was called without a command.',
-    advice: 'Give at least one.',
+    advice: 'Pass at least one command.',
   },
   COMMAND_TOO_LARGE: {
     about: 'calls',
-    meaning:
-      'The commands of one call have more bytes than `maxCommandBytes`, or than one message can carry.',
+    meaning: 'The commands of one call exceed `maxCommandBytes`, or the maximum message size.',
     advice: 'Split them into several calls, or raise the limit on all nodes.',
   },
   ENCODING: {
     about: 'calls',
-    meaning: 'A codec refused a command, a query or a result.',
+    meaning: 'A codec rejected a command, a query or a result.',
     advice:
-      'Correct the value. If `outcome` is `unknown`, the command was applied, and only its result cannot be read: do not send it again.',
+      'Correct the value. If `outcome` is `unknown`, the command was applied and only its result is unreadable: do not retry.',
   },
   OFFLINE: {
     about: 'calls',
     meaning: 'The node found no leader before the deadline. The command was not sent.',
-    advice:
-      'Send it again, or ask another node. The message says why the node hears no leader, if that is known.',
+    advice: 'Retry, or try another node. The message says why the node has no leader, if that is known.',
   },
   TIMEOUT: {
     about: 'calls',
-    meaning:
-      'The deadline of a read, of a wait or of an operator’s change has passed. A change may still be made.',
-    advice: 'Ask again. Look at the members before you repeat a change of them.',
+    meaning: 'A read, a wait or an admin operation timed out. An admin operation may still take effect.',
+    advice: 'Retry. Check the members before you repeat a membership change.',
   },
   UNKNOWN_OUTCOME: {
     about: 'calls',
-    meaning: 'The deadline passed after the command was sent. It may have been applied, or may still be.',
-    advice: 'Ask `group.outcome(error.details.id)`, or read to find out.',
+    meaning: 'The command timed out after it was sent. It may have been applied, or may still be.',
+    advice: 'Call `group.outcome(error.details.id)`, or read the state to find out.',
   },
   OVERTAKEN: {
     about: 'calls',
     meaning:
-      'The leader that had the command lost it, or somebody asked for its outcome before it arrived. For a read: a checkpoint replaced the state that it was to be answered from.',
-    advice: 'Call again. Nothing was applied.',
+      'The command was lost in a leader change, or its outcome was requested before it arrived. For a read: a ' +
+      'checkpoint replaced the state that would have served it.',
+    advice: 'Retry. Nothing was applied.',
   },
   ABORTED: {
     about: 'calls',
-    meaning: 'The caller’s `AbortSignal` ended the call.',
+    meaning: 'The caller’s `AbortSignal` aborted the call.',
     advice: '`outcome` says whether the command may have been applied.',
   },
   OVERLOADED: {
     about: 'calls',
-    meaning:
-      'As much as the node may keep in memory waits already, or as many connections are open. Nothing was sent.',
-    advice: 'Try again after `retryAfterMs`, or await `ready()` before each call. `bound` names the limit.',
+    meaning: 'The node has reached its limit on pending calls or on connections. Nothing was sent.',
+    advice:
+      'Retry after `retryAfterMs`, or await `ready()` before each call for backpressure. `bound` names the limit.',
   },
   OUT_OF_MEMORY: {
     about: 'calls',
@@ -80,40 +78,41 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
   GROUP_CLOSED: {
     about: 'calls',
     meaning: 'The group, or this handle of it, was closed on this node.',
-    advice: 'Open another, or ask another node.',
+    advice: 'Open it again, or try another node.',
   },
   MACHINE_FAILED: {
     about: 'calls',
     meaning:
-      'The state machine of this node threw an error and applies nothing more. The node still replicates and votes.',
+      'This node’s state machine threw an error and has stopped applying entries. The node still replicates and votes.',
     advice:
-      'Ask another node. If all nodes fail at the same entry, start them with a program that can apply it, or have the entry skipped with `smalti skip`.',
+      'Try another node. If all nodes fail at the same entry, restart them with a program that can apply it, ' +
+      'or skip the entry with `smalti skip`.',
   },
   REJECTED: {
     about: 'calls',
-    meaning: 'The state machine refused the command by its own rules. Nothing has changed.',
+    meaning: 'The state machine rejected the command. Nothing has changed.',
     advice: 'Correct the command; `cause.reason` says what is wrong with it.',
   },
   COMMAND_SKIPPED: {
     about: 'calls',
-    meaning: 'An operator had this command skipped. No node applies it.',
-    advice: 'Do not send it again unchanged: it stopped every state machine.',
+    meaning: 'An operator skipped this command. No node applies it.',
+    advice: 'Do not retry it unchanged: it made every state machine fail.',
   },
   STOPPED: {
     about: 'calls',
-    meaning: 'The node has stopped for good. `cause` is the fault.',
-    advice: 'Ask another node. End this process, and mend what `cause` names.',
+    meaning: 'The node has stopped permanently. `cause` is the underlying error.',
+    advice: 'Try another node. Exit this process, and fix the problem in `cause`.',
   },
   REMOVED: {
     about: 'calls',
     meaning: 'The group has removed this node.',
     advice:
-      'End the process. To come back the node needs an empty directory and `--join`, or the option `join`.',
+      'Exit the process. To rejoin, the node needs an empty directory and `--join`, or the `join` option.',
   },
   INDEX_PASSED: {
     about: 'calls',
-    meaning: 'The state at that index was asked for too late: later entries are applied.',
-    advice: 'Name an index that is still to come.',
+    meaning: 'The state at that index is no longer available, because later entries have been applied.',
+    advice: 'Request an index that has not been applied yet.',
   },
   DENIED: {
     about: 'calls',
@@ -123,70 +122,75 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
   },
   LOCK_LOST: {
     about: 'calls',
-    meaning: 'This process holds the lock no more.',
+    meaning: 'This process no longer holds the lock.',
     advice: 'Stop the work that the lock protects, and acquire it again.',
   },
 
   SESSION_UNKNOWN: {
     about: 'client sessions',
-    meaning: 'There is no such session: it never began, or was forgotten after an hour without a command.',
-    advice: 'Read to find out what was applied, and open another session.',
+    meaning:
+      'The client session does not exist: it was never opened, or it expired after an hour without a command.',
+    advice: 'Read the state to find out what was applied, and open a new session.',
   },
   OUT_OF_ORDER: {
     about: 'client sessions',
-    meaning: 'A lower number of the session has not arrived. The command was not applied.',
-    advice: 'Send the lower number first.',
+    meaning:
+      'A command with a lower sequence number in this session has not arrived. This command was not applied.',
+    advice: 'Send the lower sequence number first.',
   },
   REPLY_GONE: {
     about: 'client sessions',
-    meaning: 'The number was used, and the answer to it is not kept any more.',
-    advice: 'Go on with the next number. Read, if you need to know what the command did.',
+    meaning: 'The sequence number has been used, and its reply has been discarded.',
+    advice:
+      'Continue with the next sequence number. Read the state if you need to know what the command did.',
   },
 
   MEMBERSHIP_REFUSED: {
     about: 'members',
-    meaning: 'A change of the members, or of the leader, was not made. `details.reason` says why.',
-    advice: 'See the reasons in the table of members.',
+    meaning: 'A membership change or leadership transfer was refused. `details.reason` says why.',
+    advice: 'Look up the reason in the documentation of membership changes.',
   },
   SKIP_REFUSED: {
     about: 'members',
     meaning: 'An entry was not skipped. `details.reason` says why.',
-    advice: 'See the reasons in the table of entries that no node can apply.',
+    advice: 'Look up the reason in the documentation of skipping entries.',
   },
 
   CHECKPOINT_FAILED: {
     about: 'checkpoints',
-    meaning: 'The nodes agreed on no checkpoint in time, or this node keeps none.',
-    advice: 'Ask again, or ask another node.',
+    meaning: 'The nodes did not agree on a checkpoint in time, or this node does not keep checkpoints.',
+    advice: 'Retry, or try another node.',
   },
   DIVERGED: {
     about: 'checkpoints',
     meaning:
-      'The state of this node is not that of the majority. The node repairs it, and answers nothing until then.',
+      'This node’s state differs from the majority’s. The node serves no requests until it has repaired the state.',
     advice:
-      'Ask another node. If it happens again the node stops: test its memory and its disk, and whether the state machine is deterministic.',
+      'Try another node. If it happens again, the node stops: test its memory and disk, and check that the state machine is deterministic.',
   },
 
   BAD_OPTION: {
     about: 'starting',
-    meaning: 'An option, a flag or an argument is missing or cannot be used. The message names it.',
+    meaning: 'An option, a flag or an argument is missing or invalid. The message names it.',
     advice: 'Correct it as the message says.',
   },
   ADDRESS_IN_USE: {
     about: 'starting',
-    meaning: 'Another process listens at this address.',
+    meaning: 'Another process is listening on this address.',
     advice:
-      'End that process, or choose another port. Each worker of node:cluster or pm2 needs its own ports and data directory.',
+      'Stop that process, or choose another port. Each worker of node:cluster or pm2 needs its own ports and data directory.',
   },
   PLUGIN_MISMATCH: {
     about: 'starting',
-    meaning: 'A plugin was written for another version of its contract, or lacks what an option needs.',
+    meaning:
+      'A plugin was written for another version of its contract, or lacks a capability that an option needs.',
     advice: 'Upgrade the package that the message names.',
   },
   ALREADY_BORN: {
     about: 'starting',
     meaning:
-      'The node was told to found a cluster, and meets one that has no member of its name. For `smalti recover`: members of the old cluster still run.',
+      'The node was started to bootstrap a cluster, but found an existing one of which it is not a member. For ' +
+      '`smalti recover`: members of the old cluster are still running.',
     advice:
       'Start the node with `--join` and the address of a member. With `smalti recover`, do what the message says.',
   },
@@ -196,37 +200,37 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
 
   STORAGE_LOCKED: {
     about: 'storage',
-    meaning: 'Another process uses the data directory. The message names its pid and its host.',
-    advice: 'End that process. It may run in another container with the same volume.',
+    meaning: 'Another process is using the data directory. The message gives its pid and host.',
+    advice: 'Stop that process. It may be running in another container with the same volume.',
   },
   STORAGE_FOREIGN: {
     about: 'storage',
     meaning: 'The data directory belongs to another node, group or cluster. The message names both.',
     advice:
-      'Give the node its own directory. If its cluster was given up with `smalti recover`, use the new directory that the message names.',
+      'Give the node its own directory. If `smalti recover` replaced its cluster, use the new directory from the message.',
   },
   STORAGE_VERSION: {
     about: 'storage',
-    meaning: 'The data was written by a newer program, in a format that this one does not know.',
-    advice: 'Start the program that wrote it, or a newer one.',
+    meaning: 'The data was written by a newer release, in a format that this one does not support.',
+    advice: 'Use the release that wrote it, or a newer one.',
   },
   STORAGE_CORRUPT: {
     about: 'storage',
     meaning:
-      'Data on the disk is damaged, or `smalti restore` or `smalti recover` was interrupted. The message names the file and the place.',
+      'Data on disk is corrupt, or `smalti restore` or `smalti recover` was interrupted. The message gives the file and offset.',
     advice:
-      'Remove the directory and start the node: it gets everything from the others. After an interrupted command, run that again.',
+      'Remove the directory and restart the node, which fetches everything from its peers. If a command was interrupted, run it again.',
   },
   STORAGE_FULL: {
     about: 'storage',
-    meaning: 'The disk is full, or a quota is used up. Nothing is lost.',
-    advice: 'Make room. The node looks each second, and goes on by itself.',
+    meaning: 'The disk is full, or a quota is exceeded. No data is lost.',
+    advice: 'Free some space. The node retries every second and resumes automatically.',
   },
   STORAGE_FAILED: {
     about: 'storage',
-    meaning: 'A write or a sync has failed, so nobody knows what is on the disk. The node stops.',
+    meaning: 'A write or an fsync failed, so the content of the disk is unknown. The node stops.',
     advice:
-      'Start the node with an empty directory on a disk that works: it gets everything from the others.',
+      'Restart the node with an empty directory on a working disk. It fetches everything from its peers.',
   },
   STORAGE_CLOSED: {
     about: 'storage',
@@ -236,87 +240,88 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
   STORAGE_RANGE: {
     about: 'storage',
     meaning:
-      'The store does not have what was asked for: entries beyond its log, or a part of a checkpoint that was collected meanwhile.',
-    advice: 'Ask again, with a newer checkpoint or a range that is there.',
+      'The store does not have the requested data: entries outside its log, or a checkpoint part that has been garbage-collected.',
+    advice: 'Retry with a newer checkpoint, or with a range that the log has.',
   },
   STORAGE_ACCESS: {
     about: 'storage',
-    meaning: 'A file or a directory cannot be read, written or made.',
-    advice: 'Correct the path or the rights that the message names.',
+    meaning: 'A file or a directory cannot be read, written or created.',
+    advice: 'Correct the path or the permissions that the message names.',
   },
   STORAGE_AHEAD: {
     about: 'storage',
-    meaning: 'This node has committed data that its group went on without.',
+    meaning: 'This node has committed data that the rest of its group has lost.',
     advice:
-      'Keep the directory: it may hold the only copy of that data. To have the node take part again, give it an empty one.',
+      'Keep the directory: it may hold the only copy of that data. To rejoin, restart the node with an empty directory.',
   },
 
   UNKNOWN_GROUP: {
     about: 'connections',
     meaning:
-      'The two nodes do not know the same group: their keys or networks differ, or one has not opened this group yet.',
+      'The two nodes have no group in common: their keys or networks differ, or one has not opened this group yet.',
     advice:
-      'If it lasts, give both the same key file. A node that was started with the wrong key needs an empty directory, too.',
+      'If it persists, give both the same key file. A node that was started with the wrong key also needs an empty directory.',
   },
   BAD_PROOF: {
     about: 'connections',
-    meaning: 'The two nodes know the same group, and have no key in common.',
-    advice: 'Give both the same key file. It can have several keys.',
+    meaning: 'The two nodes are in the same group, but have no key in common.',
+    advice: 'Give both the same key file. It can hold several keys.',
   },
   WRONG_CLUSTER: {
     about: 'connections',
-    meaning: 'The two nodes have the same key and belong to different clusters.',
+    meaning: 'The two nodes have the same key, but belong to different clusters.',
     advice:
-      'Look for an exchanged directory or a wrong address in `--peers`. A node whose cluster was given up needs an empty directory and `--join`.',
+      'Check for a swapped directory or a wrong address in `--peers`. A node whose cluster was abandoned ' +
+      'needs an empty directory and `--join`.',
   },
   WRONG_NETWORK: {
     about: 'connections',
     meaning: 'The two nodes were started with different networks.',
-    advice: 'Give both the same `--network`, or the address of a node of their own.',
+    advice: 'Give both the same `--network`, or correct the peer address.',
   },
   ALREADY_BONDED: {
     about: 'connections',
     meaning:
-      'Another process runs with the data directory of this node, or with a copy of it. The group goes on with that one.',
-    advice: 'End one of the two. With an empty directory it joins as a new node.',
+      'Another process is running with this node’s data directory, or with a copy of it. The group keeps using that process.',
+    advice: 'Stop one of the two. With an empty directory, it joins as a new node.',
   },
   VERSION_MISMATCH: {
     about: 'connections',
-    meaning: 'The two nodes speak no common version of the protocol.',
-    advice: 'Upgrade the older one, by way of a release that knows both versions.',
+    meaning: 'The two nodes have no protocol version in common.',
+    advice: 'Upgrade the older node, through a release that supports both versions.',
   },
   BAD_HANDSHAKE: {
     about: 'connections',
-    meaning: 'What came first over the connection is not what a node says.',
+    meaning: 'The peer’s first message is not a Smalti handshake.',
     advice:
-      'Look whether the address is the `--listen` address of a node, and whether anything in between changes bytes.',
+      'Check that the address is the `--listen` address of a node, and that no proxy modifies the traffic.',
   },
   HANDSHAKE_TIMEOUT: {
     about: 'connections',
-    meaning: 'The other side did not answer in time.',
-    advice: 'Look at the address, and for a firewall or proxy in between. The node dials again by itself.',
+    meaning: 'The handshake timed out.',
+    advice: 'Check the address, and any firewall or proxy in between. The node reconnects automatically.',
   },
   TOO_MANY: {
     about: 'connections',
     meaning:
-      'Two nodes share more groups than one connection carries (`maxBondsPerLink`), or many connections came that belong to no member.',
+      'Two nodes share more groups than one connection carries (`maxBondsPerLink`), or there are too many unauthenticated connections.',
     advice:
-      'Do what the message says. Look for other programs, or nodes with a wrong key, that dial this port.',
+      'Follow the advice in the message. Look for other programs, or nodes with a wrong key, that connect to this port.',
   },
   FRAME_TOO_LARGE: {
     about: 'connections',
-    meaning: 'A message was longer than the transport takes.',
+    meaning: 'A message exceeded the transport’s size limit.',
     advice: 'Give all nodes transports with the same `maxMessageBytes`.',
   },
   BAD_MESSAGE: {
     about: 'connections',
-    meaning: 'A message cannot be read. The connection is made anew.',
-    advice: 'If it happens again, look whether the releases of both nodes fit each other.',
+    meaning: 'A message is malformed. The nodes reconnect.',
+    advice: 'If it happens again, check that the two nodes run compatible releases.',
   },
   LINK_LOST: {
     about: 'connections',
-    meaning: 'The connection broke. The nodes dial each other again.',
-    advice: 'Nothing, unless it lasts.',
+    meaning: 'The connection was lost. The nodes reconnect automatically.',
+    advice: 'No action is needed unless it persists.',
   },
   DEPARTED: {
     about: 'connections',
@@ -326,18 +331,18 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
 
   CANNOT_SYNC: {
     about: 'catching up',
-    meaning: 'A node could not get the entries that it lacks. The message says what each peer did.',
-    advice: 'Look whether nodes are up that have them. The node tries again by itself.',
+    meaning: 'A node could not fetch its missing entries. The message says what each peer did.',
+    advice: 'Check that nodes with those entries are running. The node retries automatically.',
   },
   CONTEXT_REVOKED: {
     about: 'catching up',
     meaning: 'A plugin used its context after its session or provider had ended.',
-    advice: 'Correct the plugin: drop the context when it ends.',
+    advice: 'Fix the plugin: stop using the context when it ends.',
   },
   SYNC_REFUSED: {
     about: 'catching up',
     meaning:
-      'A plugin asked to write entries that are damaged, do not join the log or are not committed. Nothing was written.',
-    advice: 'Ask another peer for them.',
+      'A plugin tried to write entries that are corrupt, not contiguous with the log, or not committed. Nothing was written.',
+    advice: 'Fetch them from another peer.',
   },
 };

@@ -130,7 +130,7 @@ function readExtension(reader: ByteReader, unlisted: Set<MemberKey>): Configurat
 function preferenceOf(reader: ByteReader): Preference {
   const at = reader.offset;
   const preference = PREFERENCES[reader.varint()];
-  if (preference === undefined) throw new DecodeError('a preference that is none', at);
+  if (preference === undefined) throw new DecodeError('invalid member preference', at);
   return preference;
 }
 
@@ -152,9 +152,9 @@ function readMembers(reader: ByteReader): Member[] {
       };
     } catch (error) {
       if (error instanceof DecodeError) throw error;
-      throw new DecodeError(`a member that is none: ${(error as Error).message}`, at);
+      throw new DecodeError(`invalid member: ${(error as Error).message}`, at);
     }
-    if (seen.has(member.id)) throw new DecodeError(`member ${member.id} twice`, at);
+    if (seen.has(member.id)) throw new DecodeError(`duplicate member ${member.id}`, at);
     seen.add(member.id);
     members.push(member);
   }

@@ -34,11 +34,11 @@ export function decodeGenesis(bytes: Uint8Array): Genesis {
     group = toGroupId(reader.text(64));
   } catch (error) {
     if (error instanceof DecodeError) throw error;
-    throw new DecodeError(`a birth that is none: ${(error as Error).message}`, 0);
+    throw new DecodeError(`invalid genesis entry: ${(error as Error).message}`, 0);
   }
   const configuration = readConfiguration(reader);
   const machineVersion = reader.varint();
   reader.end();
-  if (machineVersion < 1) throw new DecodeError('0 is no version of a machine', 0);
+  if (machineVersion < 1) throw new DecodeError('invalid state machine version 0', 0);
   return { cluster, group, configuration, machineVersion };
 }

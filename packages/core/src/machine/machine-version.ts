@@ -15,10 +15,11 @@ export function versionsOf(
   const { version: newest = 1, oldestVersion: oldest = 1 } = machine;
   for (const each of [newest, oldest]) {
     if (!Number.isSafeInteger(each) || each < 1) {
-      throw new RangeError(`the version of a machine is a whole number from 1 on, and not ${each}`);
+      throw new RangeError(`invalid state machine version ${each}: must be an integer of at least 1`);
     }
   }
-  if (oldest > newest) throw new RangeError(`the oldest version, ${oldest}, is after the newest, ${newest}`);
+  if (oldest > newest)
+    throw new RangeError(`the oldest version, ${oldest}, is greater than the newest, ${newest}`);
   return { oldest, newest };
 }
 
@@ -33,9 +34,9 @@ export function encodeMachineVersion(version: number): Uint8Array {
 export function decodeMachineVersion(bytes: Uint8Array): number {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();
-  if (layout !== LAYOUT) throw new DecodeError(`version layout ${layout}, known is ${LAYOUT}`, 0);
+  if (layout !== LAYOUT) throw new DecodeError(`unsupported version layout ${layout}; expected ${LAYOUT}`, 0);
   const version = reader.varint();
   reader.end();
-  if (version < 1) throw new DecodeError('0 is no version of a machine', 1);
+  if (version < 1) throw new DecodeError('invalid state machine version 0', 1);
   return version;
 }

@@ -4,7 +4,7 @@ import type { StateMachine } from './state-machine.ts';
 const nothing: Codec<void> = {
   encode: () => new Uint8Array(0),
   decode: (bytes) => {
-    if (bytes.length > 0) throw new RangeError('a command of the no-op machine is empty');
+    if (bytes.length > 0) throw new RangeError('a command of the no-op machine must be empty');
   },
 };
 

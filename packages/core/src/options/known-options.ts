@@ -16,7 +16,7 @@ const WRONG_PART = 0.4;
 export function checkOptions(where: string, given: object, known: Readonly<Record<string, true>>): void {
   const of = where === '' ? '' : `${where}: `;
   if (typeof given !== 'object' || given === null || Array.isArray(given)) {
-    const text = `${of}options are an object with ${Object.keys(known).join(', ')}, and not ${show(given)}`;
+    const text = `${of}options must be an object with ${Object.keys(known).join(', ')}, but got ${show(given)}`;
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
   }
   // Inherited options are read as well.
@@ -25,8 +25,8 @@ export function checkOptions(where: string, given: object, known: Readonly<Recor
 
 function unknown(of: string, name: string, known: readonly string[]): SmaltiError {
   const near = nearestOf(name, known);
-  const advice = near === null ? `known are ${known.join(', ')}` : `did you mean ${near}?`;
-  const text = `${of}${name} is no option; ${advice}`;
+  const advice = near === null ? `expected one of ${known.join(', ')}` : `did you mean ${near}?`;
+  const text = `${of}unknown option ${name}; ${advice}`;
   return new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: name } });
 }
 

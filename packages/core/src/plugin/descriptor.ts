@@ -39,22 +39,22 @@ export class PluginMismatch extends SmaltiError {
  * @throws PluginMismatch naming both the actual and the wanted contract.
  */
 export function checkDescriptor(descriptor: PluginDescriptor | undefined, wanted: ContractName): void {
-  const here = `@smalti/core speaks ${wanted} ${CONTRACTS[wanted]}`;
+  const here = `@smalti/core supports ${wanted} ${CONTRACTS[wanted]}`;
   if (descriptor === undefined || typeof descriptor.name !== 'string') {
     throw new PluginMismatch(
       'PLUGIN_MISMATCH',
-      `what was given as ${wanted} has no plugin descriptor; ${here}`,
+      `the value passed as ${wanted} has no plugin descriptor; ${here}`,
     );
   }
   const there = `${descriptor.name} ${descriptor.version} is a ${descriptor.contract} ${descriptor.contractVersion}`;
   if (descriptor.contract === wanted && descriptor.contractVersion === CONTRACTS[wanted]) return;
   const advice =
     descriptor.contract !== wanted
-      ? `pass it where a ${descriptor.contract} belongs`
+      ? `pass it where a ${descriptor.contract} is expected`
       : descriptor.contractVersion > CONTRACTS[wanted]
         ? 'upgrade @smalti/core, or use an older version of the plugin'
         : 'use a newer version of the plugin';
-  throw new PluginMismatch('PLUGIN_MISMATCH', `${there}, and ${here}: ${advice}`, {
+  throw new PluginMismatch('PLUGIN_MISMATCH', `${there}, but ${here}: ${advice}`, {
     details: { descriptor, wanted },
   });
 }

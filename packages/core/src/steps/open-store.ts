@@ -59,7 +59,7 @@ export function notEmpty(
   node: PeerId,
 ): SmaltiError {
   const some = names.slice(0, 3);
-  const message = `${location} is not empty, and ${what}: it has ${some.join(', ')}. Give node ${node} an empty directory`;
+  const message = `${location} is not empty, and ${what}: it contains ${some.join(', ')}. Give node ${node} an empty directory`;
   return new SmaltiError('STORAGE_FOREIGN', message, { details: { location, names: some, node } });
 }
 
@@ -122,7 +122,7 @@ function* takeLock(disk: Disk, users: string): Steps<DiskLock> {
 function meaningOf(error: DiskError, location: string, faults: DiskFaults): SmaltiError {
   if (error.code === 'full') return faults.full(location, error);
   if (error.code !== 'denied' && error.code !== 'missing') return faults.failed(location, error);
-  const message = `${location}: ${error.path}: ${error.message}. Check that the directory exists and may be read and written`;
+  const message = `${location}: ${error.path}: ${error.message}. Check that the directory exists and is readable and writable`;
   return new SmaltiError('STORAGE_ACCESS', message, {
     cause: error,
     details: { location, file: error.path },

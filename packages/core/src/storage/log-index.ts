@@ -65,7 +65,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
   check({ truncateFrom, entries = [] }: LogWrite): void {
     const { base, last } = this;
     if (truncateFrom !== undefined && truncateFrom <= base.index)
-      violated(`entries from ${truncateFrom} on are removed, and the log begins after ${base.index}`);
+      violated(`cannot truncate from entry ${truncateFrom}: the log starts after ${base.index}`);
     let { index, term } = last;
     if (truncateFrom !== undefined && truncateFrom <= index) {
       index = offset(truncateFrom, -1);
@@ -73,7 +73,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     }
     for (const entry of entries) {
       if (entry.index !== index + 1 || entry.term < term)
-        violated(`entry ${entry.index} of term ${entry.term} is to follow entry ${index} of term ${term}`);
+        violated(`entry ${entry.index} of term ${entry.term} cannot follow entry ${index} of term ${term}`);
       ({ index, term } = entry);
     }
   }

@@ -33,7 +33,7 @@ const HEX16 = hex(16);
 
 function checked(value: string, form: RegExp, what: string, rule: string): string {
   if (!form.test(value)) {
-    throw new RangeError(`${what} must be ${rule}, and ${JSON.stringify(value.slice(0, 80))} is not`);
+    throw new RangeError(`${what} must be ${rule}, but got ${JSON.stringify(value.slice(0, 80))}`);
   }
   return value;
 }

@@ -206,7 +206,7 @@ describe('a checkpoint', () => {
     const get = (name: PartName): Uint8Array | null => parts.get(name) ?? null;
     for (const wrong of [{ items: section.items + 1 }, { bytes: section.bytes - 1 }]) {
       expect(() => drive(walkTree({ ...section, ...wrong }, FORMAT, nodeHasher), get)).toThrow(
-        /were announced/,
+        /its parent lists/,
       );
     }
     // The same items, cut with other bounds, under a root that says otherwise.
@@ -215,7 +215,7 @@ describe('a checkpoint', () => {
     const name = toPartName(Buffer.from(nodeHasher.sha256(lie)).toString('hex'));
     other.parts.set(name, lie);
     expect(() => drive(verifyCheckpoint(name, nodeHasher), (each) => other.parts.get(each) ?? null)).toThrow(
-      /cut at other places/,
+      /wrong chunk boundaries/,
     );
   });
 
@@ -407,6 +407,6 @@ describe('a root', () => {
           }),
       ).toThrow(RangeError);
     }
-    expect(() => decodeFormat(Uint8Array.of(2, 1, 1, 1))).toThrow(/not known here/);
+    expect(() => decodeFormat(Uint8Array.of(2, 1, 1, 1))).toThrow(/unsupported checkpoint format/);
   });
 });

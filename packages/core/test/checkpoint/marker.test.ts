@@ -47,6 +47,6 @@ describe('markers and outcomes', () => {
       expect(() => decode(new Uint8Array([...bytes, 0]))).toThrow(DecodeError);
       expect(() => decode(new Uint8Array([9, ...bytes.subarray(1)]))).toThrow(/layout 9/);
     }
-    expect(() => decodeOutcome(new Uint8Array([1, 7, 1]))).toThrow(/no outcome/);
+    expect(() => decodeOutcome(new Uint8Array([1, 7, 1]))).toThrow(/invalid checkpoint outcome/);
   });
 });

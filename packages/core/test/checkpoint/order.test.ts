@@ -20,7 +20,7 @@ describe('items', () => {
         );
         const read = (): unknown => decodePart(writer.finish());
         if (inOrder) expect(read()).toMatchObject({ kind: 'leaf', items: items.length });
-        else expect(read).toThrow('not in the order of their keys');
+        else expect(read).toThrow('not sorted by key');
       }),
     );
   });
@@ -53,6 +53,6 @@ describe('items', () => {
       error = caught;
     }
     expect(error).toBeInstanceOf(DamagedPart);
-    expect((error as DamagedPart).message).toContain('not in the order of their keys');
+    expect((error as DamagedPart).message).toContain('not sorted by key');
   });
 });

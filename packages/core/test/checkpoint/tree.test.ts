@@ -143,7 +143,7 @@ describe('the tree of a checkpoint', () => {
       [2, 1],
       [1, 1],
     ]) {
-      expect(() => cutTree([item(a as number), item(b as number)])).toThrow(/in the order of their keys/);
+      expect(() => cutTree([item(a as number), item(b as number)])).toThrow(/sorted by key/);
     }
     const unsigned = [Uint8Array.of(0x7f), Uint8Array.of(0x80), Uint8Array.of(0x80, 0)];
     const items = unsigned.map((key) => ({ key, value: key }));

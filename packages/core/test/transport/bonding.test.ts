@@ -88,7 +88,9 @@ describe('a second process with the data directory of a bonded member', () => {
     answersPings(first);
     const second = comes(board, 'n2', '2');
     expect(second.heard(1)).toMatchObject({ kind: 'bonded' });
-    expect(endedWith(second)).toMatch(/process 22222222.* has the identity of .*process 11111111.*stop one/);
+    expect(endedWith(second)).toMatch(
+      /process 22222222.* has the same identity as .*process 11111111.*stop one/,
+    );
     await board.settle();
     expect(board.group.bonds.map(({ peer }) => peer.boot)).toEqual(['1'.repeat(16)]);
     expect(board.events).toEqual(['bonded 1']);
@@ -125,7 +127,7 @@ describe('a second process with the data directory of a bonded member', () => {
       expect(link.heard(1)?.kind).toBe(heard);
       if (heard === 'prove') {
         link.say(1, copy.receive(link.heard(1) as Prove).reply as Challenge);
-        expect(endedWith(link)).toMatch(/process 22222222.* has the identity of/);
+        expect(endedWith(link)).toMatch(/process 22222222.* has the same identity as/);
       }
       answersPings(first);
       await board.settle();

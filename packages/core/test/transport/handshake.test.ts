@@ -81,7 +81,7 @@ describe('a handshake', () => {
     const refused = refusal(() => starting.receive(opener(party('n1')).start()));
     expect([refused.code, refused.told]).toEqual([
       'LINK_LOST',
-      expect.stringContaining('starting or stopping'),
+      expect.stringContaining('starting or shutting down'),
     ]);
   });
 

@@ -27,7 +27,7 @@ export function keyOfHead(head: string): string {
   const key = head.slice(1, -END.length);
   // A zero that remains after the escaped zeros are removed is a misplaced terminator.
   if (!head.endsWith(END) || key.replaceAll('\0\xff', '').includes('\0')) {
-    throw new DecodeError('an entry without its collection, or a key that is none', 0);
+    throw new DecodeError('an invalid key, or an entry without its collection', 0);
   }
   return key.includes('\0') ? key.replaceAll('\0\xff', '\0') : key;
 }

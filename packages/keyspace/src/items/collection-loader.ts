@@ -72,9 +72,9 @@ export class CollectionLoader {
     const reader = new Latin1Reader(value);
     const number = reader.u8();
     const type = this.#types[number - 1];
-    if (type === undefined) throw new DecodeError(`no collection has the type ${number}`, 0);
+    if (type === undefined) throw new DecodeError(`unknown collection type ${number}`, 0);
     const revision = Number(reader.i64());
-    if (!Number.isSafeInteger(revision) || revision < 0) throw new DecodeError('a revision that is none', 1);
+    if (!Number.isSafeInteger(revision) || revision < 0) throw new DecodeError('invalid revision', 1);
     const at = readExpiry(reader);
     reader.end();
     const open = this.#content.collections.open(type, null, 0);
@@ -86,8 +86,8 @@ export class CollectionLoader {
 function decodeEntry(type: Type, member: string, value: Uint8Array): KvItem {
   if (type === 'hash') return decodeText(value);
   const text = latin1Of(value, 0);
-  if (type === 'set' && text !== '') throw new DecodeError('a member of a set with a value', 0);
-  if (type === 'zset' && !isScored(text)) throw new DecodeError('a member without its score', 0);
+  if (type === 'set' && text !== '') throw new DecodeError('a set member has a value', 0);
+  if (type === 'zset' && !isScored(text)) throw new DecodeError('a sorted set member has no score', 0);
   if (type === 'stream' && !isStreamMember(member, text))
     throw new DecodeError('invalid item of a stream', 0);
   return text;

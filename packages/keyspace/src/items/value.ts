@@ -21,14 +21,14 @@ export function decodeText(bytes: Uint8Array): KvItem {
   if (bytes[0] === LASTS) return latin1Of(bytes, 1);
   const reader = new Latin1Reader(bytes);
   const at = readExpiry(reader);
-  if (at === null) throw new DecodeError('a value that is none', 0);
+  if (at === null) throw new DecodeError('invalid value', 0);
   return { at, value: reader.rest() };
 }
 
 /** Reads an expiry; null means never. */
 export function readExpiry(reader: Latin1Reader): KvInteger | null {
   const form = reader.u8();
-  if (form > EXPIRES) throw new DecodeError('a value that is none', 0);
+  if (form > EXPIRES) throw new DecodeError('invalid value', 0);
   // Use the machine's canonical form: a number if that is exact.
   return form === LASTS ? null : compact(reader.i64());
 }

@@ -138,7 +138,7 @@ const scan = operation({
       const form = reader.u8();
       const count = reader.varint();
       if (count === 0) throw new DecodeError('a scan must examine one key or more', 2);
-      if (form > 1) throw new DecodeError(`no scan has the form ${form}`, 1);
+      if (form > 1) throw new DecodeError(`unknown scan form ${form}`, 1);
       return { op: 'scan', after: form === 1 ? reader.rest() : null, count };
     },
   },

@@ -77,8 +77,7 @@ function encodeCommand(command: KvCommand): Uint8Array {
 function decodeCommand(bytes: Uint8Array): KvCommand {
   const reader = new Latin1Reader(bytes);
   const number = bytes[0] ?? 0;
-  if (isQueryNumber(opcodeOf(bytes)))
-    throw new DecodeError(`no command has the number ${opcodeOf(bytes)}`, 0);
+  if (isQueryNumber(opcodeOf(bytes))) throw new DecodeError(`unknown command opcode ${opcodeOf(bytes)}`, 0);
   if (number !== TRANSACTION && number !== WHOLE_TRANSACTION) return decodeOperation(reader) as KvCommand;
   reader.u8();
   const transaction = decodeTransaction(reader, readStep);
@@ -90,20 +89,20 @@ export const kvQueries: Codec<KvQuery> = {
   encode: encodeOperation,
   decode(bytes) {
     const number = opcodeOf(bytes);
-    if (!isQueryNumber(number)) throw new DecodeError(`no query has the number ${number}`, 0);
+    if (!isQueryNumber(number)) throw new DecodeError(`unknown query opcode ${number}`, 0);
     return decodeOperation(new Latin1Reader(bytes)) as KvQuery;
   },
 };
 
 function encodeStep(step: { readonly op: string }): Uint8Array {
-  if (!isStep(step.op)) throw new RangeError(`a ${step.op} is no step`);
+  if (!isStep(step.op)) throw new RangeError(`${step.op} is not allowed in a transaction`);
   return encodeOperation(step);
 }
 
 /** Reads a step, which its length precedes. A transaction is not in the operation table, so transactions cannot nest. */
 function readStep(reader: Latin1Reader): KvStep {
   const step = reader.within(reader.varint(), decodeOperation);
-  if (!isStep(step.op)) throw new DecodeError(`a ${step.op} is no step`, 0);
+  if (!isStep(step.op)) throw new DecodeError(`${step.op} is not allowed in a transaction`, 0);
   return step as KvStep;
 }
 

@@ -89,7 +89,7 @@ export const position: Field<number> = {
   write: (writer, value) => writer.i64(BigInt(value)),
   read(reader) {
     const value = Number(reader.i64());
-    if (!Number.isSafeInteger(value) || value < 0) throw new DecodeError('an index that is none', 0);
+    if (!Number.isSafeInteger(value) || value < 0) throw new DecodeError('invalid index', 0);
     return value;
   },
 };
@@ -119,7 +119,7 @@ export const float: Field<number> = {
   write: (writer, value) => writer.f64(value),
   read(reader) {
     const value = reader.f64();
-    if (Number.isNaN(value)) throw new DecodeError('a number that is none', 0);
+    if (Number.isNaN(value)) throw new DecodeError('invalid number', 0);
     return value;
   },
 };
@@ -140,7 +140,7 @@ export const expiry: Field<KvInteger | 'keep' | 'never'> = {
     const form = reader.u8();
     if (form < 2) return form === 0 ? 'never' : 'keep';
     const time = form === 2 ? reader.i64() : 0n;
-    if (time <= 0n) throw new DecodeError('an expiry that is none', 0);
+    if (time <= 0n) throw new DecodeError('invalid expiry', 0);
     return compact(time);
   },
 };
@@ -156,7 +156,7 @@ export function oneOf<const Word extends string>(words: readonly Word[]): Field<
     read(reader) {
       const number = reader.u8();
       const word = words[number];
-      if (word === undefined) throw new DecodeError(`${number} is none of ${words.join(', ')}`, 0);
+      if (word === undefined) throw new DecodeError(`${number} is not one of ${words.join(', ')}`, 0);
       return word;
     },
   };
@@ -173,7 +173,8 @@ export function flags<const Word extends string>(
     },
     read(reader) {
       const bits = reader.u8();
-      if (bits >= 1 << words.length) throw new DecodeError(`${bits} has more than ${words.join(', ')}`, 0);
+      if (bits >= 1 << words.length)
+        throw new DecodeError(`${bits} has flags other than ${words.join(', ')}`, 0);
       const pairs = words.map((word, at) => [word, (bits & (1 << at)) !== 0]);
       return Object.fromEntries(pairs) as Record<Word, boolean>;
     },
@@ -190,7 +191,7 @@ export function optional<T>(field: Field<T>): Field<T | null> {
     },
     read(reader) {
       const there = reader.u8();
-      if (there > 1) throw new DecodeError(`${there} is neither there nor not`, 0);
+      if (there > 1) throw new DecodeError(`invalid presence flag ${there}`, 0);
       return there === 1 ? field.read(reader) : null;
     },
   };

@@ -158,14 +158,13 @@ export class Latin1Reader {
       const byte = this.u8();
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) {
-        if (byte === 0 && i > 0)
-          throw new DecodeError('a number is written longer than it needs to be', start);
+        if (byte === 0 && i > 0) throw new DecodeError('a number has an overlong encoding', start);
         if (value > 0xffff_ffff) break;
         return value;
       }
       scale *= 0x80;
     }
-    throw new DecodeError('a number is beyond 2^32 - 1', start);
+    throw new DecodeError('a number exceeds 2^32 - 1', start);
   }
 
   i64(): bigint {
@@ -217,7 +216,7 @@ export class Latin1Reader {
 
   /** Throws if any bytes are left. */
   end(): void {
-    if (this.remaining > 0) throw new DecodeError(`${this.remaining} bytes too many`, this.#at);
+    if (this.remaining > 0) throw new DecodeError(`${this.remaining} trailing bytes`, this.#at);
   }
 
   #need(length: number): void {

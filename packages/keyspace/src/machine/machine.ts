@@ -349,7 +349,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   /** @throws RangeError if the version is unknown. */
   emptySnapshot(version: number): Snapshot {
     if (version < 1 || version > KV_VERSION) {
-      throw new RangeError(`version ${version} of the items of ${this.signature} is not known here`);
+      throw new RangeError(`unsupported snapshot version ${version} of ${this.signature}`);
     }
     return new KvSnapshot(version);
   }

@@ -169,7 +169,7 @@ function decodeRow(
   check?: (row: AnyOperation) => void,
 ): KvPlainCommand | KvQuery {
   const row = byNumber.get(number);
-  if (row === undefined) throw new DecodeError(`no operation has the number ${number}`, 0);
+  if (row === undefined) throw new DecodeError(`unknown opcode ${number}`, 0);
   check?.(row.operation);
   const sent = row.operation.codec?.decode(reader) ?? decodeFields(row, reader);
   reader.end();
@@ -184,6 +184,6 @@ function decodeFields({ operation, fields }: Row, reader: Latin1Reader): object 
 
 function rowOf(op: string): Row {
   const row = byOp.get(op);
-  if (row === undefined) throw new RangeError(`the machine has no operation ${op}`);
+  if (row === undefined) throw new RangeError(`unknown operation ${op}`);
   return row;
 }

@@ -96,7 +96,7 @@ export const kvResults: Codec<KvResult> = {
       case Kind.jobs:
         return { kind: 'jobs', jobs: decodeField(reader, jobs).map((each) => toJob(...each)) };
       default:
-        throw new DecodeError(`no result has the number ${kind}`, 0);
+        throw new DecodeError(`unknown result kind ${kind}`, 0);
     }
   },
 };
@@ -142,7 +142,7 @@ function decodeResults(reader: Latin1Reader): KvResult[] {
   const results: KvResult[] = [];
   while (reader.remaining > 0) {
     const bytes = reader.part();
-    if (bytes[0] === Kind.results) throw new DecodeError('results of a transaction within another', 0);
+    if (bytes[0] === Kind.results) throw new DecodeError('nested transaction results', 0);
     results.push(kvResults.decode(bytes));
   }
   return results;
@@ -173,7 +173,7 @@ function decodeTexts(reader: Latin1Reader): (string | null)[] {
 function decodeExpiry(reader: Latin1Reader): KvResult {
   const expires = isThere(reader);
   const time = compact(reader.i64());
-  if (typeof time !== 'number') throw new DecodeError('a group time is beyond 2^53', 2);
+  if (typeof time !== 'number') throw new DecodeError('group time exceeds 2^53', 2);
   const at = expires ? compact(reader.i64()) : null;
   reader.end();
   return { kind: 'expiry', at, time };
@@ -188,6 +188,6 @@ function decodePage(reader: Latin1Reader): KvResult {
 
 function isThere(reader: Latin1Reader): boolean {
   const there = reader.u8();
-  if (there > 1) throw new DecodeError(`${there} is neither there nor not`, 1);
+  if (there > 1) throw new DecodeError(`invalid presence flag ${there}`, 1);
   return there === 1;
 }

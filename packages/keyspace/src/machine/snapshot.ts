@@ -108,7 +108,7 @@ export class KvSnapshot implements Snapshot {
   /** Ends the current section, and begins a later one. */
   #enter(section: number): void {
     if (section > SYSTEM && (this.#version < WITH_DATABASES || !isDatabase(databaseOf(section))))
-      throw new DecodeError('an item of no database', 0);
+      throw new DecodeError('an item of an unknown database', 0);
     if (section < this.#section) throw disorder();
     const { others } = this.content;
     if (section > SYSTEM && !others.has(databaseOf(section))) others.set(databaseOf(section), emptyState());
@@ -153,7 +153,7 @@ function asOfDatabase0({ key, value }: SnapshotItem): SnapshotItem {
 }
 
 function disorder(): DecodeError {
-  return new DecodeError('items that are not in order', 0);
+  return new DecodeError('items are not sorted by key', 0);
 }
 
 function timeItem(time: number): SnapshotItem {
@@ -162,10 +162,10 @@ function timeItem(time: number): SnapshotItem {
 
 function decodeTime(key: Uint8Array, value: Uint8Array): number {
   if (key.length !== 1 || key[0] !== TIME)
-    throw new DecodeError('an item that is none of the key-value machine', 0);
+    throw new DecodeError('an item does not belong to the key-value machine', 0);
   const reader = new Latin1Reader(value);
   const time = Number(reader.i64());
   reader.end();
-  if (!Number.isSafeInteger(time) || time <= 0) throw new DecodeError('a group time that is none', 0);
+  if (!Number.isSafeInteger(time) || time <= 0) throw new DecodeError('invalid group time', 0);
   return time;
 }

@@ -111,7 +111,7 @@ function readKeyCondition(reader: Latin1Reader, form: number): KvCondition {
       return { key, member, token: held };
     }
     default:
-      throw new DecodeError(`no condition has the form ${form}`, 0);
+      throw new DecodeError(`unknown condition form ${form}`, 0);
   }
 }
 

@@ -39,7 +39,7 @@ export const set = operation({
     decode(reader) {
       const options = reader.u8();
       const when = SET_IF[options & 3];
-      if (when === undefined) throw new DecodeError(`no condition has the number ${options & 3}`, 1);
+      if (when === undefined) throw new DecodeError(`unknown condition ${options & 3}`, 1);
       const expiry = decodeExpiry(reader, (options & ~GET_BIT) >> 2);
       return { op: 'set', when, expiry, get: options >= GET_BIT, key: reader.field(), value: reader.rest() };
     },
@@ -70,8 +70,8 @@ export function stringAt(database: Database, key: string): KvResult {
 function decodeExpiry(reader: Latin1Reader, kind: number): KvInteger | 'keep' | 'never' {
   if (kind === Expiry.never) return 'never';
   if (kind === Expiry.keep) return 'keep';
-  if (kind !== Expiry.in) throw new DecodeError(`no expiry has the number ${kind}`, 1);
+  if (kind !== Expiry.in) throw new DecodeError(`unknown expiry kind ${kind}`, 1);
   const time = reader.i64();
-  if (time <= 0n) throw new DecodeError('a value expires in a millisecond or later', 2);
+  if (time <= 0n) throw new DecodeError('a TTL must be at least one millisecond', 2);
   return compact(time);
 }

@@ -40,7 +40,7 @@ describe('databases', () => {
   it('leave no item while they are empty, and are refused in a checkpoint of version 3', () => {
     const machine = machineAfter(set(0, 'a'), set(3, 'a'), { op: 'flushall', db: 3 });
     expect(hexItems(machine)).toEqual(hexItems(machineAfter(set(0, 'a'))));
-    expect(() => restored(machineAfter(...filled), new KvMachine(), 3)).toThrow('no database');
+    expect(() => restored(machineAfter(...filled), new KvMachine(), 3)).toThrow('unknown database');
   });
 
   it('expire their keys by ticks', () => {

@@ -21,7 +21,7 @@ describe('a snapshot of the key-value machine', () => {
     }
     const key = textCodec.encode('\u0001a');
     snapshot.append([{ key, value: lasting }]);
-    expect(() => snapshot.append([{ key, value: lasting }])).toThrow(/not in order/);
+    expect(() => snapshot.append([{ key, value: lasting }])).toThrow(/not sorted by key/);
     expect(() => machine.emptySnapshot(5)).toThrow(RangeError);
   });
 

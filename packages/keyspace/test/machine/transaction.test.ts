@@ -200,11 +200,13 @@ describe('a transaction', () => {
       bytes = Uint8Array.of(11, 0, inner, ...bytes.subarray(0, inner));
     }
     expect(() => kvCommands.decode(bytes)).toThrow(DecodeError);
-    expect(() => kvCommands.decode(Uint8Array.of(11, 0, 3, 22, 0, 1))).toThrow(/a scan is no step/);
-    expect(() => kvCommands.decode(Uint8Array.of(11, 0, 2, 12, 0))).toThrow(/no operation has the number 12/);
+    expect(() => kvCommands.decode(Uint8Array.of(11, 0, 3, 22, 0, 1))).toThrow(
+      /scan is not allowed in a transaction/,
+    );
+    expect(() => kvCommands.decode(Uint8Array.of(11, 0, 2, 12, 0))).toThrow(/unknown opcode 12/);
     expect(() => kvCommands.decode(Uint8Array.of(11, 0, 0))).toThrow(DecodeError);
-    expect(() => kvCommands.decode(Uint8Array.of(11, 1, 99, 0))).toThrow(/no condition has the form 99/);
-    expect(() => kvResults.decode(Uint8Array.of(9, 1, 9))).toThrow(/within another/);
+    expect(() => kvCommands.decode(Uint8Array.of(11, 1, 99, 0))).toThrow(/unknown condition form 99/);
+    expect(() => kvResults.decode(Uint8Array.of(9, 1, 9))).toThrow(/nested transaction/);
   });
 });
 

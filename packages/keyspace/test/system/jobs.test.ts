@@ -209,7 +209,7 @@ describe('a queue of work', () => {
       expect(() => kvCommands.encode({ ...take, ...wrong })).toThrow(RangeError);
     // It would stop every node that comes upon it in the log.
     const within: KvCommand = { op: 'transaction', conditions: [], steps: [take] };
-    expect(() => kvCommands.encode(within)).toThrow('a take is no step');
+    expect(() => kvCommands.encode(within)).toThrow('take is not allowed in a transaction');
     expect(machine.apply({ ...put, name: 'n'.repeat(1_024) }, { time: 0 })).toMatchObject({
       message: expect.stringContaining('at most 1023 bytes'),
     });

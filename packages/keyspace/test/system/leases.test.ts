@@ -140,7 +140,9 @@ describe('a lock', () => {
     }
     expect(() => kvCommands.decode(Uint8Array.from(bytes.with(5, 0)))).toThrow('less than 1');
     const transaction: KvCommand = { op: 'transaction', conditions: [], steps: [command] };
-    expect(() => kvCommands.decode(kvCommands.encode(transaction))).toThrow('a acquire is no step');
+    expect(() => kvCommands.decode(kvCommands.encode(transaction))).toThrow(
+      'acquire is not allowed in a transaction',
+    );
     expect(machine.apply(acquire('a', { name: 'n'.repeat(1_024) }), { time: 0 })).toMatchObject({
       kind: 'error',
       message: expect.stringContaining('at most 1023 bytes'),

@@ -53,8 +53,8 @@ it.each([
   [{ listen: undefined as never }, 'listen: is missing'],
   [{ peers: { b: '10.0.0.2:9001' } as never }, 'must be HOST:PORT'],
   // It would found a group of its own.
-  [{ peer: ['10.0.0.2:9001'] }, 'peer is no option; did you mean peers?'],
-  [{ tls: { certfile: 'a', keyFile: 'b' } as never }, 'tls: certfile is no option; did you mean certFile?'],
+  [{ peer: ['10.0.0.2:9001'] }, 'unknown option peer; did you mean peers?'],
+  [{ tls: { certfile: 'a', keyFile: 'b' } as never }, 'tls: unknown option certfile; did you mean certFile?'],
   [{ listen: '0.0.0.0:9001' }, 'set advertise'],
   [{ peers: ['redis://b:1'] }, 'peers ["redis://b:1"]: must be HOST:PORT'],
   [{ id: 'a', peers: ['b:1'] }, 'omit it, or join a group'],
@@ -72,7 +72,7 @@ it.each([
   [{ key: 1234 as never }, 'key: must be a string or a Uint8Array'],
   [{ key: null as never }, 'key: is missing'],
   [{ data: null as never }, 'data: is missing'],
-  [{ tls: true as never }, 'tls: options are an object with certFile'],
+  [{ tls: true as never }, 'tls: options must be an object with certFile'],
   [{ tls: {} as never }, 'tls.certFile: is missing'],
   [{ tls: { certFile: 'a' } as never }, 'tls.keyFile: is missing'],
   [{ signal: 5000 as never }, 'signal 5000: must be an AbortSignal'],
@@ -82,7 +82,7 @@ it.each([
   [{ maxMemoryBytes: 0 }, 'maxMemoryBytes 0: must be a size'],
   [{ maxMemoryBytes: Number.NaN }, 'maxMemoryBytes NaN: must be a size'],
   [{ timing: 100 as never }, 'timing 100: must be an object'],
-  [{ timing: { heartbeat: 50 } as never }, 'timing: heartbeat is no option; did you mean heartbeatMs?'],
+  [{ timing: { heartbeat: 50 } as never }, 'timing: unknown option heartbeat; did you mean heartbeatMs?'],
   [{ timing: { heartbeatMs: '1s' } }, 'timing.electionMinMs 1000: must be at least three times'],
   [{ limits: { maxPending: 0 } }, 'limits.maxPending 0: must be a whole number'],
   [{ cluster: 'prod' }, 'cluster "prod": must be 32 hex digits'],
@@ -126,7 +126,7 @@ it.each([
 });
 
 it('says what it needs to who gives it nothing', () => {
-  expect(() => memberSettings(undefined as never)).toThrow('options are an object with');
+  expect(() => memberSettings(undefined as never)).toThrow('options must be an object with');
 });
 
 describe('a key that was read from a file', () => {

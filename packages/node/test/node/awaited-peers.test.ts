@@ -2,7 +2,7 @@ import type { GroupStatus } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';
 import { awaitedPeers } from '../../src/node/awaited-peers.ts';
 
-const why = 'waits for n2, n3 to found the cluster';
+const why = 'waiting for n2, n3 to bootstrap the cluster';
 
 function status(changes: object = {}): GroupStatus {
   const founding = { missing: ['n2', 'n3'], why };

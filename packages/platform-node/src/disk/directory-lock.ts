@@ -19,7 +19,7 @@ import { retryFileCall } from './until-granted.ts';
 
 /** The name prefix of lock files. They belong to the disk implementation and stay empty. */
 const PREFIX = '.smalti-';
-const UNKNOWN_HOLDER = 'a process that does not say who it is';
+const UNKNOWN_HOLDER = 'an unidentified process';
 
 /** Returns true if the file exists only to be locked. */
 export function isLockFile(name: string): boolean {
@@ -125,7 +125,7 @@ async function noteOf(folder: string, name: string): Promise<string> {
 
 function warn(folder: string, why: string): void {
   const text =
-    `${folder} has no lock on its disk (${why}), so only processes of this machine, and of the same container, notice ` +
-    'each other: see to it that no other opens it, or what is in it is destroyed';
+    `${folder} cannot be locked on its disk (${why}), so only processes on this machine and in the same ` +
+    'container are detected: make sure that no other process opens it, or its data will be corrupted';
   process.emitWarning(text, { type: 'SmaltiWarning', code: 'LOCKED_HERE_ONLY' });
 }

@@ -14,8 +14,8 @@ export async function warnIfExposed(folder: string, except: string): Promise<voi
   const name = await findExposed(folder, except).catch(() => null);
   if (name === null) return;
   const text =
-    `others on this machine can read files in ${folder}, such as ${name}: if they should not, take them that right ` +
-    `(chmod -R go-rwx '${folder}'); files that are made from now on are for their owner alone`;
+    `other users on this machine can read files in ${folder}, such as ${name}: to prevent that, run chmod -R ` +
+    `go-rwx '${folder}'; new files are readable only by their owner`;
   process.emitWarning(text, { type: 'SmaltiWarning', code: 'READABLE_BY_OTHERS' });
 }
 

@@ -46,7 +46,9 @@ export function lockFile(file: string): FileLock {
   try {
     const other = tryLock(sqlite, unknown);
     if (other.state === 'held') other.release();
-    return other.state === 'taken' ? { state: 'unsupported', why: 'locks are refused' } : lock;
+    return other.state === 'taken'
+      ? { state: 'unsupported', why: 'the file system does not support locks' }
+      : lock;
   } catch {
     return lock;
   } finally {
@@ -88,7 +90,7 @@ function refusal(file: string, error: Error & { errcode?: number }): FileLock {
   const code = (error.errcode ?? 0) & 0xff;
   if (code === BUSY) return { state: 'taken' };
   if (code !== CORRUPT && code !== NO_DATABASE) return { state: 'unsupported', why: error.message };
-  throw new Error(`${file} is not empty, and should be: remove it while no process uses the directory`);
+  throw new Error(`${file} should be empty: remove it while no process uses the directory`);
 }
 
 /** Ensures that the file exists and is writable. SQLite would open an unwritable file read-only, and lock nothing. */

@@ -154,7 +154,7 @@ class NodeDisk implements Disk {
     const inside = parts.every(
       (part) => part !== '' && part !== '.' && part !== '..' && !part.includes('\0'),
     );
-    invariant(inside, `${JSON.stringify(path)} is no path within a disk`);
+    invariant(inside, `invalid path ${JSON.stringify(path)}: it must stay within the disk`);
     return join(this.location, ...parts);
   }
 }
@@ -180,8 +180,6 @@ async function makeFolder(location: string): Promise<void> {
 function unusable(location: string, cause: DiskError): SmaltiError {
   const code =
     cause.code === 'full' ? 'STORAGE_FULL' : cause.code === 'io' ? 'STORAGE_FAILED' : 'STORAGE_ACCESS';
-  const message =
-    `the directory ${location} cannot be opened or made: ${cause.message}. ` +
-    'Check the path, and that this user may write there';
+  const message = `the directory ${location} cannot be opened or created: ${cause.message}. Check the path and its permissions`;
   return new SmaltiError(code, message, { cause, retryable: code === 'STORAGE_FULL', details: { location } });
 }

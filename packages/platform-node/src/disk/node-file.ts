@@ -149,7 +149,7 @@ export class NodeFile implements DiskFile {
           if (error !== null) done(toDiskError(error, this.path));
           else if (at + count === bytes.length) done(null);
           else if (count === 0)
-            done(new DiskError('io', this.path, `nothing of ${this.path} could be written`));
+            done(new DiskError('io', this.path, `no bytes could be written to ${this.path}`));
           else write(at + count);
         },
       );
@@ -180,7 +180,7 @@ export class NodeFile implements DiskFile {
     try {
       for (let at = 0; at < bytes.length; ) {
         const count = fs.writeSync(this.#descriptor, bytes, at, bytes.length - at, offset + at);
-        if (count === 0) return new DiskError('io', this.path, `nothing of ${this.path} could be written`);
+        if (count === 0) return new DiskError('io', this.path, `no bytes could be written to ${this.path}`);
         at += count;
       }
       syncing = true;

@@ -31,7 +31,7 @@ export class SyncedWriter {
       fs.write(descriptor, bytes, at, bytes.length - at, offset + at, (error, count) => {
         if (error) done(error);
         else if (at + count === bytes.length) done(null);
-        else if (count === 0) done(new Error('nothing could be written'));
+        else if (count === 0) done(new Error('no bytes could be written'));
         else write(at + count);
       });
     };

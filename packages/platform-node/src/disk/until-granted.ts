@@ -53,7 +53,7 @@ function maxBusyMs(): number {
 
 function warn(error: Error): void {
   const text =
-    `the disk waits, because the system refuses what it needs (${error.message}): give the process more, such as a ` +
-    'higher limit of open files (ulimit -n), or let it have fewer connections';
+    `disk I/O is waiting for a system resource (${error.message}): raise the process's limits, such as open ` +
+    'files (ulimit -n), or reduce its connections';
   process.emitWarning(text, { type: 'SmaltiWarning', code: 'DISK_WAITS' });
 }

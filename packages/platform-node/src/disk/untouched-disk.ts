@@ -43,7 +43,7 @@ export class UntouchedDisk implements Disk {
     const known = this.#changed.get(path);
     if (mode === 'create') {
       this.#list(path, (error, isThere) => {
-        if (error === null && isThere) refuse(new DiskError('exists', path, `${path} is there`), done);
+        if (error === null && isThere) refuse(new DiskError('exists', path, `${path} already exists`), done);
         else if (error !== null) refuse(error, done);
         else this.#begin(path, { origin: null, shown: 0, length: 0, patches: [] }, done);
       });
@@ -53,7 +53,7 @@ export class UntouchedDisk implements Disk {
   }
 
   makeDirectory(path: string, done: DiskCallback): void {
-    later(() => done(new DiskError('denied', path, 'folders are not made here')));
+    later(() => done(new DiskError('denied', path, 'cannot create folders on a read-only disk')));
   }
 
   list(path: string, done: DiskCallback<readonly string[]>): void {
@@ -207,7 +207,7 @@ function later(work: () => void): void {
 }
 
 function missing(path: string): DiskError {
-  return new DiskError('missing', path, `${path} is not there`);
+  return new DiskError('missing', path, `${path} does not exist`);
 }
 
 function refuse(error: DiskError, done: DiskCallback<DiskFile>): void {

@@ -79,7 +79,8 @@ export function checkCheckpoints(machine: AnyStateMachine, { store }: Checkpoint
   const { name } = machine.descriptor;
   throw new PluginMismatch(
     'PLUGIN_MISMATCH',
-    `${name} cannot be captured, and checkpoints need a SnapshotStateMachine: give no checkpoints, or add createSnapshot and installSnapshot`,
+    `${name} does not support snapshots, and checkpoints need a SnapshotStateMachine: omit checkpoints, or ` +
+      'add createSnapshot and installSnapshot',
   );
 }
 
@@ -112,6 +113,6 @@ export function checkpointsOf(given: CheckpointOptions, log: Pick<LogStore, 'dur
 
 function whole(option: string, value: number, least: number): number {
   if (Number.isSafeInteger(value) && value >= least) return value;
-  const text = `option checkpoints.${option} is ${String(value)}, and must be a whole number of at least ${least}`;
+  const text = `option checkpoints.${option} is ${String(value)}, but must be an integer of at least ${least}`;
   throw new SmaltiError('BAD_OPTION', text, { details: { option, value } });
 }

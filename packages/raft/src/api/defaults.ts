@@ -17,7 +17,7 @@ export const MAX_BATCH_ENTRIES = 16_384;
 export const MAX_BATCH_BYTES = 4 * MIB;
 
 function bad(option: string, value: unknown, rule: string): never {
-  throw new SmaltiError('BAD_OPTION', `option ${option} is ${String(value)}, and must be ${rule}`, {
+  throw new SmaltiError('BAD_OPTION', `option ${option} is ${String(value)}, but must be ${rule}`, {
     details: { option, value },
   });
 }
@@ -29,7 +29,7 @@ export function timingOf(given: Partial<Timing> = {}): Timing {
   const electionMaxMs = given.electionMaxMs ?? 2 * electionMinMs;
   const diskStallMs = given.diskStallMs ?? electionMaxMs;
   for (const [option, value] of Object.entries({ heartbeatMs, electionMinMs, electionMaxMs, diskStallMs })) {
-    if (!Number.isFinite(value) || value < 1) bad(option, value, 'a number of milliseconds of at least 1');
+    if (!Number.isFinite(value) || value < 1) bad(option, value, 'at least 1 ms');
   }
   if (electionMinMs < 3 * heartbeatMs)
     bad('electionMinMs', electionMinMs, 'at least three times heartbeatMs');

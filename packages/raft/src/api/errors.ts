@@ -60,11 +60,11 @@ export function offlineReasonOf(
   founding: { readonly why: string } | null,
   absence: string | null = null,
 ): SmaltiError | null {
-  const state = founding === null ? absence : `this node belongs to no cluster yet: ${founding.why}`;
+  const state = founding === null ? absence : `this node does not belong to a cluster yet: ${founding.why}`;
   if (refusal === null) return state === null ? null : new SmaltiError('OFFLINE', state, { retryable: true });
   const { code, detail, address, claimed } = refusal;
   const who = claimed === null ? address : `${claimed} at ${address}`;
-  const text = `there is no bond with ${who}: ${code}, ${detail}`;
+  const text = `not connected to ${who}: ${code}, ${detail}`;
   const facts = { retryable: true, details: { ...refusal } };
   return new SmaltiError(code, state === null ? text : `${state}; ${text}`, facts);
 }
@@ -77,67 +77,67 @@ function because(code: ErrorCode, text: string, outcome: Outcome, why: SmaltiErr
 }
 
 export function offline(why: SmaltiError | null): GroupError {
-  const text = 'no leader took the command within its deadline; it was not sent';
+  const text = 'timed out waiting for a leader; the command was not sent';
   return because('OFFLINE', text, 'not-applied', why);
 }
 
 export function unconfirmed(why: SmaltiError | null): GroupError {
-  return because('TIMEOUT', 'no leader confirmed the read within its deadline; ask again', 'none', why);
+  return because('TIMEOUT', 'timed out waiting for a leader to confirm the read; try again', 'none', why);
 }
 
 export function notYet(timeoutMs: number, why: SmaltiError | null): GroupError {
-  return because('TIMEOUT', `what was waited for has not come within ${timeoutMs} ms`, 'none', why);
+  return because('TIMEOUT', `timed out after ${timeoutMs} ms waiting for the condition`, 'none', why);
 }
 
 export function unknownOutcome(id: CommandId | null, why: SmaltiError | null): GroupError {
-  const how = id === null ? 'read to find out' : 'group.outcome tells';
-  const text = `the deadline passed after the command was sent: it may have been applied, or may still be; ${how}`;
+  const how = id === null ? 'read the state to find out' : 'call group.outcome to find out';
+  const text = `timed out after the command was sent: it may have been applied, or may still be; ${how}`;
   const reason = why === null ? '' : `; ${why.message}`;
   return commandError('UNKNOWN_OUTCOME', `${text}${reason}`, 'unknown', id, why ?? undefined);
 }
 
 export function overtaken(term: Term, at: Cursor): GroupError {
-  const text = `the leader of term ${term} took this command or was sent it, and ${showCursor(at)} was committed without it: it is not applied`;
+  const text = `the command went to the leader of term ${term}, but ${showCursor(at)} was committed without it: it was not applied`;
   return callError('OVERTAKEN', text, 'not-applied');
 }
 
 /** A checkpoint install skipped the state that this read needed, from before a later command of its handle. */
 export function readOvertaken(): GroupError {
-  const text = 'a checkpoint took the place of the state that the read was to be answered from; ask again';
+  const text = 'a checkpoint replaced the state that would have served the read; try again';
   return callError('OVERTAKEN', text, 'none');
 }
 
 /** The command's outcome was requested before the command arrived, which consumed its sequence number. */
 export function filled(id: CommandId | null): GroupError {
-  const text = `number ${id?.sequence} of the client session was used up without effect before this command came: it is not applied`;
+  const text = `sequence number ${id?.sequence} of the client session was cancelled before this command arrived: it was not applied`;
   return commandError('OVERTAKEN', text, 'not-applied', id);
 }
 
 export function replyGone(id: CommandId | null): GroupError {
-  const text = `number ${id?.sequence} of the client session was used up, and what became of it is not kept any more`;
+  const text = `sequence number ${id?.sequence} of the client session was already used, and its reply has been discarded`;
   return commandError('REPLY_GONE', text, 'unknown', id);
 }
 
 /** The command has taken effect, so the caller must not resend it under a new sequence number. */
 export function unreadableResult(cause: unknown, id: CommandId | null): GroupError {
   const why = cause instanceof Error ? cause.message : String(cause);
-  const text = `the command was applied, and the machine's codec of results refuses what it gave: ${why}`;
+  const text = `the command was applied, but the result codec rejected its result: ${why}`;
   return commandError('ENCODING', text, 'unknown', id, cause);
 }
 
 export function outOfOrder(next: number, outcome: Outcome, id: CommandId | null): GroupError {
-  const text = `the client session is at number ${next}, and ${id?.sequence} can come only after those between: it is not applied`;
+  const text = `the client session expects sequence number ${next}, but got ${id?.sequence}: the command was not applied`;
   return commandError('OUT_OF_ORDER', text, outcome, id);
 }
 
 /** An outcome was requested for a sequence number that the session's handle has not assigned yet. */
 export function notGiven(last: number, id: CommandId): GroupError {
-  const text = `no command has number ${id.sequence} of the client session: the last one has ${last}`;
+  const text = `no command has sequence number ${id.sequence} in the client session: the last one is ${last}`;
   return commandError('OUT_OF_ORDER', text, 'unknown', id);
 }
 
 export function sessionUnknown(outcome: Outcome, id: CommandId | null): GroupError {
-  const text = `there is no client session ${id?.session}: it never began, or it was idle for too long and was forgotten`;
+  const text = `client session ${id?.session} not found: it was never opened, or it expired`;
   return commandError('SESSION_UNKNOWN', text, outcome, id);
 }
 
@@ -228,7 +228,7 @@ export class Overloaded extends GroupError implements OverloadFacts {
 
   constructor(what: string, facts: OverloadFacts, outcome: Outcome = 'not-applied') {
     const { bound, limit, inUse, retryAfterMs } = facts;
-    const text = `${what} is at its bound on this node (${bound}: ${inUse} of ${limit}); try again in ${retryAfterMs} ms`;
+    const text = `${what} is full on this node (${bound}: ${inUse} of ${limit}); try again in ${retryAfterMs} ms`;
     super('OVERLOADED', text, { outcome, retryable: true, details: { ...facts } });
     this.bound = bound;
     this.limit = limit;
@@ -239,7 +239,7 @@ export class Overloaded extends GroupError implements OverloadFacts {
 
 export function machineFailed(cause: unknown, outcome: Outcome, id: CommandId | null = null): GroupError {
   const why = cause instanceof Error ? cause.message : String(cause);
-  const text = `the state machine failed on this node and applies no more: ${why}`;
+  const text = `the state machine failed on this node and stopped applying entries: ${why}`;
   return commandError('MACHINE_FAILED', text, outcome, outcome === 'unknown' ? id : null, cause);
 }
 
@@ -259,16 +259,14 @@ export function distrusted(
 ): GroupError {
   if (damage === null) return diverged(at, outcome, id);
   const text =
-    `this node has no state, and answers nothing until the checkpoint at ${showCursor(at)} or a younger one is ` +
-    `installed: ask another node (${damage.message})`;
+    `this node has no state, and serves no requests until the checkpoint at ${showCursor(at)} or a newer one ` +
+    `is installed: try another node (${damage.message})`;
   return commandError('OFFLINE', text, outcome, outcome === 'unknown' ? id : null, damage);
 }
 
 /** This node's state differs from the majority's. */
 export function diverged(at: Cursor, outcome: Outcome, id: CommandId | null = null): GroupError {
-  const text =
-    `the state of this node at ${showCursor(at)} was not what a majority has, and it answers nothing out of it ` +
-    'until it is repaired: ask another node';
+  const text = `this node's state diverged from the majority at ${showCursor(at)}, and it serves no requests until it is repaired: try another node`;
   return commandError('DIVERGED', text, outcome, outcome === 'unknown' ? id : null);
 }
 
@@ -283,9 +281,7 @@ export function handleClosed(): GroupError {
 
 /** This node has been removed from the group. */
 export function removed(at: Index): GroupError {
-  const text =
-    `this node was removed from the group by entry ${at}, and takes part no more: ` +
-    'to come back it needs an empty directory, and to be told to join';
+  const text = `this node was removed from the group by entry ${at}: to rejoin, it needs an empty directory and the join option`;
   return callError('REMOVED', text, 'none');
 }
 
@@ -296,7 +292,7 @@ export function wasRemoved(why: SmaltiError, outcome: Outcome, id: CommandId | n
 
 /** The state at the wanted index is unavailable: later entries were applied, or a checkpoint install skipped it. */
 export function indexPassed(wanted: Index, { index: applied }: Cursor): GroupError {
-  const text = `index ${wanted} was passed: ${applied} is applied, and an older state is not kept`;
+  const text = `index ${wanted} has passed: ${applied} is applied, and older states are not kept`;
   return new GroupError('INDEX_PASSED', text, { details: { index: wanted, applied } });
 }
 
@@ -318,14 +314,14 @@ export function gaveUp(why: SmaltiError | null): GroupError {
 /** A peer sees two live processes with this node's data directory, or with copies of it. */
 export function startedTwice(peer: PeerId, detail: string): SmaltiError {
   const text =
-    `${peer} goes on with another process that has the data directory of this node, or a copy of it, and this one takes ` +
-    `part in nothing any more: ${detail}`;
+    `${peer} is connected to another process with this node's data directory or a copy of it, so this ` +
+    `process has stopped participating: ${detail}`;
   return new SmaltiError('ALREADY_BONDED', text, { details: { peer } });
 }
 
 /** A sync strategy failed to start. The node stops, because its peers expect it to serve every strategy. */
 export function cannotBegin(cause: unknown): SmaltiError {
   const why = cause instanceof Error ? cause.message : String(cause);
-  const text = `a way of catching up cannot begin on this node: ${why}`;
+  const text = `a sync strategy failed to start on this node: ${why}`;
   return cause instanceof SmaltiError ? cause : new SmaltiError('STOPPED', text, { cause });
 }

@@ -46,11 +46,11 @@ export function groupsOf(join: GroupNames, network: NetworkId, hasher: Hasher): 
   const { keys, machine, sync, validators = [] } = join;
   const strategies = sync.map((strategy) => strategy.signature);
   if (keys.length === 0 || keys.length > MAX_KEYS) {
-    throw new SmaltiError('BAD_OPTION', `keys has ${keys.length} keys, and must have 1 to ${MAX_KEYS}`);
+    throw new SmaltiError('BAD_OPTION', `keys has ${keys.length} keys, but must have 1 to ${MAX_KEYS}`);
   }
   const derived = acceptedKeys(keys).map((key) => {
     if (key.length < MIN_KEY_BYTES) {
-      const text = `a group key has ${key.length} bytes, and must have at least ${MIN_KEY_BYTES}: use random ones`;
+      const text = `a group key has ${key.length} bytes, but needs at least ${MIN_KEY_BYTES}: use random bytes`;
       throw new SmaltiError('BAD_OPTION', text, { details: { option: 'keys' } });
     }
     return deriveGroupId(hasher, { network, key, machine: machine.signature, strategies, validators });
@@ -83,7 +83,7 @@ export function namedPeers(peers: Readonly<Record<string, string>>): Map<PeerId,
     if (address === '' || !isAddress(address)) {
       throw new SmaltiError(
         'BAD_OPTION',
-        `the address of peer ${id} has ${address.length} characters, and must have 1 to ${MAX_ADDRESS_BYTES} bytes`,
+        `the address of peer ${id} has ${address.length} characters, but must have 1 to ${MAX_ADDRESS_BYTES} bytes`,
       );
     }
     try {
@@ -104,15 +104,13 @@ export function contactsOf<C, Q, R>(
     throw new SmaltiError('BAD_OPTION', text);
   };
   if (!['normal', 'reluctant', 'observer'].includes(preference)) {
-    bad(`option preference is ${preference}, and must be normal, reluctant or observer`);
+    bad(`option preference is ${preference}, but must be normal, reluctant or observer`);
   }
   if (bootstrap && contacts.length > 0) bad('a node either bootstraps a cluster or joins one, not both');
   if (bootstrap && preference === 'observer') bad('an observer cannot bootstrap: it never votes');
   for (const address of contacts) {
     if (address === '' || !isAddress(address)) {
-      bad(
-        `an address to join at has ${address.length} characters, and must have 1 to ${MAX_ADDRESS_BYTES} bytes`,
-      );
+      bad(`a join address has ${address.length} characters, but must have 1 to ${MAX_ADDRESS_BYTES} bytes`);
     }
   }
   return contacts;

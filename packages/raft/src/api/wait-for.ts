@@ -13,7 +13,7 @@ export function checkTimeout(
   outcome: Outcome = 'none',
 ): void {
   if (timeoutMs === undefined || (Number.isFinite(timeoutMs) && timeoutMs >= 0)) return;
-  const text = `option timeoutMs is ${String(timeoutMs)}, and must be a finite number of milliseconds of at least 0`;
+  const text = `invalid timeoutMs ${String(timeoutMs)}: must be a finite number of milliseconds, at least 0`;
   throw new SmaltiError('BAD_OPTION', text, {
     outcome,
     details: { option: 'timeoutMs', value: timeoutMs },

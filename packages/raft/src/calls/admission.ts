@@ -101,8 +101,8 @@ class Waiting implements Amount {
   }
 }
 
-const COMMANDS = 'what the commands of this group have waiting';
-const READS = 'what the reads of this group have waiting';
+const COMMANDS = 'the command queue of this group';
+const READS = 'the read queue of this group';
 
 /** A caller that waits for capacity. */
 interface Waiter {
@@ -254,7 +254,7 @@ export class Admission {
     const full = this.#ofHandle.fullOf(share, bytes, false);
     const waiting = this.#commands[full.unit] > 0 ? this.#commands : this.#reads;
     const part = Math.max(1, waiting[full.unit] / full.inUse);
-    return this.#refusal('what this handle has waiting', waiting, full, 'not-applied', part);
+    return this.#refusal('the queue of this handle', waiting, full, 'not-applied', part);
   }
 
   #refusal(
@@ -273,7 +273,7 @@ export class Admission {
   ready({ share }: HandleCalls, options: ReadyOptions): Promise<void> {
     const { timeoutMs, bytes = 0 } = options;
     const late = (): SmaltiError =>
-      callError('TIMEOUT', `there was no room for a command within ${timeoutMs} ms`, 'none');
+      callError('TIMEOUT', `timed out after ${timeoutMs} ms waiting for space in the command queue`, 'none');
     return waitFor<void>(this.#clock, options, { outcome: 'none', late }, (resolve, reject) => {
       checkBytes(bytes);
       if (this.#over !== null) throw this.#over;
@@ -351,6 +351,6 @@ export class Admission {
 /** Rejects an invalid size, for which there would never be capacity. @throws SmaltiError `BAD_OPTION`. */
 function checkBytes(bytes: number): void {
   if (Number.isFinite(bytes) && bytes >= 0) return;
-  const text = `option bytes is ${String(bytes)}, and must be a finite number of at least 0`;
+  const text = `option bytes is ${String(bytes)}, but must be a finite number of at least 0`;
   throw new SmaltiError('BAD_OPTION', text, { outcome: 'none', details: { option: 'bytes', value: bytes } });
 }

@@ -138,13 +138,13 @@ export class Backlog {
       const taken = this.#placedIn(timeoutMs);
       const limit = Number.isFinite(taken) ? Math.floor(taken) : 0;
       const facts = { bound: 'maxUncommitted', limit, inUse: waiting, retryAfterMs };
-      return new Overloaded('what waits for the leader', facts);
+      return new Overloaded('the queue of commands for the leader', facts);
     }
     const byBytes = this.room.bytes <= 0;
     const facts = byBytes
       ? { bound: 'maxUncommittedBytes', limit: this.#limits.maxUncommittedBytes, inUse: this.#bytes }
       : { bound: 'maxUncommitted', limit: this.#most, inUse: this.#entries };
-    return new Overloaded('what a majority has yet to store', { ...facts, retryAfterMs });
+    return new Overloaded('the backlog of uncommitted entries', { ...facts, retryAfterMs });
   }
 
   /** The limit on uncommitted entries at the current commit rate. */

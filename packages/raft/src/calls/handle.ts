@@ -199,12 +199,12 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     if (consistency === 'weak') return true;
     if (consistency === 'strong') return false;
     if (typeof consistency !== 'object' || consistency === null || !('maxAgeMs' in consistency)) {
-      const text = `the consistency of a query is ${JSON.stringify(consistency)}, and must be strong, weak or { maxAgeMs }`;
+      const text = `invalid consistency ${JSON.stringify(consistency)}: must be strong, weak or { maxAgeMs }`;
       throw new SmaltiError('BAD_OPTION', text, { details: { option: 'consistency', value: consistency } });
     }
     const { maxAgeMs } = consistency;
     if (typeof maxAgeMs !== 'number' || !(maxAgeMs >= 0)) {
-      const text = `option maxAgeMs is ${String(maxAgeMs)}, and must be a number of milliseconds of at least 0`;
+      const text = `option maxAgeMs is ${String(maxAgeMs)}, but must be a number of milliseconds, at least 0`;
       throw new SmaltiError('BAD_OPTION', text, { details: { option: 'maxAgeMs', value: maxAgeMs } });
     }
     const age = this.#port.ageMs();
@@ -277,6 +277,6 @@ function encode<Command>(codec: Codec<Command>, command: Command): Uint8Array {
   } catch (error) {
     if (error instanceof SmaltiError) throw error;
     const why = error instanceof Error ? error.message : String(error);
-    throw callError('ENCODING', `the machine's codec refuses the command: ${why}`, 'not-applied', error);
+    throw callError('ENCODING', `the command codec rejected the command: ${why}`, 'not-applied', error);
   }
 }

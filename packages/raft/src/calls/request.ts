@@ -180,7 +180,7 @@ export function sizeOf(
   if (commands.length === 0 && kind.type !== 'fill')
     throw callError('NO_COMMANDS', 'no commands were given', 'not-applied');
   if (commands.length > MAX_RUN_PARTS) {
-    const text = `${commands.length} commands in one run, at most ${MAX_RUN_PARTS} are allowed: send several runs`;
+    const text = `${commands.length} commands in one call, at most ${MAX_RUN_PARTS} are allowed: split them into several calls`;
     throw callError('COMMAND_TOO_LARGE', text, 'not-applied');
   }
   let bytes = 0;
@@ -192,7 +192,7 @@ export function sizeOf(
   }
   // The commands of one call must fit into one message.
   if (commands.length > 1 && bytes + CARRIED_ENVELOPE_BYTES * commands.length > limits.carriedBytes) {
-    const text = `${commands.length} commands of ${bytes} bytes in one run are more than a message of the transport carries: send several runs`;
+    const text = `${commands.length} commands of ${bytes} bytes in one call exceed the transport's message size: split them into several calls`;
     throw callError('COMMAND_TOO_LARGE', text, 'not-applied');
   }
   return bytes + ENVELOPE_BYTES * Math.max(1, commands.length);
@@ -208,12 +208,10 @@ export function checkedId({ session, sequence }: CommandId, through = 0): Comman
     throw bad((error as Error).message);
   }
   if (!Number.isSafeInteger(sequence) || sequence < 1) {
-    throw bad(`the number of a command is ${sequence}, and must be an integer of at least 1`);
+    throw bad(`invalid sequence number ${sequence}: must be an integer of at least 1`);
   }
   if (!Number.isSafeInteger(through) || through < 0 || through >= sequence) {
-    throw bad(
-      `replies are read through ${through}, which must be an integer from 0 to less than ${sequence}`,
-    );
+    throw bad(`invalid last read reply ${through}: must be an integer from 0 to less than ${sequence}`);
   }
   return { session, sequence };
 }

@@ -78,7 +78,7 @@ export class CatchUp {
     if (this.#episode?.engineSession.epoch !== epoch) return;
     const { logger } = this.#host.port.platform;
     if (this.#session !== null) {
-      logger.info(`the session of ${this.#session.strategy} is over: ${why}`, { epoch, why });
+      logger.info(`the ${this.#session.strategy} sync session ended: ${why}`, { epoch, why });
     }
     this.close();
     if (why !== 'disk-full') this.#failure = null;
@@ -170,7 +170,7 @@ export class CatchUp {
     });
     this.#session = session;
     const { logger } = this.#host.port.platform;
-    logger.info(`a session of ${way.codecs.name} begins`, {
+    logger.info(`starting a ${way.codecs.name} sync session`, {
       epoch: engineSession.epoch,
       position: position.index,
     });
@@ -185,7 +185,7 @@ export class CatchUp {
       this.close();
       this.#failure = null;
       this.#pauseMs = this.#host.port.timing.electionMs;
-      logger.info(`the session of ${strategy} is done`, {
+      logger.info(`the ${strategy} sync session finished`, {
         epoch: engineSession.epoch,
         at: ending.done.index,
       });
@@ -195,7 +195,7 @@ export class CatchUp {
     const { failed } = ending;
     if (this.#next < this.#ways.length) {
       this.#due = true;
-      logger.warn(`${failed.message}: the next strategy is tried`, { code: failed.code, ...failed.details });
+      logger.warn(`${failed.message}: trying the next strategy`, { code: failed.code, ...failed.details });
       this.#host.wake();
       return;
     }
@@ -207,7 +207,7 @@ export class CatchUp {
     this.#pauseMs = Math.min(MAX_PAUSE_MS, 2 * pause);
     this.#failure = { code: failed.code, message: failed.message, strategy };
     this.#host.port.platform.logger.warn(
-      `this node cannot catch up: ${failed.message}: every strategy was tried, again in ${pause} ms`,
+      `this node cannot catch up: ${failed.message}: every strategy failed; retrying in ${pause} ms`,
       { code: failed.code, ...failed.details },
     );
     this.#pause = this.#host.port.platform.clock.setTimer(pause, () => {

@@ -69,9 +69,9 @@ function logOf(instance: StrategyInstance, log: LogView): LogView {
         throw new RangeError(`${strategy}: cannot read entries ${first} to ${last}`);
       }
       if (!(maxBytes >= 0) || typeof done !== 'function') {
-        throw new RangeError(`${strategy}: a read needs a number of bytes and a callback`);
+        throw new RangeError(`${strategy}: read needs a byte limit and a callback`);
       }
-      if (reads >= MAX_READS) throw refused(strategy, `${MAX_READS} reads are under way already`);
+      if (reads >= MAX_READS) throw refused(strategy, `${MAX_READS} reads are already in flight`);
       reads += 1;
       log.read(first, last, Math.min(maxBytes, MAX_READ_BYTES), (error, entries) => {
         instance.post(() => {

@@ -5,7 +5,7 @@ export function reasonOf(error: unknown): string {
   try {
     return String(error instanceof Error ? error.message : error);
   } catch {
-    return 'something that cannot be shown';
+    return 'an unprintable value';
   }
 }
 
@@ -20,7 +20,7 @@ export function refused(
 
 /** The error for using a context, or an object from it, after its provider or session has ended. */
 export function revoked(strategy: string, owner: string, use: string): SmaltiError {
-  const text = `${strategy}: the ${owner} has ended, and its context's ${use} was used: stop when the signal says so`;
+  const text = `${strategy}: the ${owner} has ended, but its context's ${use} was used: stop when the signal is aborted`;
   return new SmaltiError('CONTEXT_REVOKED', text, { details: { strategy, owner, use } });
 }
 

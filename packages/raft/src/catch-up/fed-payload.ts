@@ -10,10 +10,10 @@ export interface Fed {
 
 /** @throws RangeError if `bytes` exceeds 64 KiB, or TypeError if it is not a `Uint8Array`. */
 export function encodeFed(strategy: string, bytes: Uint8Array): Uint8Array {
-  if (!(bytes instanceof Uint8Array)) throw new TypeError(`${strategy}: what is fed must be bytes`);
+  if (!(bytes instanceof Uint8Array)) throw new TypeError(`${strategy}: the payload of feed must be bytes`);
   if (bytes.length > MAX_FED_BYTES) {
     throw new RangeError(
-      `${strategy}: ${bytes.length} bytes were fed, at most ${MAX_FED_BYTES} make an entry`,
+      `${strategy}: the payload of feed has ${bytes.length} bytes, but at most ${MAX_FED_BYTES} are allowed`,
     );
   }
   return new ByteWriter(72 + bytes.length).text(strategy).bytes(bytes).finish();
@@ -23,8 +23,8 @@ export function encodeFed(strategy: string, bytes: Uint8Array): Uint8Array {
 export function decodeFed(payload: Uint8Array): Fed {
   const reader = new ByteReader(payload);
   const strategy = reader.text(64);
-  if (!isStrategyName(strategy)) throw new DecodeError('not the name of a strategy', 0);
+  if (!isStrategyName(strategy)) throw new DecodeError('invalid strategy name', 0);
   const bytes = reader.bytes(MAX_FED_BYTES);
-  if (reader.remaining > 0) throw new DecodeError('bytes are left over', reader.offset);
+  if (reader.remaining > 0) throw new DecodeError('trailing bytes', reader.offset);
   return { strategy, bytes };
 }

@@ -67,7 +67,7 @@ export class HostedProvider {
     try {
       this.#provider = host.gate.call(() => strategy.createProvider(this.#context));
       if (isPromise(this.#provider) || typeof this.#provider?.receive !== 'function') {
-        const text = `${codecs.name}: createProvider gave no provider`;
+        const text = `${codecs.name}: createProvider returned no provider`;
         throw new SmaltiError('PLUGIN_MISMATCH', text, { details: { strategy: codecs.name } });
       }
       this.#has = new Set(OPTIONAL.filter((method) => this.#provider[method] !== undefined));
@@ -102,7 +102,7 @@ export class HostedProvider {
   receive(sender: PeerId, { version, bytes }: SyncEnvelope): void {
     const kept = this.instance.postMessage(() => this.#receive(sender, version, bytes), bytes.length);
     if (kept) return;
-    this.#drop(`full ${sender}`, `a message of ${sender} was dropped: too many wait for their turn`, sender);
+    this.#drop(`full ${sender}`, `dropped a message from ${sender}: too many are queued`, sender);
   }
 
   committed(at: Cursor): void {
@@ -143,7 +143,7 @@ export class HostedProvider {
     this.instance.poke();
     if (through === null) return null;
     if (through !== THREW && Number.isSafeInteger(through) && through >= 0) return through;
-    if (through !== THREW) this.#threw('safeToPrunePrefix', new TypeError(`it gave ${String(through)}`));
+    if (through !== THREW) this.#threw('safeToPrunePrefix', new TypeError(`it returned ${String(through)}`));
     return 0 as Index;
   }
 
@@ -166,7 +166,7 @@ export class HostedProvider {
     try {
       message = this.#host.gate.call(() => this.#codecs.decode(version, bytes));
     } catch (error) {
-      const why = `a message of ${sender} is not readable: ${reasonOf(error)}`;
+      const why = `cannot decode a message from ${sender}: ${reasonOf(error)}`;
       this.#drop(`unreadable ${sender}`, why, sender);
       this.#surroundings.unreadable(sender);
       return;
@@ -174,7 +174,7 @@ export class HostedProvider {
     const taken: unknown = this.#call('receive', () => this.#provider.receive(message, sender, this.#cx));
     if (taken === false) this.#surroundings.handedBack(message, sender, bytes.length);
     else if (taken !== true && taken !== THREW) {
-      this.#threw('receive', new TypeError(`it gave ${typeof taken}, neither true nor false`));
+      this.#threw('receive', new TypeError(`it returned ${typeof taken} instead of a boolean`));
     }
   }
 
@@ -183,7 +183,7 @@ export class HostedProvider {
     const answer: unknown = this.#call('poll', () => this.#provider.poll?.(this.#cx));
     if (answer === 'again') return true;
     if (answer !== 'pending' && answer !== THREW) {
-      this.#threw('poll', new TypeError('it gave neither pending nor again'));
+      this.#threw('poll', new TypeError('it returned neither pending nor again'));
     }
     return false;
   }
@@ -199,7 +199,7 @@ export class HostedProvider {
     try {
       return port.machine.createSnapshot(port.machineVersion());
     } catch (error) {
-      this.#note('snapshot', `the machine cannot be captured: ${reasonOf(error)}`);
+      this.#note('snapshot', `cannot take a snapshot of the state machine: ${reasonOf(error)}`);
       return null;
     }
   }
@@ -217,7 +217,7 @@ export class HostedProvider {
     try {
       snapshot.release();
     } catch (error) {
-      this.#note('snapshot', `a snapshot of the machine cannot be released: ${reasonOf(error)}`);
+      this.#note('snapshot', `cannot release a snapshot of the state machine: ${reasonOf(error)}`);
     }
   }
 

@@ -102,7 +102,7 @@ export class HostedSession {
     this.#context = this.#makeContext(writes);
     this.#stall = new StallTimer(clock, stallMs, () => this.#fail(`no progress for ${stallMs} ms`));
     this.#credit = new StallTimer(clock, creditMs, () => {
-      this.#fail(`reports progress, and has appended nothing that was missing for ${creditMs} ms`);
+      this.#fail(`reports progress, but has appended no missing entry for ${creditMs} ms`);
     });
   }
 
@@ -262,7 +262,7 @@ export class HostedSession {
     const why = this.#host.gate.call(() => this.#engineSession.finish(at));
     if (this.#over) return;
     if (why !== null) {
-      this.#fail(`it says it is done at ${at.index} (term ${at.term}), and is not: ${why}`);
+      this.#fail(`it reported done at ${at.index} (term ${at.term}), but is not: ${why}`);
       return;
     }
     this.stop();
@@ -328,7 +328,7 @@ export class HostedSession {
 function sessionOf(value: SyncSession<never, unknown>): SyncSession<never, unknown> {
   if (isPromise(value)) return value;
   if (typeof value?.poll === 'function' && typeof value.receive === 'function') return value;
-  throw new TypeError('it gave no session');
+  throw new TypeError('it returned no session');
 }
 
 type Answer = 'pending' | 'again' | { readonly done: Cursor } | { readonly failed: unknown };
@@ -341,5 +341,5 @@ function answerOf(value: unknown): Answer {
   if (failed !== undefined) return { failed };
   const { index, term } = done ?? {};
   if (Number.isSafeInteger(index) && Number.isSafeInteger(term)) return { done: { index, term } as Cursor };
-  throw new TypeError('it gave none of pending, again, done with a cursor, and failed');
+  throw new TypeError('it returned none of pending, again, done with a cursor, and failed');
 }

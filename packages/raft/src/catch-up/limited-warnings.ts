@@ -25,7 +25,7 @@ export class LimitedWarnings {
       return;
     }
     const more =
-      told !== undefined && told.silent > 0 ? ` (and ${told.silent} times since it was last told)` : '';
+      told !== undefined && told.silent > 0 ? ` (repeated ${told.silent} times since the last warning)` : '';
     this.#told.delete(key);
     this.#told.set(key, { at: now, silent: 0 });
     if (this.#told.size > MAX_KEYS) {

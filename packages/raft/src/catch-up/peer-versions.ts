@@ -87,8 +87,8 @@ export class PeerVersions {
     if (theirs !== undefined && highest >= Math.max(theirs.min, own.min)) return highest;
     if (!known.told.has(own.strategy)) {
       known.told.add(own.strategy);
-      const there = theirs === undefined ? 'nothing of it' : `${theirs.min} to ${theirs.max}`;
-      const text = `${own.strategy}: ${peer} speaks ${there}, and this node ${own.min} to ${own.max}: upgrade the older one`;
+      const there = theirs === undefined ? 'no version of it' : `${theirs.min} to ${theirs.max}`;
+      const text = `${own.strategy}: ${peer} supports ${there}, but this node supports ${own.min} to ${own.max}: upgrade the older one`;
       this.#warnings.warn(`versions ${own.strategy} ${peer}`, text, { strategy: own.strategy, peer });
     }
     return null;

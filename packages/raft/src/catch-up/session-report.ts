@@ -23,7 +23,7 @@ export function checkedReport(strategy: string, progress: SyncProgress): SyncPro
     sources instanceof Map &&
     sources.size <= MAX_REPORTED_PEERS &&
     [...sources].every(([peer, count]) => typeof peer === 'string' && isAmount(count));
-  if (!legal) throw refused(strategy, 'that is no report of progress: amounts are finite and at least 0');
+  if (!legal) throw refused(strategy, 'invalid progress report: amounts must be finite and at least 0');
   return Object.freeze({
     phase: phase.slice(0, MAX_PHASE),
     bytesDone,

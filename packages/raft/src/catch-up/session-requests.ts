@@ -61,7 +61,7 @@ export class SessionRequests {
     const instance = this.#instance;
     const { strategy } = instance;
     if (typeof done !== 'function') throw new TypeError(`${strategy}: append needs a callback`);
-    if (this.#owed >= MAX_APPENDS) throw refused(strategy, `${MAX_APPENDS} answers are owed already`);
+    if (this.#owed >= MAX_APPENDS) throw refused(strategy, `${MAX_APPENDS} appends are already pending`);
     this.#owed += 1;
     const answer: Answer = (error) => {
       instance.post(() => {
@@ -124,7 +124,7 @@ export class SessionRequests {
 
   /** Returns the reason for a refusal, or null. */
   #install(given: Anchor, tell: Answer): string | SmaltiError | null {
-    if (this.#isInstalling) return 'an install is under way already';
+    if (this.#isInstalling) return 'an install is already in progress';
     let anchor: Anchor;
     try {
       anchor = { at: this.#writes.cursor(given?.at, 'install'), root: toPartName(String(given?.root)) };

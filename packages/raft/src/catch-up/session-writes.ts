@@ -40,7 +40,7 @@ export class SessionWrites {
       this.#follows(entry, previous);
       this.#expected(entry);
       if (!this.#framer.verify(entry)) {
-        throw this.#refused(`the checksum of entry ${entry.index} does not hold`, entry.index);
+        throw this.#refused(`checksum mismatch in entry ${entry.index}`, entry.index);
       }
       checked.push(new VerifiedEntry(entry, this.#framer));
       previous = entry;
@@ -60,8 +60,8 @@ export class SessionWrites {
     const last = run.at(-1);
     if (first === undefined || last === undefined) throw this.#refused('there are no entries to append');
     if (first.index > verified.index + 1) {
-      const where = `it begins at ${first.index}, and what is held ends at ${verified.index}`;
-      throw this.#refused(`the run does not join: ${where}`, first.index);
+      const where = `it starts at ${first.index}, but the verified entries end at ${verified.index}`;
+      throw this.#refused(`the entries are not contiguous with the log: ${where}`, first.index);
     }
     let previous: Entry | null = null;
     for (const entry of run) {
@@ -82,7 +82,7 @@ export class SessionWrites {
     if (at.index > ceiling) throw this.#above(at.index);
     if (at.index > verified.index) {
       throw this.#refused(
-        `${showCursor(at)} is not verified: what is held ends at ${verified.index}`,
+        `${showCursor(at)} is not verified: the verified entries end at ${verified.index}`,
         at.index,
       );
     }
@@ -104,7 +104,7 @@ export class SessionWrites {
     try {
       return readFrames(frames);
     } catch (error) {
-      throw this.#refused(`not whole frames: ${reasonOf(error)}`);
+      throw this.#refused(`incomplete frames: ${reasonOf(error)}`);
     }
   }
 
@@ -129,14 +129,15 @@ export class SessionWrites {
     for (const [i, entry] of copies.entries()) {
       const { index, term } = run[i] ?? {};
       if (!this.#framer.verify(entry)) {
-        throw this.#refused(`the checksum of entry ${entry.index} does not hold`, entry.index);
+        throw this.#refused(`checksum mismatch in entry ${entry.index}`, entry.index);
       }
       if (entry.index !== index || entry.term !== term) {
-        const text = `entry ${index} was of term ${term} when it was verified, and is entry ${entry.index} of ${entry.term}`;
+        const text = `entry ${index} had term ${term} when it was verified, but is now entry ${entry.index} of term ${entry.term}`;
         throw this.#refused(text, entry.index);
       }
     }
-    if (copies.length !== run.length) throw this.#refused('there are not as many entries as were verified');
+    if (copies.length !== run.length)
+      throw this.#refused('the number of entries differs from the number verified');
     return copies;
   }
 
@@ -144,7 +145,7 @@ export class SessionWrites {
     if (previous === null) return;
     if (entry.index !== previous.index + 1) {
       throw this.#refused(
-        `the run is not chained: ${entry.index} comes after ${previous.index}`,
+        `the entries are not consecutive: ${entry.index} comes after ${previous.index}`,
         entry.index,
       );
     }
@@ -155,7 +156,7 @@ export class SessionWrites {
     if (entry.index > this.#engineSession.view.ceiling) throw this.#above(entry.index);
     const term = this.#termOf(entry.index);
     if (term === undefined) {
-      throw refused(this.#strategy, `no leader has told the term of entry ${entry.index}`, {
+      throw refused(this.#strategy, `no leader has announced the term of entry ${entry.index}`, {
         epoch: this.#engineSession.epoch,
         index: entry.index,
         untold: true,
@@ -181,10 +182,7 @@ export class SessionWrites {
   }
 
   #wrongTerm(index: Index, term: Term, right: Term): SmaltiError {
-    return this.#refused(
-      `entry ${index} is of term ${term}, and the committed one is of term ${right}`,
-      index,
-    );
+    return this.#refused(`entry ${index} has term ${term}, but the committed entry has term ${right}`, index);
   }
 
   #back(entry: Entry, before: Term): SmaltiError {

@@ -72,7 +72,7 @@ function viewOf(
   let reads = 0;
   const bounded = (untilMs: number): number => {
     if (typeof untilMs !== 'number' || Number.isNaN(untilMs)) {
-      throw new RangeError(`${strategy}: a lease needs the time of its end`);
+      throw new RangeError(`${strategy}: a lease needs an expiry time`);
     }
     return Math.min(untilMs, clock.now() + MAX_LEASE_MS);
   };
@@ -86,7 +86,7 @@ function viewOf(
       const checked = nameOf(name);
       if (typeof done !== 'function') throw new TypeError(`${strategy}: get needs a callback`);
       if (reads >= MAX_PART_READS) {
-        throw refused(strategy, `${MAX_PART_READS} reads of parts are under way already`);
+        throw refused(strategy, `${MAX_PART_READS} part reads are already in flight`);
       }
       reads += 1;
       const tell: StoreCallback<Uint8Array | null> = (error, bytes) => {
@@ -104,7 +104,7 @@ function viewOf(
       const held = { until: bounded(untilMs) };
       for (const other of leases) if (other.until <= clock.now()) leases.delete(other);
       if (leases.size >= MAX_LEASES) {
-        throw refused(strategy, `it has ${MAX_LEASES} leases already, and no more are given`);
+        throw refused(strategy, `it already has the maximum of ${MAX_LEASES} leases`);
       }
       const lease = store.lease(checked, held.until);
       leases.add(held);
@@ -143,7 +143,7 @@ function putsOf(
       bytes += part.length;
     }
     if (puts >= MAX_PUTS || (puts > 0 && underWay + bytes > MAX_PUT_BYTES)) {
-      throw refused(strategy, `${underWay} bytes of parts are being put: wait until some are there`);
+      throw refused(strategy, `${underWay} bytes of parts are being written: wait until some are stored`);
     }
     const isFresh = [...parts.keys()].some((name) => !store.has(name));
     puts += 1;

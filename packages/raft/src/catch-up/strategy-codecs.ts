@@ -38,7 +38,7 @@ function bad(text: string, details: Readonly<Record<string, unknown>>): never {
  */
 export function checkStrategies(strategies: readonly AnyStateSync[]): void {
   if (strategies.length > MAX_STRATEGIES) {
-    bad(`a group has at most ${MAX_STRATEGIES} sync strategies, and ${strategies.length} were given`, {
+    bad(`a group can have at most ${MAX_STRATEGIES} sync strategies, but got ${strategies.length}`, {
       strategies: strategies.length,
     });
   }
@@ -48,14 +48,15 @@ export function checkStrategies(strategies: readonly AnyStateSync[]): void {
     const { name, wireVersions, signature } = strategy;
     if (!isStrategyName(name)) {
       const rule = 'must be 1 to 64 characters of A-Z a-z 0-9 . _ -';
-      bad(`the name of a sync strategy ${rule}, and ${JSON.stringify(name)?.slice(0, 80)} is not`, { name });
+      bad(`the name of a sync strategy ${rule}, but got ${JSON.stringify(name)?.slice(0, 80)}`, { name });
     }
-    if (names.has(name)) bad(`two sync strategies are named ${name}: names are unique in a group`, { name });
+    if (names.has(name))
+      bad(`two sync strategies are named ${name}: names must be unique in a group`, { name });
     names.add(name);
     if (!isVersionRange(wireVersions?.min, wireVersions?.max)) {
       const range = `${wireVersions?.min} to ${wireVersions?.max}`;
       const rule = `integers from 1 to ${MAX_VERSION}, min not above max, at most ${MAX_VERSIONS} versions`;
-      bad(`${name}: the wire versions are ${range}, and must be ${rule}`, { name, wireVersions });
+      bad(`${name}: the wire versions are ${range}, but must be ${rule}`, { name, wireVersions });
     }
     if (typeof signature !== 'string' || signature === '') bad(`${name}: the signature is empty`, { name });
   }
@@ -75,7 +76,7 @@ export class StrategyCodecs {
     for (let version = min; version <= max; version++) {
       const codec = strategy.messages(version);
       if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function') {
-        const text = `${this.name} speaks version ${version} of its messages, and has no codec for it`;
+        const text = `${this.name} declares message version ${version}, but has no codec for it`;
         throw new SmaltiError('PLUGIN_MISMATCH', text, { details: { strategy: this.name, version } });
       }
       this.#codecs.set(version, codec);
@@ -91,10 +92,12 @@ export class StrategyCodecs {
   encode(version: number, message: unknown, most: number): Uint8Array {
     const bytes = this.#codecs.get(version)?.encode(message);
     if (!(bytes instanceof Uint8Array)) {
-      throw new TypeError(`${this.name}: the codec of version ${version} gave no bytes`);
+      throw new TypeError(`${this.name}: the codec of version ${version} did not return bytes`);
     }
     if (bytes.length > most) {
-      throw new RangeError(`${this.name}: a message of ${bytes.length} bytes, at most ${most} are sent`);
+      throw new RangeError(
+        `${this.name}: a message has ${bytes.length} bytes, but at most ${most} are allowed`,
+      );
     }
     return bytes;
   }

@@ -47,7 +47,7 @@ export class StrategyInstance {
     this.role = role;
     this.#host = host;
     this.#hooks = hooks;
-    this.#signal = new WorkSignal((error) => hooks.threw('a listener of the signal', error));
+    this.#signal = new WorkSignal((error) => hooks.threw('an abort listener', error));
   }
 
   get over(): boolean {
@@ -89,7 +89,7 @@ export class StrategyInstance {
     try {
       const answer = this.#host.gate.call(work);
       if (isPromise(answer)) {
-        throw new TypeError(`${method} gave a promise, and has to be synchronous: use start`);
+        throw new TypeError(`${method} returned a promise, but must be synchronous: use start`);
       }
       return answer;
     } catch (error) {
@@ -121,7 +121,7 @@ export class StrategyInstance {
   start(work: (signal: AbortSignal) => Promise<unknown>, tag: string): void {
     if (typeof work !== 'function') throw new TypeError(`${this.strategy}: start needs a function`);
     if (this.#started >= MAX_STARTED) {
-      throw refused(this.strategy, `${MAX_STARTED} promises of this ${this.role} are under way already`, {
+      throw refused(this.strategy, `${MAX_STARTED} promises of this ${this.role} are already pending`, {
         tag,
       });
     }
@@ -141,7 +141,7 @@ export class StrategyInstance {
 
   wakeAfter(ms: number): void {
     if (!Number.isFinite(ms) || ms < 0) {
-      throw new RangeError(`${this.strategy}: wakeAfter needs milliseconds of at least 0, and got ${ms}`);
+      throw new RangeError(`${this.strategy}: wakeAfter needs at least 0 ms, but got ${ms}`);
     }
     const { clock } = this.#host.port.platform;
     const delay = Math.min(ms, MAX_TIMER_MS);

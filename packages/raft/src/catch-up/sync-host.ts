@@ -65,7 +65,7 @@ export class SyncHost {
     checkStrategies(strategies);
     const stallMs = options.stallMs ?? DEFAULT_STALL_MS;
     if (!Number.isFinite(stallMs) || stallMs < 1) {
-      const text = `option stallMs is ${stallMs}, and must be a number of milliseconds of at least 1`;
+      const text = `option stallMs is ${stallMs}, but must be at least 1 ms`;
       throw new SmaltiError('BAD_OPTION', text, { details: { option: 'stallMs', value: stallMs } });
     }
     this.#port = port;
@@ -136,8 +136,8 @@ export class SyncHost {
     const { strategy, version } = envelope;
     const provider = this.#providers.get(strategy);
     if (provider === undefined) {
-      const name = isStrategyName(strategy) ? strategy : 'without a proper name';
-      this.#drop(sender, sender, `is of the strategy ${name}, which this node does not have`);
+      const name = isStrategyName(strategy) ? strategy : 'with an invalid name';
+      this.#drop(sender, sender, `is for strategy ${name}, which this node does not have`);
       return;
     }
     const { min, max } = provider.offer;
@@ -146,7 +146,7 @@ export class SyncHost {
       this.#drop(
         sender,
         `${sender} ${strategy}`,
-        `is of ${strategy} ${version}, and this node speaks ${min} to ${max}`,
+        `is for ${strategy} version ${version}, but this node supports ${min} to ${max}`,
       );
   }
 
@@ -167,10 +167,10 @@ export class SyncHost {
         provider.marker(Uint8Array.from(bytes), at);
         return;
       }
-      const text = `entry ${at.index} is of the strategy ${strategy}, which this node does not have: it is ignored`;
+      const text = `ignoring entry ${at.index}: it is for strategy ${strategy}, which this node does not have`;
       this.#warnings.warn('fed unknown', text, { strategy, index: at.index });
     } catch (error) {
-      const text = `entry ${at.index} of a strategy is not readable, and is ignored: ${reasonOf(error)}`;
+      const text = `ignoring strategy entry ${at.index}, which cannot be decoded: ${reasonOf(error)}`;
       this.#warnings.warn('fed', text, { index: at.index });
     }
   }
@@ -280,6 +280,6 @@ export class SyncHost {
 
   #drop(peer: PeerId, key: string, why: string): void {
     this.#counters.dropped += 1;
-    this.#warnings.warn(`dropped ${key}`, `a sync message of ${peer} was dropped: it ${why}`, { peer });
+    this.#warnings.warn(`dropped ${key}`, `dropped a sync message from ${peer}: it ${why}`, { peer });
   }
 }

@@ -69,7 +69,7 @@ export class CheckpointReader {
     const root = openRoot(name, bytes, this.#parts.hasher);
     this.#rootBytes = bytes.length;
     if (sameCursor(root.anchor, this.#anchor.at)) return root;
-    throw this.#wrong(`its root is of ${showCursor(root.anchor)}`);
+    throw this.#wrong(`its root is for ${showCursor(root.anchor)}`);
   }
 
   /** Reads the genesis entry of the checkpoint's cluster. */
@@ -81,7 +81,7 @@ export class CheckpointReader {
     const born = openBirth(frame, this.#parts.hasher);
     const { cluster, group } = born.genesis;
     if (cluster === root.cluster && group === root.group) return born;
-    throw this.#wrong('its birth is that of another group');
+    throw this.#wrong('its genesis entry belongs to another group');
   }
 
   /** Returns the entry that holds the configuration in force at the anchor. */
@@ -89,7 +89,7 @@ export class CheckpointReader {
     const [entry, ...more] = born.framer.open(root.configuration.slice());
     const fits = entry !== undefined && more.length === 0 && entry.index <= root.anchor.index;
     if (fits && configurationOf(entry) !== null) return entry;
-    throw this.#wrong('its configuration is none');
+    throw this.#wrong('its configuration is invalid');
   }
 
   *items(root: CheckpointRoot, name: string, take: (items: readonly SnapshotItem[]) => void): Steps<void> {
@@ -137,7 +137,7 @@ export class CheckpointReader {
   }
 
   *#breathe(): Steps<void> {
-    if (this.#over()) throw new SmaltiError('ABORTED', `${this.title}: it is not needed any more`);
+    if (this.#over()) throw new SmaltiError('ABORTED', `${this.title}: it is no longer needed`);
     const { clock, scheduler } = this.#parts;
     if (clock.now() - this.#turnAt < SLICE_MS) return;
     yield* nextTurn(scheduler);
@@ -146,7 +146,7 @@ export class CheckpointReader {
 
   /** The content matches the agreed root, so a bug produced it, and fetching the part again would not help. */
   #wrong(what: string): SmaltiError {
-    const text = `${this.title} is not what it must be: ${what}`;
+    const text = `${this.title} is invalid: ${what}`;
     return new SmaltiError('STORAGE_CORRUPT', text, { details: { part: this.#anchor.root } });
   }
 }

@@ -43,7 +43,7 @@ export class CheckpointWaiters {
   failed(marker: Index, why: string): void {
     for (const take of [...this.#waiting]) {
       if (take.wanted > marker) continue;
-      const text = `the checkpoint at ${marker} came to nothing here: ${why}`;
+      const text = `the checkpoint at ${marker} failed on this node: ${why}`;
       take.settle(callError('CHECKPOINT_FAILED', text, 'none'), null);
     }
   }

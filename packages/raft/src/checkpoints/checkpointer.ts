@@ -151,8 +151,8 @@ export class Checkpointer {
       marker = decodeMarker(payloadOf(entry));
       captured = this.#parts.capture(marker, entry);
     } catch (error) {
-      const why = marker === null ? '' : 'the machine cannot be captured: ';
-      this.#note(`makes no checkpoint at entry ${at.index}: ${why}${(error as Error).message}`);
+      const why = marker === null ? '' : 'cannot take a snapshot of the state machine: ';
+      this.#note(`skipping the checkpoint at entry ${at.index}: ${why}${(error as Error).message}`);
     }
     this.#checkpointsInLog.marker(marker, at);
     if (captured === null) return;
@@ -169,7 +169,7 @@ export class Checkpointer {
     try {
       outcome = decodeOutcome(payloadOf(entry));
     } catch (error) {
-      this.#note(`entry ${entry.index} tells of a checkpoint in an unknown way: ${(error as Error).message}`);
+      this.#note(`entry ${entry.index} has an invalid checkpoint record: ${(error as Error).message}`);
       return;
     }
     const closed = this.#checkpointsInLog.outcome(outcome);
@@ -180,11 +180,11 @@ export class Checkpointer {
       this.#parts.tell({ stage: verdict, marker: at, root: outcome.root });
       this.#quarantine.agreed(at);
       this.#kept.agreed({ at, root: outcome.root });
-      if (!this.#works(at)) this.#waiters.failed(at.index, 'this node has not cut it');
+      if (!this.#works(at)) this.#waiters.failed(at.index, 'this node did not write it');
       return;
     }
     this.#parts.tell({ stage: verdict, marker: at });
-    this.#note(`the checkpoint at ${at.index} was ${verdict}: its replicas have not agreed on it`);
+    this.#note(`the checkpoint at ${at.index} was ${verdict}: the replicas did not agree on it`);
     this.#cutting.drop(at);
     this.#kept.forget(at);
     this.#waiters.failed(at.index, `it was ${verdict}`);
@@ -213,7 +213,7 @@ export class Checkpointer {
 
   /** Releases captured states because memory is short. A later checkpoint, or a peer's, makes up for them. */
   spare(): void {
-    this.#cutting.spare('there is no memory left to hold it until it is cut');
+    this.#cutting.spare('there is not enough memory to hold the snapshot until it is written');
   }
 
   /** Handles the end of a peer's bond. */

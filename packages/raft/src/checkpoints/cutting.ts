@@ -254,7 +254,7 @@ export class Cutting {
         if (!job.told)
           this.#parts.context.note(
             'warn',
-            `no room for the checkpoint at ${job.captured.at.index}: it waits`,
+            `the disk is full: the checkpoint at ${job.captured.at.index} is waiting for free space`,
           );
         job.told = true;
         yield* this.#pause(job, FULL_MS);
@@ -282,7 +282,7 @@ function cutting<T>(work: () => T): T {
   try {
     return work();
   } catch (error) {
-    const text = `the captured state cannot be cut: ${(error as Error).message}`;
+    const text = `cannot split the snapshot into chunks: ${(error as Error).message}`;
     throw new SmaltiError('MACHINE_FAILED', text, { cause: error });
   }
 }

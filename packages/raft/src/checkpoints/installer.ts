@@ -126,12 +126,14 @@ export class Installer {
   #check(epoch: number, { anchor, born: { genesis } }: Loaded, title: string): void {
     const { cluster } = this.#parts.born.genesis;
     const isOurs = genesis.cluster === cluster;
-    const why = isOurs ? this.#refusalOfShell(epoch, anchor) : `${title} is of cluster ${genesis.cluster}`;
+    const why = isOurs
+      ? this.#refusalOfShell(epoch, anchor)
+      : `${title} belongs to cluster ${genesis.cluster}`;
     if (why !== null) throw new SmaltiError('SYNC_REFUSED', why);
   }
 
   #refusal(epoch: number, anchor: Anchor): string | null {
-    return this.#busy ? 'an install is under way already' : this.#refusalOfShell(epoch, anchor);
+    return this.#busy ? 'an install is already in progress' : this.#refusalOfShell(epoch, anchor);
   }
 
   #refusalOfShell(epoch: number, anchor: Anchor): string | null {

@@ -119,7 +119,7 @@ export class KeptCheckpoints {
       this.#next = error === null ? 0 : now + AGAIN_MS;
       if (error?.code === 'STORAGE_FAILED') this.#context.fail(error);
       else if (error !== null)
-        this.#context.note('warn', `a checkpoint could not be kept or dropped: ${error.message}`);
+        this.#context.note('warn', `could not retain or delete a checkpoint: ${error.message}`);
       this.#context.wake();
     });
   }

@@ -90,17 +90,17 @@ function checkReadable(
   { title }: CheckpointReader,
 ): void {
   const strange = root.sections.find(({ name }) => !SECTIONS.includes(name));
-  if (strange !== undefined) throw tooNew(title, `it has a section ${strange.name}`);
+  if (strange !== undefined) throw tooNew(title, `it has an unknown section ${strange.name}`);
   const { signature, version } = root.machine;
   if (signature !== machine.signature) {
-    const text = `${title} is of the machine ${signature}, and this one is ${machine.signature}`;
+    const text = `${title} is for state machine ${signature}, but this node runs ${machine.signature}`;
     throw new SmaltiError('STORAGE_FOREIGN', text);
   }
   const { oldest, newest } = versionsOf(machine);
   if (version > newest)
-    throw tooNew(title, `version ${version} of its machine is in force there, and ${newest} is known here`);
+    throw tooNew(title, `it uses state machine version ${version}, but this node supports up to ${newest}`);
   if (version >= oldest) return;
-  const text = `${title} cannot be read by this version: version ${version} of its machine is in force there, and the oldest that is known here is ${oldest}`;
+  const text = `${title} cannot be read by this version: it uses state machine version ${version}, but the oldest that this node supports is ${oldest}`;
   throw new SmaltiError('STORAGE_VERSION', text);
 }
 
@@ -121,7 +121,7 @@ function appendTo(snapshot: Snapshot, { title }: CheckpointReader): (items: read
     try {
       snapshot.append(items);
     } catch (error) {
-      const text = `the state machine refuses the items of ${title}: ${(error as Error).message}`;
+      const text = `the state machine rejected the items of ${title}: ${(error as Error).message}`;
       throw new SmaltiError('MACHINE_FAILED', text, { cause: error });
     }
   };

@@ -58,8 +58,9 @@ export class Quarantine {
     if (this.#why !== null) return;
     if (this.#since !== null && this.#since <= this.#span) {
       const text =
-        `the state of this node has diverged again at ${showCursor(agreed.at)}, ${this.#since} checkpoints after it was repaired: ` +
-        'the node stops; look for a machine that is not deterministic, and test its memory and disk';
+        `the state of this node has diverged again at ${showCursor(agreed.at)}, ${this.#since} checkpoints after ` +
+        "it was repaired, so the node stops; check that the state machine is deterministic, and test the node's " +
+        'memory and disk';
       this.#parts.context.fail(
         new SmaltiError('DIVERGED', text, { details: { at: agreed.at, root: agreed.root, own } }),
       );

@@ -93,7 +93,7 @@ function* restoreSteps(parts: RestoreDeps): Steps<Restored> {
       return { type: 'checkpoint', loaded };
     } catch (error) {
       if (!isDamage(error)) throw error;
-      parts.note(`${error.message}; it is not used`);
+      parts.note(`${error.message}; ignoring it`);
       damage ??= error;
       damaged.push(manifest);
     }
@@ -113,7 +113,7 @@ function* loadOrMend(parts: RestoreDeps, anchor: Anchor): Steps<Loaded> {
     return yield* load();
   } catch (error) {
     if (!isDamage(error) || !(yield* putBirth(parts, anchor, error.details.part))) throw error;
-    parts.note(`${error.message}; what is missing is known from elsewhere, and is put again`);
+    parts.note(`${error.message}; restoring the missing parts from other sources`);
   }
   return yield* load();
 }
@@ -143,9 +143,7 @@ function* putBirth(parts: RestoreDeps, anchor: Anchor, damaged: unknown): Steps<
 function foreignClusterError({ configurations }: GroupLog, { at }: Anchor, born: Born): SmaltiError | null {
   if (configurations.every((entry) => born.framer.verify(entry))) return null;
   const { cluster } = born.genesis;
-  const text =
-    `the checkpoint at ${showCursor(at)} is of cluster ${cluster}, and the log of this node is of ` +
-    'another: give each its own directory';
+  const text = `the checkpoint at ${showCursor(at)} belongs to cluster ${cluster}, but this node's log belongs to another: give each its own directory`;
   return new SmaltiError('STORAGE_FOREIGN', text, { details: { found: cluster } });
 }
 
@@ -161,13 +159,13 @@ function* needsState(parts: RestoreDeps, damage: SmaltiError | null): Steps<Rest
   const born = newest === undefined ? null : yield* findBirth(parts, manifests);
   if (newest === undefined || born === null) {
     const text =
-      `the log begins after ${showCursor(parts.log.base)}, and no checkpoint of what was before it can be read: ` +
-      'give this node the store of its checkpoints, or an empty directory and let it join anew';
+      `the log starts after ${showCursor(parts.log.base)}, and no checkpoint of the earlier entries is ` +
+      'readable: give this node its checkpoint store, or an empty directory so that it rejoins';
     throw new SmaltiError('STORAGE_CORRUPT', text, { cause: damage });
   }
   const strange = foreignClusterError(parts.log, anchorOf(newest), born);
   if (strange !== null) throw strange;
-  const text = `no checkpoint that the log goes on from, after ${showCursor(parts.log.base)}, can be read`;
+  const text = `no checkpoint is readable from which to replay the log, which starts after ${showCursor(parts.log.base)}`;
   const why = damage ?? new SmaltiError('STORAGE_CORRUPT', text);
   return { type: 'needs-state', born, anchor: anchorOf(newest), why };
 }

@@ -17,12 +17,12 @@ export function distrust(core: Core, witness: MemberKey | null, term: Term): voi
     note(
       core,
       'warn',
-      'may have forgotten what it promised: its votes decide nothing until it has all that is committed',
+      "possible log loss: this node's votes do not count towards an ordinary quorum until it has all committed entries",
     );
   }
   core.doubtEnds = null;
   if (witness !== null) core.witnesses.add(witness);
   core.outbox = core.outbox.filter(({ message }) => !('doubtful' in message) || message.doubtful);
-  if (core.role !== 'follower') stepDown(core, 'its data went back in time');
+  if (core.role !== 'follower') stepDown(core, 'its data directory was rolled back');
   if (term > core.term && !isAbsurd(core, term)) becomeFollower(core, term, null);
 }

@@ -46,5 +46,5 @@ export function endDoubt(core: Core): void {
   core.witnesses.clear();
   core.disk.softDirty = true;
   core.effects.push({ type: 'sure' });
-  note(core, 'info', 'holds all that is committed: its votes are beyond doubt again');
+  note(core, 'info', "log recovery complete; this node's votes count normally again");
 }

@@ -44,7 +44,7 @@ export function becomeFollower(core: Core, term: Term, leader: MemberKey | null)
 
 /** Gives up leadership or a campaign, without a successor and without changing the term. */
 export function stepDown(core: Core, why: string, level: 'info' | 'warn' = 'warn'): void {
-  note(core, level, `gives up leading term ${core.term}: ${why}`);
+  note(core, level, `stepping down as leader of term ${core.term}: ${why}`);
   becomeFollower(core, core.term, null);
   // Let other nodes campaign first, because the reason for stepping down may persist.
   core.electionAt = Math.max(core.electionAt, core.now + 2 * core.options.electionMaxMs);
@@ -61,7 +61,7 @@ export function loseQuorum(core: Core): void {
   const hasDeparted = (key: MemberKey): boolean => core.peers.get(key)?.departed === true;
   const isExplained = hasQuorum(core.log.configuration, (key) => isHeard(core, key) || hasDeparted(key));
   if (isExplained) stepDown(core, 'too many voters have been stopped', 'info');
-  else stepDown(core, 'a quorum of voters has not been heard for an election timeout');
+  else stepDown(core, 'no contact with a quorum of voters for an election timeout');
 }
 
 /** Steps down immediately. If a voter has this node's whole log, it is asked to campaign at once, which saves an election timeout. */

@@ -233,7 +233,7 @@ export class Engine {
         this.#diskFull(input.seq, input.shape);
         return;
       case 'space-back':
-        if (core.disk.full) note(core, 'info', 'the disk has room again');
+        if (core.disk.full) note(core, 'info', 'the disk has free space again');
         core.disk.full = false;
         return;
       case 'heard':

@@ -25,11 +25,7 @@ function hear(core: Core, from: MemberKey, term: Term, logEnd: Index): void {
 /** Raft §5.3. The log is truncated only from an index at which the leader's entry has another term. */
 export function handleAppend(core: Core, from: MemberKey, message: Append): void {
   if (!isChained(message)) {
-    note(
-      core,
-      'warn',
-      `refuses entries of ${from} that do not follow each other after ${message.prev.index}`,
-    );
+    note(core, 'warn', `rejected non-consecutive entries from ${from} after ${message.prev.index}`);
     return;
   }
   hear(core, from, message.term, message.logEnd);
@@ -100,7 +96,7 @@ export function handleCatchUp(core: Core, from: MemberKey, message: CatchUp): vo
   const table = tableOf(message);
   const fault = faultOf(message, table);
   if (fault !== null) {
-    note(core, 'warn', `refuses the catch-up that ${from} asks for: ${fault}`);
+    note(core, 'warn', `rejected a catch-up request from ${from}: ${fault}`);
     return;
   }
   hear(core, from, message.term, message.logEnd);
@@ -127,19 +123,17 @@ function faultOf(message: CatchUp, table: TermTable): string | null {
   const least = anchor !== null && sameCursor(anchor.at, since) ? since.index : since.index + 1;
   if (message.ticket === 0) return 'it has no ticket';
   if (position.index < least || position.index > leaderCommit) {
-    return `it leads from ${since.index} to ${position.index}, with ${leaderCommit} committed`;
+    return `it has led from ${since.index} to ${position.index}, but ${leaderCommit} is committed`;
   }
   if (!isChained({ prev: position, entries, term })) return `its entries do not follow ${position.index}`;
   const fault = table.fault(term);
   if (fault !== null) return fault;
-  if (table.termAt(position.index) !== position.term) return 'its table says otherwise of its position';
+  if (table.termAt(position.index) !== position.term) return 'its term table contradicts its position';
   if (anchor === null) return null;
   if (anchor.at.index > leaderCommit)
-    return `its checkpoint is at ${anchor.at.index}, beyond what is committed`;
+    return `its checkpoint at ${anchor.at.index} is beyond the commit index`;
   const there = table.termAt(anchor.at.index);
-  return there === undefined || there === anchor.at.term
-    ? null
-    : 'its table says otherwise of its checkpoint';
+  return there === undefined || there === anchor.at.term ? null : 'its term table contradicts its checkpoint';
 }
 
 /** A heartbeat identifies the leader and carries the commit index. It never truncates the log. */

@@ -17,7 +17,7 @@ export function receive(core: Core, from: MemberKey, message: Message): void {
     note(
       core,
       'warn',
-      `refuses a ${message.type} of ${from}: its term ${message.term} is absurd, ours is ${core.term}`,
+      `rejected a ${message.type} from ${from}: its term ${message.term} is implausibly far from ours, ${core.term}`,
     );
     return;
   }

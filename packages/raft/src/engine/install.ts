@@ -27,11 +27,11 @@ export function mayInstall(core: Core, epoch: number, anchor: Anchor): string | 
   const busy = refuseNow(core);
   if (busy !== null) return busy;
   const isKnown = session.anchors.some((known) => sameCursor(known.at, at) && known.root === root);
-  if (!isKnown) return `the checkpoint at ${at.index} is none of those last announced`;
+  if (!isKnown) return `the checkpoint at ${at.index} is not among those last announced`;
   if (at.index > core.commit) return null;
   if (!session.repairs)
-    return `what is committed here, up to ${core.commit}, has the checkpoint at ${at.index}`;
-  return core.log.termAt(at.index) === at.term ? null : `the log begins after the checkpoint at ${at.index}`;
+    return `the checkpoint at ${at.index} is not ahead of this node's commit index, ${core.commit}`;
+  return core.log.termAt(at.index) === at.term ? null : `the log starts after the checkpoint at ${at.index}`;
 }
 
 /** Starts to install a checkpoint that is complete in the store. Returns the reason for a refusal, or null. */
@@ -48,7 +48,7 @@ export function install(
   const { at } = anchor;
   const { index } = configuration;
   const inForce = configurationOf(configuration);
-  if (inForce === null || index > at.index) return `entry ${index} brings no configuration for ${at.index}`;
+  if (inForce === null || index > at.index) return `entry ${index} has no configuration for ${at.index}`;
   const held = Math.max(session.end.index, core.commit) as Index;
   stageReset(core, at, { index, configuration: inForce }, configuration, held);
   core.lastStamp = Math.max(core.lastStamp, stamp);
@@ -56,7 +56,7 @@ export function install(
   noteLastStamp(core, stamp);
   if (at.index > session.end.index) session.end = at;
   session.repairs = false;
-  note(core, 'info', `installs the checkpoint at ${at.index}`);
+  note(core, 'info', `installing the checkpoint at ${at.index}`);
   return null;
 }
 
@@ -67,12 +67,12 @@ export function install(
 export function beginRepair(core: Core, anchor: Anchor): string | null {
   const { log } = core;
   const { at } = anchor;
-  if (core.role === 'leader') return 'this node leads: it has to hand leadership over first';
+  if (core.role === 'leader') return 'this node is the leader, and must transfer leadership first';
   const busy = refuseNow(core);
   if (busy !== null) return busy;
   const there = log.termAt(at.index);
   if (at.index <= core.commit && there !== at.term)
-    return `the log begins after the checkpoint at ${at.index}`;
+    return `the log starts after the checkpoint at ${at.index}`;
   const { session } = core;
   if (session !== null) {
     session.repairs = true;

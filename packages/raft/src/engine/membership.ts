@@ -105,7 +105,7 @@ export function targetOf(
     const refusal = apply(voters, learners, change);
     if (refusal !== null) return refusal;
   }
-  if (voters.size === 0) return { reason: 'no-voters', text: 'nobody would be left to vote' };
+  if (voters.size === 0) return { reason: 'no-voters', text: 'no voter would be left' };
   if (voters.size + learners.size > MAX_MEMBERS) {
     return { reason: 'too-many', text: `a group has at most ${MAX_MEMBERS} members` };
   }

@@ -23,7 +23,7 @@ export function takenName(core: Core, member: Member): ChangeRefusal | null {
   if (isNamed || other === undefined) return null;
   const { id, address } = other;
   const where = address === '' ? '' : ` at ${address}`;
-  const text = `${id} is a member${where} and runs: give this node another id, or stop that one, whose place this one then takes`;
+  const text = `${id} is already a running member${where}: give this node another id, or stop that one so that this node replaces it`;
   return { reason: 'running', text };
 }
 
@@ -38,7 +38,7 @@ export function unclearName(core: Core, changes: readonly ConfigurationChange[])
     });
     return {
       reason: 'ambiguous',
-      text: `two nodes run under that name: remove one of ${each.join(' and ')}`,
+      text: `two nodes are running with that id: remove one of ${each.join(' and ')}`,
     };
   }
   return null;

@@ -16,7 +16,7 @@ export function outdated(log: EngineLog, member: Member, asOf: Index): ChangeRef
   const now = keysOf(log.configuration, id);
   if (now.includes(key)) return null;
   if (log.everNamed(key, at)) {
-    return { reason: 'removed', text: `${id} was removed, and comes back with an empty directory only`, at };
+    return { reason: 'removed', text: `${id} was removed, and can rejoin only with an empty directory`, at };
   }
   const since = log.since(asOf);
   const first = since[0]?.index ?? at;
@@ -27,7 +27,7 @@ export function outdated(log: EngineLog, member: Member, asOf: Index): ChangeRef
   if (isKnown && isSame) return null;
   return now.length === 0
     ? { reason: 'not-a-member', text: `the group has no member ${id} as of entry ${at}`, at }
-    : { reason: 'outdated', text: `${id} was another as of entry ${at}`, at };
+    : { reason: 'outdated', text: `${id} had another incarnation as of entry ${at}`, at };
 }
 
 function keysOf(configuration: Configuration | undefined, id: Member['id']): readonly MemberKey[] {

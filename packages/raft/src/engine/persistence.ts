@@ -38,7 +38,7 @@ export function nextStamp(core: Core): number {
  * term are appended again.
  */
 export function stageTruncation(core: Core, from: Index): void {
-  expectKept(from > core.commit, `the leader, ${core.leader}, has another entry ${from}, which is committed`);
+  expectKept(from > core.commit, `the leader, ${core.leader}, conflicts with committed entry ${from}`);
   invariant(core.disk.staged.entries.length === 0, 'a step cuts before it appends');
   core.log.truncateFrom(from);
   core.disk.staged.truncateFrom = from;
@@ -175,7 +175,7 @@ export function voidWrites(core: Core, seq: number, shape: LogShape): boolean {
   core.acked = core.commit;
   core.ackOwed = false;
   if (!disk.full)
-    note(core, 'warn', 'the disk is full: this node neither leads nor takes entries until there is room');
+    note(core, 'warn', 'the disk is full: this node cannot lead or accept entries until space is free');
   disk.full = true;
   return true;
 }
@@ -189,8 +189,8 @@ export function voidWrites(core: Core, seq: number, shape: LogShape): boolean {
 export function expectKept(condition: boolean, what: string): asserts condition {
   if (condition) return;
   const text =
-    `${what}. So the group went on without data that it had acknowledged: other nodes were put back to older copies, or ` +
-    'lost their disks, while this one was away. This directory may be the only one that still has that data: keep it as it ' +
-    'is. To let this node take part again, give it an empty directory';
+    `${what}. The group has lost acknowledged data: while this node was away, other nodes were rolled back ` +
+    'to older copies or lost their disks. This directory may hold the only copy of that data: keep it ' +
+    'unchanged. To rejoin, restart this node with an empty directory';
   throw new SmaltiError('STORAGE_AHEAD', text);
 }

@@ -47,12 +47,12 @@ export function change(
   force: boolean,
   asOf?: Index,
 ): ChangeRefusal | Index {
-  if (core.role !== 'leader') return { reason: 'not-leader', text: 'this node does not lead' };
+  if (core.role !== 'leader') return { reason: 'not-leader', text: 'this node is not the leader' };
   if (core.transfer !== null) {
-    return { reason: 'transferring', text: 'leadership is being handed over' };
+    return { reason: 'transferring', text: 'a leadership transfer is in progress' };
   }
   if (core.commit < core.termStart) {
-    return { reason: 'not-ready', text: 'the leader has not committed anything of its own term yet' };
+    return { reason: 'not-ready', text: 'the leader has not committed an entry in its term yet' };
   }
   const { configuration, configurationIndex } = core.log;
   const target = targetOf(isJoint(configuration) ? leaving(configuration) : configuration, changes);
@@ -60,7 +60,7 @@ export function change(
   const nothing = !isJoint(configuration) && sameMembership(configuration, target);
   if (nothing && configurationIndex <= core.commit) return configurationIndex;
   if (isJoint(configuration) || configurationIndex > core.commit) {
-    return { reason: 'pending', text: 'another change of the members is under way' };
+    return { reason: 'pending', text: 'another membership change is in progress' };
   }
   const late = asOf === undefined ? null : lateFor(core, changes, asOf);
   if (late !== null) return late;
@@ -90,13 +90,13 @@ function unfitFor(from: Configuration, target: Configuration): ChangeRefusal | n
   const stranger = target.voters.find((member) => !known.has(keyOf(member)));
   if (stranger !== undefined) {
     // Otherwise a voter that lost this change would not know that it needs the new voter's vote.
-    return { reason: 'not-a-member', text: `${stranger.id} has to be a learner before it votes` };
+    return { reason: 'not-a-member', text: `${stranger.id} must be a learner before it becomes a voter` };
   }
   try {
     decodeConfiguration(encodeConfiguration(entering(from, target)));
     return null;
   } catch (error) {
-    return { reason: 'invalid', text: `no such members can be: ${(error as Error).message}` };
+    return { reason: 'invalid', text: `invalid membership: ${(error as Error).message}` };
   }
 }
 
@@ -108,12 +108,12 @@ function risk(core: Core, from: Configuration, target: Configuration): ChangeRef
     const progress = core.peers.get(key);
     const close = progress?.mode === 'replicate' && progress.match + MAX_LAG >= core.commit;
     if (!close) {
-      return { reason: 'not-caught-up', text: `${member.id} lacks too much of the log to vote` };
+      return { reason: 'not-caught-up', text: `${member.id} is too far behind to become a voter` };
     }
   }
   if (hasQuorum(target, (key) => isHeard(core, key))) return null;
   const silent = target.voters.filter((member) => !isHeard(core, keyOf(member))).map(({ id }) => id);
-  const text = `of ${target.voters.length} voters ${silent.join(', ')} would not be heard: there would be no quorum`;
+  const text = `of ${target.voters.length} voters, ${silent.join(', ')} would be unreachable: there would be no quorum`;
   return { reason: 'quorum-at-risk', text };
 }
 
@@ -123,8 +123,8 @@ function transferIfDemoted(core: Core, target: Configuration): ChangeRefusal | n
   const stays = (key: MemberKey): boolean => isVoter(target, key);
   const refusal = beginTransfer(core, null, stays);
   return refusal === null
-    ? { reason: 'leader-leaves', text: 'the leader would vote no more: it hands leadership over first' }
-    : { reason: 'no-successor', text: `the leader would vote no more, and ${refusal}` };
+    ? { reason: 'leader-leaves', text: 'the leader would lose its vote, so it transfers leadership first' }
+    : { reason: 'no-successor', text: `the leader would lose its vote, and ${refusal}` };
 }
 
 function appendConfiguration(core: Core, configuration: Configuration): void {
@@ -164,7 +164,7 @@ export function settleConfiguration(core: Core): void {
   if (isSelfVoter(core)) return;
   // Announce the commit index before leaving, so that the change need not be committed again.
   broadcastCommit(core, true);
-  handOver(core, 'it votes no more');
+  handOver(core, 'it is no longer a voter');
 }
 
 /** Sends a removal notice to connected non-members, which may have missed it. Called periodically. */
@@ -183,6 +183,6 @@ export function handleRemoved(core: Core, { term, at }: Removed): void {
   const known = isRemoved(core);
   core.removed = { at: Math.max(at, core.removed?.at ?? 0) as Index, term };
   if (known) return;
-  note(core, 'info', `was removed from the group by entry ${at}`);
+  note(core, 'info', `this node was removed from the group by entry ${at}`);
   core.effects.push({ type: 'removed', at });
 }

@@ -247,7 +247,11 @@ export function handleAppendReply(core: Core, from: MemberKey, message: AppendRe
 
 function noteMatch(core: Core, from: MemberKey, progress: Progress, match: Index): void {
   if (match > core.log.last.index) {
-    note(core, 'warn', `refuses that ${from} matches ${match}: our log ends at ${core.log.last.index}`);
+    note(
+      core,
+      'warn',
+      `rejected match index ${match} from ${from}: this node's log ends at ${core.log.last.index}`,
+    );
     return;
   }
   if (match <= progress.match) return;

@@ -11,15 +11,15 @@ export function openUnder(core: Core, epoch: number): Session | string {
   const { session } = core;
   if (session !== null && session.epoch === epoch) return session;
   return session === null
-    ? `session ${epoch} is over`
-    : `session ${epoch} is over, session ${session.epoch} is open`;
+    ? `session ${epoch} has ended`
+    : `session ${epoch} has ended, and session ${session.epoch} is open`;
 }
 
 /** Appends committed entries for a session. Returns the reason for a refusal, or null. */
 export function appendCommitted(core: Core, epoch: number, entries: readonly Entry[]): string | null {
   const session = openUnder(core, epoch);
   if (typeof session === 'string') return session;
-  if (!session.lacks) return 'the session repairs the state: nothing is missing in the log';
+  if (!session.lacks) return 'the session is repairing the state: the log has no missing entries';
   const refusal = refuseRun(core, session, entries);
   if (refusal !== null) return refusal;
   const { log } = core;
@@ -44,7 +44,7 @@ function refuseRun(core: Core, session: Session, entries: readonly Entry[]): str
   const [first] = entries;
   if (first === undefined) return 'no entries were given';
   if (first.index > session.end.index + 1) {
-    return `entry ${first.index} does not follow ${session.end.index}, where what is held ends`;
+    return `entry ${first.index} does not follow ${session.end.index}, where the verified entries end`;
   }
   let index = first.index - 1;
   for (const entry of entries) {
@@ -56,7 +56,7 @@ function refuseRun(core: Core, session: Session, entries: readonly Entry[]): str
     if (term === undefined && index < core.log.base.index) continue;
     if (term === undefined) return `the leader gave no term for entry ${index}`;
     if (term !== entry.term)
-      return `entry ${index} is of term ${entry.term}, and what is committed of ${term}`;
+      return `entry ${index} has term ${entry.term}, but the committed entry has term ${term}`;
   }
   return null;
 }
@@ -66,9 +66,9 @@ export function commitInSession(core: Core, epoch: number, at: Cursor): string |
   const session = openUnder(core, epoch);
   if (typeof session === 'string') return session;
   const most = Math.min(session.end.index, session.ceiling, core.disk.durable);
-  if (at.index > most) return `${at.index} is beyond what is verified, announced and durable: ${most}`;
+  if (at.index > most) return `${at.index} is beyond the last verified, announced and durable entry, ${most}`;
   const term = core.log.termAt(at.index);
-  if (term !== at.term) return `entry ${at.index} is of term ${term ?? 'unknown'}, not of ${at.term}`;
+  if (term !== at.term) return `entry ${at.index} has term ${term ?? 'unknown'}, not ${at.term}`;
   raiseCommit(core, at.index);
   return null;
 }
@@ -78,11 +78,11 @@ export function finishSession(core: Core, epoch: number, at: Cursor): string | n
   const session = openUnder(core, epoch);
   if (typeof session === 'string') return session;
   const { log, disk } = core;
-  if (session.repairs) return 'the state is damaged: a checkpoint has to be installed';
+  if (session.repairs) return 'the state is corrupt: a checkpoint must be installed';
   if (!session.lacks) return finishRepair(core, session, at);
   if (!sameCursor(at, log.last)) return `the log ends at ${log.last.index} of term ${log.last.term}`;
-  if (!sameCursor(at, session.end)) return `only what ends at ${session.end.index} is verified`;
-  if (disk.durable < at.index) return `the log is durable up to ${disk.durable} only`;
+  if (!sameCursor(at, session.end)) return `entries are verified only up to ${session.end.index}`;
+  if (disk.durable < at.index) return `the log is durable only up to ${disk.durable}`;
   if (at.index < session.position.index) return `the position to reach is ${session.position.index}`;
   const { kept } = session;
   core.session = null;
@@ -95,7 +95,11 @@ export function finishSession(core: Core, epoch: number, at: Cursor): string | n
       stageEntries(core, fresh);
       core.verified = Math.max(core.verified, log.last.index) as Index;
     } else {
-      note(core, 'warn', `drops what the leader sent during the session: it does not join at ${at.index}`);
+      note(
+        core,
+        'warn',
+        `discarding the entries that the leader sent during the session: they do not follow ${at.index}`,
+      );
     }
   }
   followCommit(core);
@@ -106,8 +110,8 @@ export function finishSession(core: Core, epoch: number, at: Cursor): string | n
 function finishRepair(core: Core, session: Session, at: Cursor): string | null {
   const { log, disk } = core;
   const term = log.termAt(at.index);
-  if (term !== at.term) return `entry ${at.index} is of term ${term ?? 'unknown'}, not of ${at.term}`;
-  if (disk.durable < at.index) return `the log is durable up to ${disk.durable} only`;
+  if (term !== at.term) return `entry ${at.index} has term ${term ?? 'unknown'}, not ${at.term}`;
+  if (disk.durable < at.index) return `the log is durable only up to ${disk.durable}`;
   if (at.index < session.position.index) return `the position to reach is ${session.position.index}`;
   core.session = null;
   return null;

@@ -188,12 +188,12 @@ function stepAside(core: Core, reason: string, fast: ReadonlySet<MemberKey>, may
   if (mayBeLoad) obstacle = 'it has been slow since it took over, so the group is probably overloaded';
   else if (now < slowness.cooldownUntil) obstacle = 'it has started a transfer recently';
   else if (!hasQuorum(core.log.configuration, isFast))
-    obstacle = 'the faster voters are no quorum without it';
+    obstacle = 'the faster voters do not form a quorum without it';
   else obstacle = beginTransfer(core, null, isFast);
   const successor = core.transfer?.to;
   const text =
     successor === undefined
-      ? `keeps leading although ${reason}; ${obstacle}`
+      ? `staying leader although ${reason}; ${obstacle}`
       : `chose ${memberId(successor)} as the next leader because ${reason}`;
   if (successor !== undefined || slownessOf(core) === null) note(core, 'warn', text);
   if (successor !== undefined) slowness.cooldownUntil = until;

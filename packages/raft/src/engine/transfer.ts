@@ -39,21 +39,23 @@ export function beginTransfer(
   node: string | null,
   may: (key: MemberKey) => boolean = () => true,
 ): string | null {
-  if (core.role !== 'leader') return 'this node does not lead';
+  if (core.role !== 'leader') return 'this node is not the leader';
   const { voters } = core.log.configuration;
   const named = node === null ? undefined : voters.find((member) => isNamed(keyOf(member), member.id, node));
-  if (node !== null && named === undefined) return `${node} is no voter`;
+  if (node !== null && named === undefined) return `${node} is not a voter`;
   const to = named === undefined ? null : keyOf(named);
-  if (to === core.options.self) return 'this node leads already';
+  if (to === core.options.self) return 'this node is already the leader';
   if (core.transfer !== null) {
-    return core.transfer.to === to || to === null ? null : 'leadership is being handed over to another node';
+    return core.transfer.to === to || to === null ? null : 'leadership is being transferred to another node';
   }
   const [best] = successors(core, (key) => may(key) && (to === null || key === to));
   if (best === undefined) {
-    return to === null ? 'no other voter is close enough to lead' : `${to} is not heard, or lacks too much`;
+    return to === null
+      ? 'no other voter is up to date enough to lead'
+      : `${to} is unreachable or too far behind`;
   }
   core.transfer = { to: best, until: core.now + core.options.electionMinMs, told: false };
-  note(core, 'info', `hands leadership over to ${best}`);
+  note(core, 'info', `transferring leadership to ${best}`);
   pursueTransfer(core);
   return null;
 }
@@ -74,7 +76,7 @@ export function pursueTransfer(core: Core): void {
 export function expireTransfer(core: Core): void {
   const { transfer } = core;
   if (transfer === null || core.now < transfer.until) return;
-  note(core, 'warn', `${transfer.to} did not take leadership over in time`);
+  note(core, 'warn', `the leadership transfer to ${transfer.to} timed out`);
   core.transfer = null;
 }
 

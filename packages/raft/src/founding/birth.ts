@@ -70,7 +70,7 @@ export function openBirth(bytes: Uint8Array, hasher: Hasher): Born {
   }
   const genesis = decodeGenesis(payloadOf(entry));
   const framer = new Framer(genesis.cluster, hasher);
-  if (!framer.verify(entry)) throw new DecodeError('the checksum of entry 1 does not hold', 0);
+  if (!framer.verify(entry)) throw new DecodeError('checksum mismatch in entry 1', 0);
   return { genesis, entry, framer };
 }
 
@@ -138,10 +138,7 @@ export class Birth {
       return;
     }
     const when = `${listenMs / 1_000} s after its start`;
-    this.#waits(
-      `founds a cluster ${when}, unless a member of one that knows this node reaches it before`,
-      [],
-    );
+    this.#waits(`bootstraps a cluster ${when}, unless a member of an existing cluster contacts it first`, []);
     this.#again(leftMs, () => this.check());
   }
 
@@ -194,21 +191,25 @@ export class Birth {
     try {
       born = openBirth(bytes, this.#options.platform.hasher);
     } catch (error) {
-      this.#context.note('warn', `refuses the birth that ${sender} sends: ${(error as Error).message}`);
+      this.#context.note('warn', `rejected the genesis entry from ${sender}: ${(error as Error).message}`);
       return;
     }
     const { genesis } = born;
     const { self } = this.#context;
     const problem = this.#unwanted(genesis, group);
     if (problem !== null) {
-      this.#context.note('warn', `refuses the birth that ${sender} sends, and stays blank: ${problem}`);
+      this.#context.note(
+        'warn',
+        `rejected the genesis entry from ${sender}, and stays uninitialized: ${problem}`,
+      );
       return;
     }
     if (this.#options.holds(genesis.cluster)) {
       // With the same incarnation and an empty log, this node would be counted for entries that it lacks.
       const text =
-        `the directory of ${memberId(self)} has the log of cluster ${genesis.cluster} already, as group ` +
-        `${genesis.group}, which the given keys do not lead to: give the key that it was born with too, or name the group`;
+        `the directory of ${memberId(self)} already has the log of cluster ${genesis.cluster}, as group ` +
+        `${genesis.group}, which none of the given keys matches: add the key that it was bootstrapped with, or ` +
+        'set the group id';
       const details = { cluster: genesis.cluster, group: genesis.group };
       this.#context.fail(new SmaltiError('STORAGE_FOREIGN', text, { details }));
       return;
@@ -231,7 +232,7 @@ export class Birth {
     if (members.some((member) => member.id === memberId(self) && keyOf(member) !== self)) {
       // The sender may not know the newest members, or may run a release that does not report them.
       const unless = isMember ? '' : ', unless it has removed that node';
-      const text = `takes the place of a node that lost its data: it catches up, and is counted once the group says so${unless}`;
+      const text = `replacing a node that lost its data: this node catches up, and counts once the group adds it${unless}`;
       this.#context.note('warn', text);
     }
     this.#told = born;
@@ -240,9 +241,10 @@ export class Birth {
 
   #unwanted(genesis: Genesis, group: GroupId): string | null {
     const { cluster } = this.#options;
-    if (genesis.group !== group) return `it is of group ${genesis.group}, and the bond of ${group}`;
+    if (genesis.group !== group)
+      return `it is for group ${genesis.group}, but the connection is for ${group}`;
     if (cluster === null || genesis.cluster === cluster) return null;
-    return `it is of cluster ${genesis.cluster}, and this node is to belong to ${cluster}`;
+    return `it is for cluster ${genesis.cluster}, but this node is configured for ${cluster}`;
   }
 
   #write(born: Born): void {
@@ -261,7 +263,7 @@ export class Birth {
 
   /** Retries the write, because peers do not resend the entry on an existing bond. */
   #later(error: SmaltiError): void {
-    this.#context.note('warn', `cannot write the birth: ${error.message}`);
+    this.#context.note('warn', `cannot write the genesis entry: ${error.message}`);
     this.#again(AGAIN_MS, () => {
       if (this.#told === null) this.check();
       else this.#write(this.#told);
@@ -271,8 +273,9 @@ export class Birth {
 
 function alreadyBorn(self: PeerId, peer: PeerId, cluster: ClusterId): SmaltiError {
   const text =
-    `${self} was started to bootstrap, but ${peer} belongs to cluster ${cluster}, which has no member ${self}: start ` +
-    'it with --join and the address of a member to have it join that cluster, or clear the data of every node to found a new one';
+    `${self} was started to bootstrap, but ${peer} belongs to cluster ${cluster}, which has no member ` +
+    `${self}: start it with --join and the address of a member to join that cluster, or clear the data of ` +
+    'every node to create a new one';
   return new SmaltiError('ALREADY_BORN', text, { details: { peer, cluster } });
 }
 
@@ -284,17 +287,17 @@ export function birthIn(options: {
   const { base, configurations } = options.log;
   if (base.index > 0) {
     const text =
-      `the log begins after ${showCursor(base)}, and what was before it is in checkpoints, of which this node was ` +
-      'given none: give it their store, or an empty directory and let it join anew';
+      `the log starts after ${showCursor(base)}, and the earlier entries are in checkpoints, but this node has ` +
+      'no checkpoint store: give it that store, or an empty directory so that it rejoins';
     throw new SmaltiError('STORAGE_CORRUPT', text, { details: { base } });
   }
   const [first] = configurations;
   if (first === undefined)
-    throw new SmaltiError('STORAGE_CORRUPT', 'the log does not hold the birth of its cluster');
+    throw new SmaltiError('STORAGE_CORRUPT', 'the log does not contain the genesis entry of its cluster');
   try {
     return openBirth(first.frame, options.platform.hasher);
   } catch (error) {
-    const text = `entry 1 of the log is not a birth: ${(error as Error).message}`;
+    const text = `entry 1 of the log is not a genesis entry: ${(error as Error).message}`;
     throw new SmaltiError('STORAGE_CORRUPT', text, { cause: error });
   }
 }

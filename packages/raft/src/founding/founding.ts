@@ -38,7 +38,7 @@ export type Founding =
 export function foundingOf(me: Founder, met: readonly Met[]): Founding {
   const member = met.find(({ peer }) => peer.cluster !== null)?.peer;
   if (member !== undefined) {
-    const why = `founds no cluster: ${member.id} belongs to cluster ${member.cluster}`;
+    const why = `not bootstrapping: ${member.id} belongs to cluster ${member.cluster}`;
     return { type: 'born', why };
   }
   const missing = [...me.named.keys()].filter(
@@ -46,7 +46,7 @@ export function foundingOf(me: Founder, met: readonly Met[]): Founding {
     (id) => id !== me.id && met.filter(({ peer }) => peer.id === id).length !== 1,
   );
   if (missing.length > 0) {
-    const why = `waits for ${missing.join(', ')} to found the cluster${strangersAmong(me, met)}`;
+    const why = `waiting for ${missing.join(', ')} to bootstrap the cluster${strangersAmong(me, met)}`;
     return { type: 'waits', missing, why };
   }
   const mine = { id: me.id, told: me.bootstrap, founders: [...me.named.keys()].sort() };
@@ -62,7 +62,7 @@ export function foundingOf(me: Founder, met: readonly Met[]): Founding {
   }
   const first = able.reduce((lowest, each) => (each.id < lowest.id ? each : lowest));
   if (first === mine) return { type: 'founds', members: membersOf(me, met) };
-  return { type: 'waits', missing, why: `leaves it to ${first.id} to found the cluster` };
+  return { type: 'waits', missing, why: `waiting for ${first.id}, which bootstraps the cluster` };
 }
 
 /** Describes connected peers that want to bootstrap but are not listed. They may be the missing ones under other ids. */
@@ -70,7 +70,7 @@ function strangersAmong({ named }: Founder, met: readonly Met[]): string {
   const strangers = met.filter(({ peer, founders }) => !named.has(peer.id) && founders?.length);
   if (strangers.length === 0) return '';
   const ids = strangers.map(({ peer }) => peer.id).join(', ');
-  return `, and has met ${ids}, which it was not told of: name each node as it names itself`;
+  return `; connected to ${ids}, which is not in its peers: list each node under its own id`;
 }
 
 /** Returns why these nodes cannot select one to bootstrap, and how to fix that; or null. */
@@ -78,14 +78,14 @@ function disagreement(
   mine: readonly string[],
   able: readonly { readonly id: PeerId; readonly founders: readonly string[] | null }[],
 ): string | null {
-  const todo = 'give all of them the same peers, or --bootstrap to one node alone';
+  const todo = 'give all of them the same peers, or --bootstrap to only one node';
   for (const { id, founders } of able) {
     if (founders === null) {
-      return `founds no cluster: ${id} runs an older release, which does not say with whom it founds one: give --bootstrap to one node alone`;
+      return `not bootstrapping: ${id} runs an older release, which does not report its peers: give --bootstrap to only one node`;
     }
     if (founders.join() === mine.join()) continue;
-    const theirs = founders.length === 0 ? 'nobody' : founders.join(', ');
-    return `founds no cluster: this node is to found one with ${mine.join(', ')}, and ${id} with ${theirs}: ${todo}`;
+    const theirs = founders.length === 0 ? 'not set' : founders.join(', ');
+    return `not bootstrapping: this node's peers are ${mine.join(', ')}, but those of ${id} are ${theirs}: ${todo}`;
   }
   return null;
 }

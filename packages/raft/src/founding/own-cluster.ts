@@ -129,11 +129,11 @@ export class OwnCluster {
     const wanted = this.#options.cluster;
     if (wanted !== null && cluster !== wanted) {
       const text =
-        `this node is to belong to cluster ${wanted}, and its data is of cluster ${cluster}: ` +
-        'give it its own directory, or the name of its own cluster';
+        `this node is configured for cluster ${wanted}, but its data belongs to cluster ${cluster}: give it its ` +
+        'own directory, or the id of its own cluster';
       throw new SmaltiError('STORAGE_FOREIGN', text, { details: { wanted, found: cluster } });
     }
-    if (bootstrap) this.#context.note('info', 'was born before: --bootstrap means nothing any more');
+    if (bootstrap) this.#context.note('info', 'the cluster already exists: --bootstrap is ignored');
     this.#become(born);
     this.#discovery?.born(cluster);
   }

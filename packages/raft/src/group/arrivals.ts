@@ -37,7 +37,7 @@ export class Arrivals implements BondEvents {
     membership.bonded(key);
     proposals.forget(key);
     const { id: peer, incarnation, address, boot } = bond.peer;
-    platform.logger.info(`bonded with ${peer}`, { peer: key, boot });
+    platform.logger.info(`connected to ${peer}`, { peer: key, boot });
     events.emit({ type: 'bonded', peer, incarnation, address });
     this.#group.sync?.bonded(peer);
     ownCluster.tell(bond);
@@ -67,7 +67,7 @@ export class Arrivals implements BondEvents {
     if (!was) return;
     const { id: peer, incarnation } = bond.peer;
     const { code, detail } = reason;
-    platform.logger.info(`the bond with ${peer} ended: ${detail}`, { code });
+    platform.logger.info(`disconnected from ${peer}: ${detail}`, { code });
     events.emit({ type: 'unbonded', peer, incarnation, code, reason: detail });
     memory.left(key);
     this.#group.presences.unbonded(key);

@@ -24,14 +24,14 @@ export class ClockWatch {
     if (far === this.#far || aheadMs === null) return;
     this.#far = far;
     if (far) this.#note('warn', farText(aheadMs));
-    else this.#note('info', "this node's clock and the time of the group agree again");
+    else this.#note('info', "this node's clock agrees with group time again");
   }
 }
 
 function farText(aheadMs: number): string {
   const seconds = Math.round(Math.abs(aheadMs) / 1_000);
   return aheadMs > 0
-    ? `this node's clock is ${seconds} s ahead of the time of the group, which most members agree on: set the clock`
-    : `this node's clock is ${seconds} s behind the time of the group: set the clock, unless those of most members are ` +
-        'right and were ahead once; then what was to last a while still does, and dates come too early by that much';
+    ? `this node's clock is ${seconds} s ahead of group time, which a majority agrees on: correct the clock`
+    : `this node's clock is ${seconds} s behind group time: correct the clock. If most members' clocks are ` +
+        'correct but were once ahead, TTLs still work, but absolute expiry times come that much early';
 }

@@ -46,7 +46,7 @@ export interface Consensus {
   transfer(to: string | null): string | null;
 }
 
-const NO_MEMBER = 'this node is blank';
+const NO_MEMBER = 'this node is uninitialized';
 
 /** The consensus view of a node that belongs to no cluster. */
 export const BLANK: Consensus = {

@@ -493,7 +493,7 @@ export class Driver implements Consensus {
     }
     const what = error instanceof InvariantError ? error.message : `unexpected: ${String(error)}`;
     this.#port.fail(
-      new SmaltiError('STOPPED', `the node stops to protect its data: ${what}`, { cause: error }),
+      new SmaltiError('STOPPED', `the node is stopping to protect its data: ${what}`, { cause: error }),
     );
   }
 }

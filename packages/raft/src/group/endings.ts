@@ -122,7 +122,7 @@ export class Endings implements GroupEndings {
     const { logger } = platform;
     health.quarantine(distrust);
     if (distrust === null) {
-      logger.warn('the state of this node is what a majority has again');
+      logger.warn('the state of this node matches the majority again');
       replica?.driver.step({ type: 'recovered' });
     } else {
       const why = distrusted(distrust, 'none');
@@ -130,7 +130,7 @@ export class Endings implements GroupEndings {
       reads.failAll(() => distrusted(distrust, 'none'));
       commands.giveUpAll((outcome, id) => distrusted(distrust, outcome, id));
       nodeState.setOnline(false);
-      this.#stepDown('its state is not relied on');
+      this.#stepDown('its state is not trusted');
     }
     this.#group.wake();
   }

@@ -31,7 +31,8 @@ export class Greetings {
   greet(bond: Bond): boolean {
     if (bond.protocol < GREETING_SINCE) return false;
     const greeting = { type: 'greeting', ...this.#marks.greeting(bond), ...this.#own() } as const;
-    if (!this.#wire.sendControl(bond, greeting)) bond.close('LINK_LOST', 'there was no room for a greeting');
+    if (!this.#wire.sendControl(bond, greeting))
+      bond.close('LINK_LOST', 'the send buffer had no space for a hello message');
     return true;
   }
 

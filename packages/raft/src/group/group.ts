@@ -119,10 +119,11 @@ export class GroupFacade<Command, Query, Result>
     const { health, replica } = this.#runtime;
     const refusal = health.refusal('none');
     if (refusal !== null) throw refusal;
-    if (replica === null) throw callError('CHECKPOINT_FAILED', 'this node belongs to no cluster yet', 'none');
+    if (replica === null)
+      throw callError('CHECKPOINT_FAILED', 'this node does not belong to a cluster yet', 'none');
     const { checkpoints } = replica;
     if (checkpoints === null) {
-      const text = 'this node keeps no checkpoints: give join the option checkpoints';
+      const text = 'this node keeps no checkpoints: pass the checkpoints option to join';
       throw callError('BAD_OPTION', text, 'none');
     }
     const { at, root } = await checkpoints.take(signal);
@@ -145,7 +146,7 @@ export class GroupFacade<Command, Query, Result>
   ): Promise<T> {
     const runtime = this.#runtime;
     const late = (): SmaltiError => {
-      const text = `index ${index} was not applied within ${options.timeoutMs} ms: ${runtime.applied().index} is`;
+      const text = `timed out after ${options.timeoutMs} ms waiting for index ${index} to be applied; the applied index is ${runtime.applied().index}`;
       return callError('TIMEOUT', text, 'none');
     };
     return waitFor<T>(this.#clock, options, { outcome: 'none', late }, (resolve, reject) => {

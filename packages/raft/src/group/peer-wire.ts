@@ -80,7 +80,7 @@ export class PeerWire {
       if (cluster === 0 || this.#tag === 0) return null;
       bond.close(
         'WRONG_CLUSTER',
-        `${bond.peer.id} speaks for another cluster: check its data directory and its peers`,
+        `${bond.peer.id} sent a message for another cluster: check its data directory and its peers`,
       );
     } catch (error) {
       this.nonsense(bond, error);
@@ -91,7 +91,7 @@ export class PeerWire {
   /** Closes the bond after a malformed message. @throws the error itself unless it is a {@link DecodeError}. */
   nonsense(bond: Bond, error: unknown): void {
     if (!(error instanceof DecodeError)) throw error;
-    bond.close('BAD_MESSAGE', `${bond.peer.id} sent what is not a message of this group: ${error.message}`);
+    bond.close('BAD_MESSAGE', `${bond.peer.id} sent an invalid group message: ${error.message}`);
   }
 }
 

@@ -66,7 +66,7 @@ export class Replica implements ReplicaComponents {
     this.#versions = new VersionRaiser(group, this.applier.version, this.#reports, this.#again);
     this.skips = new CommandSkipper(this.#skipsInLog, group, this.applier, this.#reports, (what) => {
       const { entry, by, reason } = what;
-      group.note('warn', `the command in entry ${entry.index} is skipped, as ${by} was told: ${reason}`);
+      group.note('warn', `the command in entry ${entry.index} is skipped, as requested on ${by}: ${reason}`);
       group.events.emit({ type: 'skip', ...what });
     });
     this.#clockWatch = new ClockWatch((level, text) => group.note(level, text));

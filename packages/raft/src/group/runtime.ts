@@ -292,7 +292,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     return runAudited(this.options.ordered, order, async () => {
       const refusal = this.health.overRefusal('none');
       if (refusal !== null) throw refusal;
-      if (this.replica === null) throw skipRefused('blank', 'this node belongs to no cluster yet');
+      if (this.replica === null) throw skipRefused('blank', 'this node does not belong to a cluster yet');
       return this.replica.skips.skip(index, options);
     });
   }

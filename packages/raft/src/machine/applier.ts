@@ -241,7 +241,7 @@ export class Applier {
       if (this.#stopped || pause !== this.#pause) return;
       if (entries.length === 0) {
         this.stop();
-        const text = `entry ${first} is committed, and the store does not have it`;
+        const text = `entry ${first} is committed, but missing from the store`;
         this.#parts.fault(new SmaltiError('STORAGE_CORRUPT', text, { details: { index: first } }));
         return;
       }
@@ -265,7 +265,7 @@ export class Applier {
         violated(`entry ${entry.index} is applied after ${this.#at.index}`);
       if (read && !this.#parts.framer.verify(entry)) {
         this.stop();
-        const text = `entry ${entry.index} is damaged on disk: its checksum does not hold`;
+        const text = `entry ${entry.index} is corrupt on disk: checksum mismatch`;
         this.#parts.fault(new SmaltiError('STORAGE_CORRUPT', text, { details: { index: entry.index } }));
         return false;
       }
@@ -300,7 +300,7 @@ export class Applier {
     if (entry.kind === EntryKind.skip)
       return this.#attempt(entry, () => this.#skipsInLog.checkPassedOver(entry));
     if (isKnownKind(entry.kind)) return true;
-    const text = `entry ${entry.index} is of kind ${entry.kind}, which this version does not know: upgrade this node`;
+    const text = `entry ${entry.index} has unknown kind ${entry.kind}: upgrade this node`;
     return this.#fail(new SmaltiError('MACHINE_FAILED', text), entry);
   }
 

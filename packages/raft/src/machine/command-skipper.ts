@@ -93,9 +93,7 @@ export class CommandSkipper {
     for (const { skip, settle } of [...this.#waiters]) {
       if (skip.at.index > index) continue;
       const isIn = this.#context.consensus.termAt(skip.at.index) === skip.at.term;
-      settle(
-        isIn ? null : skipRefused('overtaken', 'another leader took over before it was committed: ask again'),
-      );
+      settle(isIn ? null : skipRefused('overtaken', 'the leader changed before it was committed: try again'));
     }
   }
 
@@ -103,7 +101,7 @@ export class CommandSkipper {
   skip(number: number, options: SkipOptions): Promise<SkippedCommand> {
     const { reason, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
     const late = (): SmaltiError => {
-      const text = `the skip of entry ${number} is in the log, and was not committed within its deadline: it may still be`;
+      const text = `timed out waiting for the skip of entry ${number} to commit: it is in the log, and may still commit`;
       return callError('TIMEOUT', text, 'unknown');
     };
     const { clock } = this.#context.platform;
@@ -111,7 +109,7 @@ export class CommandSkipper {
       if (this.#closed !== null) throw this.#closed;
       if (!Number.isSafeInteger(number) || number < 1) throw badOption(`no entry has the index ${number}`);
       if (typeof reason !== 'string' || !isSkipReason(reason)) {
-        throw badOption(`a reason has 1 to ${MAX_SKIP_REASON_BYTES} bytes`);
+        throw badOption(`a reason must have 1 to ${MAX_SKIP_REASON_BYTES} bytes`);
       }
       const index = number as Index;
       const refusal = this.#skipsInLog.of(index) === null ? this.#write(index, reason) : null;
@@ -138,7 +136,7 @@ export class CommandSkipper {
     if (entry instanceof SmaltiError) return entry;
     const payload = encodeSkip({ entry, by: memberId(this.#context.self), reason });
     if (this.#context.propose([{ kind: EntryKind.skip, payload }]) !== null) return null;
-    return skipRefused('not-leader', 'this node is handing leadership over: ask again');
+    return skipRefused('not-leader', 'this node is transferring leadership: try again');
   }
 
   /** Returns the entry if it may be skipped, and otherwise the refusal. */
@@ -146,8 +144,9 @@ export class CommandSkipper {
     const { consensus } = this.#context;
     if (!consensus.leads) {
       const { leader } = consensus;
-      const who = leader === null ? 'and no other is known to lead' : `${memberId(leader)} does: ask there`;
-      return skipRefused('not-leader', `this node does not lead, ${who}`);
+      const who =
+        leader === null ? 'and no leader is known' : `${memberId(leader)} is: send the request there`;
+      return skipRefused('not-leader', `this node is not the leader, ${who}`);
     }
     const { failure } = this.#applier;
     if (failure?.at.index !== index) {
@@ -159,15 +158,15 @@ export class CommandSkipper {
     }
     const { command } = failure;
     if (command === null) {
-      const text = `entry ${index} is not at fault, or holds no command: start the nodes with a program that knows it`;
+      const text = `entry ${index} is not at fault, or holds no command: restart the nodes with a program that supports it`;
       return skipRefused('not-a-command', text);
     }
     if (consensus.changing) {
-      return skipRefused('changing', 'a change of the members is under way: ask again when it is done');
+      return skipRefused('changing', 'a membership change is in progress: try again when it is done');
     }
     const marker = this.#skipsInLog.agreedFrom(index);
     if (marker !== null) {
-      const text = `a majority had applied entry ${index}: the log says that it agreed on a checkpoint at entry ${marker}`;
+      const text = `a majority has applied entry ${index}, because it agreed on a checkpoint at entry ${marker}`;
       return skipRefused('applied', text);
     }
     return this.#missing(command) ?? command;
@@ -181,9 +180,9 @@ export class CommandSkipper {
     if (missing.length === 0) return null;
     const names = missing.map((key) => memberId(key)).sort();
     const text =
-      `${names.join(', ')}: not known to have failed at ${showCursor(command)}, so its command may be applied there: ` +
-      'start it, and wait until its machine fails, too; remove it if it is gone for good; if it can apply the command, ' +
-      'start the others with what it has';
+      `${names.join(', ')}: not known to have failed at ${showCursor(command)}, so the command may be applied ` +
+      'there. Start the node and wait until its state machine fails too, or remove it if it is gone for good. ' +
+      'If it can apply the command, restart the others with its program';
     return skipRefused('not-all-failed', text, { members: names });
   }
 

@@ -54,6 +54,6 @@ export function answerFor<Result>(
     return decodeTrusted(codec, codec.encode(answer).slice());
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw callError('ENCODING', `the machine's codec of results refuses the answer: ${why}`, 'none', error);
+    throw callError('ENCODING', `the result codec rejected the query result: ${why}`, 'none', error);
   }
 }

@@ -17,7 +17,7 @@ const SYNCHRONOUS = ['apply', 'applyBatch', 'query', 'tick'] as const;
 export function checkSynchronous(machine: AnyStateMachine): void {
   const method = SYNCHRONOUS.find((name) => String(machine[name]?.constructor.name) === 'AsyncFunction');
   if (method === undefined) return;
-  const text = `${method} of ${machine.descriptor.name} is async, and a state machine answers at once: do what takes time before the command is sent`;
+  const text = `${method} of ${machine.descriptor.name} is async, but a state machine must be synchronous: do slow work before sending the command`;
   throw new PluginMismatch('PLUGIN_MISMATCH', text, { details: { method } });
 }
 
@@ -25,7 +25,10 @@ export function checkSynchronous(machine: AnyStateMachine): void {
 function atOnce<T>(result: T): T {
   if (typeof result !== 'object' || result === null || !('then' in result)) return result;
   if (typeof result.then !== 'function') return result;
-  throw new SmaltiError('MACHINE_FAILED', 'apply gave a promise, and a state machine answers at once');
+  throw new SmaltiError(
+    'MACHINE_FAILED',
+    'apply returned a promise, but a state machine must be synchronous',
+  );
 }
 
 /**
@@ -46,7 +49,7 @@ export function applyAll<Command, Query, Result>(
     if (wrong) {
       throw new SmaltiError(
         'MACHINE_FAILED',
-        `applyBatch gave ${results.length} results for ${commands.length} commands, or one that is an error`,
+        `applyBatch returned ${results.length} results for ${commands.length} commands, or an error as a result`,
       );
     }
     return results as (Result | RejectCommand)[];

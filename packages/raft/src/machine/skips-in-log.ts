@@ -133,9 +133,7 @@ export class SkipsInLog {
     const { index, term } = decodeSkip(payloadOf(entry)).entry;
     const isApplied = index > this.#appliedFrom && index < entry.index && !this.#passedOver.has(index);
     if (!isApplied || this.#consensus.termAt(index) !== term) return;
-    const text =
-      `entry ${entry.index} skips entry ${index}, whose command was applied here before that was known: ` +
-      'start this node again';
+    const text = `entry ${entry.index} skips entry ${index}, which this node had already applied: start this node again`;
     throw new SmaltiError('DIVERGED', text, { details: { index } });
   }
 

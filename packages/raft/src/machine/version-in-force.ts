@@ -18,7 +18,7 @@ export function checkVersions(machine: AnyStateMachine): void {
   } catch (error) {
     throw new PluginMismatch(
       'PLUGIN_MISMATCH',
-      `${machine.descriptor.name}: ${(error as Error).message}: set version and oldestVersion of the machine right`,
+      `${machine.descriptor.name}: ${(error as Error).message}: correct version and oldestVersion of the state machine`,
     );
   }
 }
@@ -39,7 +39,8 @@ export class VersionInForce {
   refuse(): never {
     throw new SmaltiError(
       'MACHINE_FAILED',
-      `version ${this.now} of the state machine is in force, and this node knows ${this.#span()}: give it a program that knows ${this.now}`,
+      `the group runs version ${this.now} of the state machine, but this node supports ${this.#span()}: use a ` +
+        `program that supports ${this.now}`,
     );
   }
 
@@ -55,7 +56,7 @@ export class VersionInForce {
     if (version > this.known.newest) {
       throw new SmaltiError(
         'MACHINE_FAILED',
-        `entry ${entry.index} brings version ${version} of the state machine into force, and this node knows ${this.#span()}: upgrade this node`,
+        `entry ${entry.index} activates version ${version} of the state machine, but this node supports ${this.#span()}: upgrade this node`,
       );
     }
     this.now = version;
@@ -79,7 +80,7 @@ function versionOf(entry: Entry): number {
       ? decodeGenesis(payload).machineVersion
       : decodeMachineVersion(payload);
   } catch (error) {
-    const text = `entry ${entry.index} names no version of the state machine: ${(error as Error).message}`;
+    const text = `entry ${entry.index} has an invalid state machine version: ${(error as Error).message}`;
     throw new SmaltiError('MACHINE_FAILED', text, { cause: error });
   }
 }

@@ -59,7 +59,7 @@ export class VersionRaiser {
       return;
     }
     this.#written = { index: entry.index, term: entry.term };
-    context.note('info', `every member knows version ${version} of the state machine: it comes into force`);
+    context.note('info', `every member supports version ${version} of the state machine: activating it`);
   }
 
   /** Leader only: returns the members that have not reported support for this node's newest version, unless it is in force. */

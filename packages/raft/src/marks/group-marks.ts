@@ -80,9 +80,10 @@ export class GroupMarks implements MarkedGroup {
     if (!this.#directory.lacks(mark) || this.#witnesses.get(peer)?.mark.nonce === mark.nonce) return;
     this.#witnesses.set(peer, { mark, term });
     const text =
-      `this directory went back in time: ${memberId(peer)} remembers more of it (mark ${mark.number}). Was it put back ` +
-      'from a copy, or does a copy of it run elsewhere? It gets the log as a learner does, and its vote decides nothing ' +
-      'until it has all that is committed';
+      `this directory was rolled back: ${memberId(peer)} has seen a later generation of it (mark ` +
+      `${mark.number}). It was restored from a copy, or a copy of it is running elsewhere. This node catches ` +
+      'up like a learner, and its votes do not count towards an ordinary quorum until it has all committed ' +
+      'entries';
     this.#port.context.note('warn', text);
     this.#testify(peer);
     this.#directory.wentBack(mark);
@@ -116,7 +117,7 @@ export class GroupMarks implements MarkedGroup {
   tell(bond: Bond): void {
     const { newest } = this.#directory;
     if (newest !== null && !this.#send(bond, null, newest))
-      bond.close('LINK_LOST', 'there was no room for a mark');
+      bond.close('LINK_LOST', 'the send buffer had no space for a mark');
     else this.#sendPeerMarks(bond);
   }
 
@@ -162,8 +163,8 @@ export class GroupMarks implements MarkedGroup {
     const names = [...this.#witnesses.keys()].map((peer) => memberId(peer));
     if (names.length === 0) return null;
     return (
-      `this directory went back in time (${names.join(', ')} remembers more of it): it gets the log as a learner does, and ` +
-      'its vote decides nothing until it has all that is committed'
+      `this directory was rolled back (${names.join(', ')} saw a later generation of it): this node catches up ` +
+      'like a learner, and its votes do not count towards an ordinary quorum until it has all committed entries'
     );
   }
 

@@ -9,7 +9,7 @@ export function absenceIn(configuration: Configuration, isThere: (key: MemberKey
   const missing = short.filter((member) => !isThere(keyOf(member)));
   const count = short.length - missing.length;
   const are = count === 1 ? 'is' : 'are';
-  return `${count} of ${short.length} voting members ${are} no majority, and this node does not hear ${missing.map(show).join(', ')}`;
+  return `${count} of ${short.length} voting members ${are} not a majority, and this node cannot reach ${missing.map(show).join(', ')}`;
 }
 
 function show({ id, address }: Member): string {

@@ -148,7 +148,7 @@ export class Joiner {
     const isNews = message !== this.#failure?.message;
     this.#failure = error;
     const level = code === 'MEMBERSHIP_REFUSED' ? 'warn' : 'info';
-    if (isNews) this.#context.note(level, `asks the group to name this node, in vain so far: ${message}`);
+    if (isNews) this.#context.note(level, `the request to join the group has not succeeded yet: ${message}`);
   }
 
   /** Handles a refusal that has new information about this node's membership. Returns false for other errors. */

@@ -21,7 +21,7 @@ export function changeOfBody(body: wire.MemberChange): MemberChange {
   const type = KINDS[body.kind - 1];
   const preference = PREFERENCES[body.preference];
   if (type === undefined || preference === undefined || !isAddress(body.address)) {
-    throw new DecodeError(`a change of the members of kind ${body.kind}, preference ${body.preference}`, 0);
+    throw new DecodeError(`invalid membership change: kind ${body.kind}, preference ${body.preference}`, 0);
   }
   try {
     const id = toPeerId(body.id);
@@ -30,6 +30,6 @@ export function changeOfBody(body: wire.MemberChange): MemberChange {
     if (type === 'add') return { type, member: { id, incarnation, address: body.address, preference } };
     return { type, node: memberKey(id, incarnation) };
   } catch (error) {
-    throw new DecodeError(`a change of a member that is none: ${(error as Error).message}`, 0);
+    throw new DecodeError(`invalid member in a membership change: ${(error as Error).message}`, 0);
   }
 }

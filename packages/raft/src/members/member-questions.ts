@@ -43,7 +43,7 @@ export class MemberQuestions implements GroupQuestions {
 
   async ask(member: PeerId, question: Uint8Array, timeoutMs: number): Promise<Uint8Array | null> {
     if (question.length > MAX_QUESTION_BYTES) {
-      const text = `a question of ${question.length} bytes: it may have at most ${MAX_QUESTION_BYTES}`;
+      const text = `a question has ${question.length} bytes, but at most ${MAX_QUESTION_BYTES} are allowed`;
       throw new SmaltiError('BAD_OPTION', text);
     }
     const bond = this.#bondWith(member);
@@ -89,9 +89,9 @@ export class MemberQuestions implements GroupQuestions {
     try {
       const answer = this.#answer(question, from);
       if (answer === null || answer.length <= MAX_QUESTION_BYTES) return answer;
-      this.#context.note('warn', `an answer for ${from} is not sent: it has ${answer.length} bytes`);
+      this.#context.note('warn', `the answer to ${from} is too large to send: it has ${answer.length} bytes`);
     } catch (error) {
-      this.#context.note('warn', `a question of ${from} is not answered: ${String(error)}`);
+      this.#context.note('warn', `cannot answer a question from ${from}: ${String(error)}`);
     }
     return null;
   }

@@ -121,9 +121,9 @@ export class MemberRequests {
    */
   ask(request: MemberRequest, options: RequestOptions = {}): Promise<Index> {
     const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
-    let last = 'no leader has answered';
+    let last = 'no leader responded';
     const late = (): SmaltiError =>
-      callError('TIMEOUT', `not done within its deadline, and it may still be: ${last}`, 'unknown');
+      callError('TIMEOUT', `timed out, and may still take effect: ${last}`, 'unknown');
     const { clock } = this.#context.platform;
     return waitFor(clock, { ...options, timeoutMs }, { outcome: 'unknown', late }, (resolve, reject) => {
       this.#ids += 1;
@@ -235,7 +235,7 @@ export class MemberRequests {
     const failed = this.#begun.filter((begun) => begun.request.type === 'transfer');
     this.#begun = this.#begun.filter((begun) => begun.request.type !== 'transfer');
     for (const { from, id } of failed) {
-      this.#reply(from, id, 'no-successor', 'whoever was to lead did not take over in time', 0 as Index);
+      this.#reply(from, id, 'no-successor', 'the leadership transfer timed out', 0 as Index);
     }
   }
 

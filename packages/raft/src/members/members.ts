@@ -150,7 +150,7 @@ export class GroupMembers implements Members {
   async transfer(to?: string, options: OrderOptions = {}): Promise<void> {
     const order = {
       order: 'transfer',
-      detail: `transfer to ${to ?? 'the best there is'}`,
+      detail: `transfer to ${to ?? 'the most up-to-date voter'}`,
       by: options.by,
     } as const;
     return runAudited(this.#audit, order, async () => {
@@ -222,18 +222,16 @@ function checkName(node: string): void {
 function checked(member: NewMember, transport: Pick<Transport, 'isPlace'>): Member {
   const { address, preference = 'normal' } = member;
   try {
-    if (!isAddress(address)) throw new RangeError(`an address has at most ${MAX_ADDRESS_BYTES} bytes`);
+    if (!isAddress(address)) throw new RangeError(`an address must have at most ${MAX_ADDRESS_BYTES} bytes`);
     if (!isPlace(transport, address)) {
-      throw new RangeError(
-        `${address} is wherever it is dialled: name the address at which others reach the node`,
-      );
+      throw new RangeError(`${address} is a wildcard address: give an address that peers can reach`);
     }
     if (!['normal', 'reluctant', 'observer'].includes(preference)) {
-      throw new RangeError(`a preference is normal, reluctant or observer, not ${preference}`);
+      throw new RangeError(`invalid preference ${preference}: must be normal, reluctant or observer`);
     }
     return { id: toPeerId(member.id), incarnation: toIncarnation(member.incarnation), address, preference };
   } catch (error) {
-    throw new SmaltiError('BAD_OPTION', `no node can be added like that: ${(error as Error).message}`, {
+    throw new SmaltiError('BAD_OPTION', `cannot add the node: ${(error as Error).message}`, {
       outcome: 'not-applied',
       cause: error,
     });

@@ -100,10 +100,10 @@ export class PolicyRunner {
     const answer = this.#context.consensus.change(wanted, false);
     const said = describeChanges(wanted);
     if (typeof answer === 'number') {
-      this.#context.note('info', `changes the members: ${said}`);
+      this.#context.note('info', `changing the members: ${said}`);
       this.#audit?.({ order: 'members', detail: said, by: 'the policy of the leader', error: null });
     } else if (said !== this.#refused)
-      this.#context.note('info', `would change the members (${said}): ${answer.text}`);
+      this.#context.note('info', `could not change the members (${said}): ${answer.text}`);
     this.#refused = typeof answer === 'number' ? '' : said;
   }
 

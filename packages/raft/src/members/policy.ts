@@ -95,7 +95,10 @@ export function autopilot(options: AutopilotOptions = {}): MembershipPolicy {
   };
   const { maxVoters } = settings;
   if (!Number.isSafeInteger(maxVoters) || maxVoters < 1 || maxVoters % 2 === 0) {
-    throw new SmaltiError('BAD_OPTION', `option maxVoters is ${maxVoters}, and must be an odd number from 1`);
+    throw new SmaltiError(
+      'BAD_OPTION',
+      `option maxVoters is ${maxVoters}, but must be a positive odd number`,
+    );
   }
   return {
     replacesVoters: true,

@@ -51,7 +51,8 @@ export async function foundFromRemains(
     const entries = await settled<readonly Entry[]>((done) =>
       from.log.read(next, last.index, COPY_BYTES, done),
     );
-    if (entries.length === 0) throw new SmaltiError('STORAGE_CORRUPT', `entry ${next} is missing in the log`);
+    if (entries.length === 0)
+      throw new SmaltiError('STORAGE_CORRUPT', `entry ${next} is missing from the log`);
     const translated: Entry[] = [];
     for (const entry of entries) translated.push(await translator.translate(entry));
     await settled((done) => to.log.write({ entries: translated }, done));

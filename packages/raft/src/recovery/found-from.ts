@@ -112,8 +112,8 @@ function found(
 function sectionOf(old: CheckpointRoot, name: 'machine' | 'sessions'): Section {
   const section = old.sections.find((each) => each.name === name);
   if (section !== undefined) return section;
-  const what = name === 'machine' ? 'state of a machine' : 'client sessions';
-  throw new SmaltiError('STORAGE_RANGE', `the checkpoint is not that of a group: it has no ${what}`);
+  const what = name === 'machine' ? 'state machine state' : 'client sessions';
+  throw new SmaltiError('STORAGE_RANGE', `not a group checkpoint: it has no ${what}`);
 }
 
 /**

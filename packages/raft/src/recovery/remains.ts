@@ -71,13 +71,13 @@ export async function findRemains(
 ): Promise<Remains> {
   const { hardState } = log;
   if (log.last.index === 0) {
-    throw new SmaltiError('STORAGE_RANGE', 'the log is blank: this node never belonged to a cluster');
+    throw new SmaltiError('STORAGE_RANGE', 'the log is empty: this node never belonged to a cluster');
   }
   const start = checkpoints === null ? null : await newestWhole(log, checkpoints, rootOf);
   const { cluster, group } = start?.root ?? birthIn(log, hasher);
   const framer = new Framer(cluster, hasher);
   if (!log.configurations.every((entry) => framer.verify(entry))) {
-    const text = `the checkpoints are of cluster ${cluster}, and the log is of another: they do not belong together`;
+    const text = `the checkpoints belong to cluster ${cluster}, but the log belongs to another`;
     throw new SmaltiError('STORAGE_FOREIGN', text);
   }
   const anchor = start?.manifest.anchor ?? null;
@@ -112,7 +112,7 @@ async function newestWhole(log: GroupLog, store: SnapshotStore, rootOf: RootOf):
     }
   }
   if (log.base.index === 0) return null;
-  const text = `the log begins after ${showCursor(log.base)}, and no checkpoint of what was before it is whole`;
+  const text = `the log starts after ${showCursor(log.base)}, and no checkpoint of the earlier entries is complete`;
   throw new SmaltiError('STORAGE_CORRUPT', text, { cause: damage });
 }
 
@@ -135,7 +135,7 @@ function checkKnown(root: CheckpointRoot): CheckpointRoot {
   const known: readonly string[] = Object.values(StateSection);
   const strange = root.sections.find(({ name }) => !known.includes(name));
   if (strange === undefined) return root;
-  const text = `the checkpoint at ${showCursor(root.anchor)} has a section ${strange.name}, which this version does not know: use a newer one`;
+  const text = `the checkpoint at ${showCursor(root.anchor)} has an unknown section ${strange.name}: use a newer release`;
   throw new SmaltiError('STORAGE_VERSION', text);
 }
 
@@ -151,5 +151,5 @@ async function stampOf(log: GroupLog, index: Index): Promise<number> {
 function membersIn(entry: Entry | undefined): Configuration {
   const configuration = entry === undefined ? null : configurationOf(entry);
   if (configuration !== null) return configuration;
-  throw new SmaltiError('STORAGE_CORRUPT', 'nothing says who the members of the group are');
+  throw new SmaltiError('STORAGE_CORRUPT', 'the data does not record the members of the group');
 }

@@ -47,11 +47,11 @@ export class Translator {
   async translate(entry: Entry): Promise<Entry> {
     const { index, kind } = entry;
     if (!this.#old.verify(entry)) {
-      throw new SmaltiError('STORAGE_CORRUPT', `entry ${index} is damaged: its checksum does not hold`);
+      throw new SmaltiError('STORAGE_CORRUPT', `entry ${index} is corrupt: checksum mismatch`);
     }
     // An unknown kind might refer to another entry or to the cluster, and would need translating.
     if (!isKnownKind(kind)) {
-      const text = `entry ${index} is of kind ${kind}, which this version does not know: use a newer one`;
+      const text = `entry ${index} has unknown kind ${kind}: use a newer release`;
       throw new SmaltiError('STORAGE_VERSION', text);
     }
     if (LEFT_BEHIND.has(kind)) return this.#seal(entry, EntryKind.empty, new Uint8Array(0));

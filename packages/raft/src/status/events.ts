@@ -77,7 +77,7 @@ export function eventStream(
 ): AsyncIterableIterator<GroupEvent> {
   const { signal, buffer = DEFAULT_BUFFER } = options;
   if (!Number.isSafeInteger(buffer) || buffer < 2) {
-    const text = `option buffer is ${String(buffer)}, and must be an integer of at least 2`;
+    const text = `option buffer is ${String(buffer)}, but must be an integer of at least 2`;
     throw new SmaltiError('BAD_OPTION', text, { details: { option: 'buffer', value: buffer } });
   }
   return new Stream<GroupEvent>({

@@ -98,11 +98,9 @@ function troubleOf(group: GroupComponents, machineFailure: MachineFailureStatus 
 
 /** Describes what an uninitialized node that does not bootstrap is waiting for. */
 function unmetText({ joins, contacts }: GroupComponents['options']): string {
-  const text = 'belongs to no cluster yet';
+  const text = 'does not belong to a cluster yet';
   const places = contacts.join(', ');
-  return joins && places !== ''
-    ? `${text}: no member of one has answered at ${places}, where others have to be`
-    : text;
+  return joins && places !== '' ? `${text}: no member has responded at ${places}` : text;
 }
 
 /** Returns why this node is not counted as a member; null if it is one, or belongs to no cluster yet. */
@@ -114,8 +112,8 @@ function uncountedText({ self, membership, consensus: { view } }: GroupComponent
     return `not counted: the group has no member ${memberId(self)}, or has removed it: add it (smalti add ${memberId(self)}), or start it with --join and the addresses of members`;
   if (membership.refusal !== null) return `not counted: ${membership.refusal}`;
   return membersOf(view.configuration).some((member) => member.id === memberId(self))
-    ? 'not counted: the cluster knows this node under another incarnation, its data was lost'
-    : 'not counted: the cluster does not name this node yet';
+    ? 'not counted: the cluster knows this node under another incarnation, because its data was lost'
+    : 'not counted: the cluster does not list this node yet';
 }
 
 /** Describes the effect of this node's doubt, including the members that an election is waiting for. */
@@ -126,7 +124,7 @@ function doubtOf({ self, consensus: { view }, bonds, marks }: GroupComponents): 
   if (missing.length === 0) return wentBack;
   const why = wentBack ?? 'the end of its log was damaged';
   const names = missing.map(memberId).join(', ');
-  return `${why}; its vote counts only together with everybody's, and these are missing: ${names}`;
+  return `${why}; its vote counts only in a unanimous election, and these voters are missing: ${names}`;
 }
 
 function failureText(
@@ -135,12 +133,14 @@ function failureText(
   isMember: boolean,
 ): string {
   const where = failure === null ? '' : ` at entry ${failure.at.index}`;
-  const rest = isMember ? 'replicates and votes, but applies no more' : 'applies no more';
+  const rest = isMember
+    ? 'replicates and votes, but has stopped applying entries'
+    : 'has stopped applying entries';
   const text = `the state machine failed${where}: this node ${rest}`;
   if (failure?.skippedBy != null)
-    return `${text}; entry ${failure.skippedBy.index} skips that one: start this node again, and it goes on`;
+    return `${text}; entry ${failure.skippedBy.index} skips that entry: start this node again to resume`;
   if (failure !== null && failure.at.index <= log.base.index)
-    return `${text}; its log begins after that by now: start this node again, and it goes on with a checkpoint`;
+    return `${text}; its log now starts after that entry: start this node again to resume from a checkpoint`;
   const cause = health.machineCause;
   // If no command is at fault, our own error explains whether the node needs a newer program or a restart.
   return failure?.skippable === false && cause instanceof SmaltiError ? `${text}: ${cause.message}` : text;

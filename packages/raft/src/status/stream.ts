@@ -52,7 +52,7 @@ export class Stream<T> implements AsyncIterableIterator<T> {
       const { timeoutMs } = options;
       const expire = (): void => {
         this.#waiters = this.#waiters.filter((other) => other !== waiter);
-        reject(callError('TIMEOUT', `nothing has come within ${timeoutMs} ms`, 'none'));
+        reject(callError('TIMEOUT', `timed out after ${timeoutMs} ms waiting for the next item`, 'none'));
       };
       const timer = timeoutMs === undefined ? null : clock.setTimer(timeoutMs, expire);
       const waiter = { resolve, timer };

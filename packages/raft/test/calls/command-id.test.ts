@@ -7,13 +7,13 @@ it('a caller’s sequence number is an integer from 1, and through is below it',
   expect(checkedId({ session, sequence: 1 })).toEqual({ session, sequence: 1 });
   expect(checkedId({ session, sequence: 2 }, 1)).toEqual({ session, sequence: 2 });
   const bad: [number, number, string][] = [
-    [0, 0, 'the number of a command is 0,'],
-    [1.5, 0, 'the number of a command is 1.5,'],
-    [Number.NaN, 0, 'the number of a command is NaN,'],
-    [2 ** 53, 0, 'the number of a command is 9007199254740992,'],
-    [2, 2, 'replies are read through 2,'],
-    [2, -1, 'replies are read through -1,'],
-    [2, 0.5, 'replies are read through 0.5,'],
+    [0, 0, 'invalid sequence number 0:'],
+    [1.5, 0, 'invalid sequence number 1.5:'],
+    [Number.NaN, 0, 'invalid sequence number NaN:'],
+    [2 ** 53, 0, 'invalid sequence number 9007199254740992:'],
+    [2, 2, 'invalid last read reply 2:'],
+    [2, -1, 'invalid last read reply -1:'],
+    [2, 0.5, 'invalid last read reply 0.5:'],
   ];
   for (const [sequence, through, text] of bad) {
     expect(() => checkedId({ session, sequence }, through), `${sequence} ${through}`).toThrow(

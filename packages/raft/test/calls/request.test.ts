@@ -46,10 +46,14 @@ it.each([
   [
     'more than a run has',
     Array<Uint8Array>(MAX_RUN_PARTS + 1).fill(new Uint8Array(0)),
-    'in one run, at most',
+    'in one call, at most',
   ],
   ['longer than a call may be', [new Uint8Array(101)], 'maxCommandBytes'],
-  ['longer than a message, together', [new Uint8Array(40), new Uint8Array(40)], 'send several runs'],
+  [
+    'longer than a message, together',
+    [new Uint8Array(40), new Uint8Array(40)],
+    'split them into several calls',
+  ],
 ])('commands that are %s are refused', (_, commands, why) => {
   const limits = { maxCommandBytes: 100, carriedBytes: 200 };
   expect(() => sizeOf(commands, { type: 'feed' }, limits)).toThrow(

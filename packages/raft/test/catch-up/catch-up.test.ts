@@ -177,7 +177,7 @@ describe('a session that fails', () => {
     expect(good.contexts).toHaveLength(1);
     expect(bad.count('session 1 close')).toBe(method === 'createSession' ? 0 : 1);
     expect(world.texts('warn').filter((text) => text.includes('next strategy'))).toEqual([
-      `bad: ${method} threw: planted: the next strategy is tried`,
+      `bad: ${method} threw: planted: trying the next strategy`,
     ]);
     expect(world.host.status()).toMatchObject({ session: { strategy: 'good' }, totals: { failed: 1 } });
     expect([...bad.overlaps, ...good.overlaps]).toEqual([]);
@@ -185,11 +185,11 @@ describe('a session that fails', () => {
 
   it.each([
     ['its own word', failing(), 'no peer has it'],
-    ['an answer that is none', { poll: () => 'maybe' as never }, 'it gave none of'],
-    ['no answer', { poll: () => undefined as never }, 'it gave none of'],
-    ['a done that is no cursor', { poll: () => ({ done: null }) as never }, 'it gave none of'],
-    ['a promise', { poll: () => Promise.reject(new Error('lost')) as never }, 'has to be synchronous'],
-    ['a done that is not so', { poll: () => ({ done: cursor(2, 6) }) }, 'it says it is done at 6 (term 2)'],
+    ['an answer that is none', { poll: () => 'maybe' as never }, 'it returned none of'],
+    ['no answer', { poll: () => undefined as never }, 'it returned none of'],
+    ['a done that is no cursor', { poll: () => ({ done: null }) as never }, 'it returned none of'],
+    ['a promise', { poll: () => Promise.reject(new Error('lost')) as never }, 'must be synchronous'],
+    ['a done that is not so', { poll: () => ({ done: cursor(2, 6) }) }, 'it reported done at 6 (term 2)'],
     ['a done too early', { poll: (cx: SessionCx) => ({ done: cx.verified }) }, '6 has to be reached'],
   ])('by %s names the strategy and the reason', async (_, session, why) => {
     const bad = new Scripted('bad', { session });
@@ -288,7 +288,7 @@ describe('a session without progress', () => {
     }
     sync.cx.report(report(25));
     await world.run(400);
-    expect(world.host.status().failure?.message).toMatch(/nothing that was missing for 10000 ms/);
+    expect(world.host.status().failure?.message).toMatch(/no missing entry for 10000 ms/);
   });
 
   it('is ended even if it always wants to be polled again', async () => {

@@ -16,5 +16,5 @@ it('a repeated warning is logged at most every ten seconds, with the number supp
   at(9_999, 'lost');
   at(10_000, 'late');
   at(20_000, 'late');
-  expect(told).toEqual(['late', 'lost', 'late (and 2 times since it was last told)', 'late']);
+  expect(told).toEqual(['late', 'lost', 'late (repeated 2 times since the last warning)', 'late']);
 });

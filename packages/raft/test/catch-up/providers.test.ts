@@ -169,10 +169,10 @@ describe('a provider', () => {
   );
 
   it.each([
-    ['poll', { poll: () => Promise.reject(new Error('lost')) as never }, 'has to be synchronous'],
+    ['poll', { poll: () => Promise.reject(new Error('lost')) as never }, 'must be synchronous'],
     ['poll', { poll: () => true as never }, 'neither pending nor again'],
-    ['receive', { receive: () => undefined as never }, 'neither true nor false'],
-    ['receive', { receive: async () => true }, 'has to be synchronous'],
+    ['receive', { receive: () => undefined as never }, 'instead of a boolean'],
+    ['receive', { receive: async () => true }, 'must be synchronous'],
   ])('whose %s gives what is no answer is told of', async (method, provider, why) => {
     const sync = new Scripted('bad', { provider: provider as Partial<Provider> });
     const world = new World([sync]);
@@ -239,7 +239,7 @@ describe('a provider', () => {
       world.host.safeToPrune();
       await world.run(4_000);
     }
-    expect(world.texts('warn')[1]).toContain('(and 2 times since it was last told)');
+    expect(world.texts('warn')[1]).toContain('(repeated 2 times since the last warning)');
   });
 });
 
@@ -353,7 +353,7 @@ describe('fed data', () => {
     });
     world.host.fed(encodeFed('a', new Uint8Array(1)), cursor(1, 3));
     expect(told).toEqual([null, null]);
-    expect(world.texts('warn')).toEqual(['a: the machine cannot be captured: planted']);
+    expect(world.texts('warn')).toEqual(['a: cannot take a snapshot of the state machine: planted']);
   });
 
   it('is queued in order if it is applied during a strategy call', async () => {
@@ -381,7 +381,7 @@ describe('fed data', () => {
     world.host.fed(encodeFed('other', new Uint8Array(1)), cursor(1, 3));
     world.host.fed(new Uint8Array([200]), cursor(1, 4));
     expect(world.texts('warn')).toHaveLength(2);
-    expect(world.texts('warn')[0]).toContain('entry 3 is of the strategy other');
+    expect(world.texts('warn')[0]).toContain('entry 3: it is for strategy other');
     expect(codeOf(() => decodeFed(new Uint8Array([1, 32, 0])))).toBe('DecodeError');
     expect(codeOf(() => decodeFed(new Uint8Array([...encodeFed('a', new Uint8Array(1)), 0])))).toBe(
       'DecodeError',

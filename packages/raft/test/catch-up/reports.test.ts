@@ -32,7 +32,7 @@ describe('a progress report', () => {
     const world = new World([sync]);
     world.open();
     await world.run();
-    expect(() => sync.cx.report(wrong as never)).toThrow(/^replay: that is no report/);
+    expect(() => sync.cx.report(wrong as never)).toThrow(/^replay: invalid progress report/);
   });
 
   it('is copied', async () => {

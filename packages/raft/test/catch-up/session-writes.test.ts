@@ -52,20 +52,16 @@ describe('data that a session verifies', () => {
   });
 
   it.each([
-    ['of a wrong term', frames(3, [1, 1]), 'entry 4 is of term 1, and the committed one is of term 2'],
+    ['of a wrong term', frames(3, [1, 1]), 'entry 4 has term 1, but the committed entry has term 2'],
     ['above the ceiling', frames(6, [2, 2]), 'entry 7 is above the ceiling 6'],
-    ['not chained', joinFrames([...entriesOf(3, [1]), ...entriesOf(5, [2])]), '5 comes after 3'],
+    ['not consecutive', joinFrames([...entriesOf(3, [1]), ...entriesOf(5, [2])]), '5 comes after 3'],
     [
       'of falling terms',
       joinFrames([...entriesOf(4, [2]), ...entriesOf(5, [1])]),
       'comes after one of term 2',
     ],
-    ['cut off', frames(3, [1]).subarray(0, 20), 'not whole frames'],
-    [
-      'of another cluster',
-      joinFrames(entriesOf(3, [1], foreignFramer)),
-      'the checksum of entry 3 does not hold',
-    ],
+    ['cut off', frames(3, [1]).subarray(0, 20), 'incomplete frames'],
+    ['of another cluster', joinFrames(entriesOf(3, [1], foreignFramer)), 'checksum mismatch in entry 3'],
   ])('is refused, by name, if it is %s', async (_, bytes, why) => {
     const { sync, engineSession, world } = await session();
     expect(codeOf(() => sync.cx.verify(bytes))).toBe('SYNC_REFUSED');
@@ -81,14 +77,14 @@ describe('data that a session verifies', () => {
     const { sync } = await session();
     const bytes = frames(3, [1]).slice();
     bytes[24] = (bytes[24] ?? 0) ^ 1;
-    expect(textOf(() => sync.cx.verify(bytes))).toContain('the checksum of entry 3 does not hold');
+    expect(textOf(() => sync.cx.verify(bytes))).toContain('checksum mismatch in entry 3');
   });
 
   it('is refused if no leader has announced its term', async () => {
     const { sync, engineSession } = await session();
     engineSession.ceiling = 9 as Index;
     const verify = (): unknown => sync.cx.verify(frames(7, [2]));
-    expect(textOf(verify)).toContain('no leader has told the term of entry 7');
+    expect(textOf(verify)).toContain('no leader has announced the term of entry 7');
     expect(verify).toThrow(expect.objectContaining({ details: expect.objectContaining({ untold: true }) }));
   });
 
@@ -141,15 +137,15 @@ describe('a session’s append', () => {
   });
 
   it.each([
-    ['of a wrong term', () => entriesOf(3, [2]), 'entry 3 is of term 2, and the committed one is of term 1'],
+    ['of a wrong term', () => entriesOf(3, [2]), 'entry 3 has term 2, but the committed entry has term 1'],
     ['above the ceiling', () => entriesOf(3, [1, 2, 2, 2, 2]), 'entry 7 is above the ceiling 6'],
     [
-      'not chained',
+      'not consecutive',
       () => [...entriesOf(3, [1]), ...entriesOf(5, [2])],
-      'the run is not chained: 5 comes after 3',
+      'the entries are not consecutive: 5 comes after 3',
     ],
-    ['beyond a gap', () => entriesOf(4, [2]), 'it begins at 4, and what is held ends at 2'],
-    ['of another cluster', () => entriesOf(3, [1], foreignFramer), 'the checksum of entry 3 does not hold'],
+    ['beyond a gap', () => entriesOf(4, [2]), 'it starts at 4, but the verified entries end at 2'],
+    ['of another cluster', () => entriesOf(3, [1], foreignFramer), 'checksum mismatch in entry 3'],
     ['nothing', () => [], 'there are no entries'],
     ['no entry', () => [{}] as Entry[], 'an entry without a frame'],
     ['no array', () => 'x' as unknown as Entry[], 'must be an array'],
@@ -176,7 +172,7 @@ describe('a session’s append', () => {
     if (entry === undefined) throw new Error('no entry');
     answers.append([{ ...entry, index: 3 as Index }]);
     await world.run();
-    expect(answers.got[0]).toContain('it begins at 4, and what is held ends at 2');
+    expect(answers.got[0]).toContain('it starts at 4, but the verified entries end at 2');
     expect(engineSession.appended).toEqual([]);
   });
 
@@ -197,7 +193,7 @@ describe('a session’s append', () => {
     const { world, sync, engineSession, answers } = await session();
     answers.append([...sync.cx.verify(frames(3, [1])), ...entriesOf(4, [1])]);
     await world.run();
-    expect(answers.got[0]).toContain('entry 4 is of term 1, and the committed one is of term 2');
+    expect(answers.got[0]).toContain('entry 4 has term 1, but the committed entry has term 2');
     expect(engineSession.appended).toEqual([]);
   });
 
@@ -210,7 +206,7 @@ describe('a session’s append', () => {
     bytes[stamp] = (bytes[stamp] ?? 0) ^ 1;
     answers.append(given);
     await world.run();
-    expect(answers.got[0]).toContain('the checksum of entry 4 does not hold');
+    expect(answers.got[0]).toContain('checksum mismatch in entry 4');
     expect(engineSession.appended).toEqual([]);
   });
 
@@ -221,7 +217,7 @@ describe('a session’s append', () => {
     bytes.set(frames(3, [1, 1]));
     answers.append(verified);
     await world.run();
-    expect(answers.got[0]).toContain('entry 4 was of term 2 when it was verified');
+    expect(answers.got[0]).toContain('entry 4 had term 2 when it was verified');
     expect(engineSession.appended).toEqual([]);
   });
 
@@ -240,7 +236,7 @@ describe('a session’s append', () => {
     const entries = sync.cx.verify(frames(3, [1, 2, 2]));
     answers.append(entries.filter(({ index }) => index !== 4));
     await world.run();
-    expect(answers.got[0]).toContain('the run is not chained: 5 comes after 3');
+    expect(answers.got[0]).toContain('the entries are not consecutive: 5 comes after 3');
   });
 
   it('must stay within the ceiling after verify, even if an older session verified it', async () => {
@@ -275,9 +271,9 @@ describe('a session’s append', () => {
 
 describe('a session’s commit request', () => {
   it.each([
-    ['not verified', cursor(1, 3), 'is not verified: what is held ends at 2'],
+    ['not verified', cursor(1, 3), 'is not verified: the verified entries end at 2'],
     ['above the ceiling', cursor(2, 7), 'entry 7 is above the ceiling 6'],
-    ['of a wrong term', cursor(2, 2), 'entry 2 is of term 2, and the committed one is of term 1'],
+    ['of a wrong term', cursor(2, 2), 'entry 2 has term 2, but the committed entry has term 1'],
     ['no cursor', { index: 1.5 } as unknown as Cursor, 'needs a cursor'],
     ['nothing', null as unknown as Cursor, 'needs a cursor'],
   ])('is refused if it is %s', async (_, at, why) => {
@@ -290,7 +286,7 @@ describe('a session’s commit request', () => {
   it('is checked against the log if no leader’s table covers it any more', async () => {
     const { sync, engineSession } = await session();
     Object.assign(engineSession, { termAt: () => undefined });
-    expect(textOf(() => sync.cx.setCommitted(cursor(2, 2)))).toContain('the committed one is of term 1');
+    expect(textOf(() => sync.cx.setCommitted(cursor(2, 2)))).toContain('the committed entry has term 1');
     sync.cx.setCommitted(cursor(1, 2));
     expect(engineSession.commits).toEqual([cursor(1, 2)]);
   });

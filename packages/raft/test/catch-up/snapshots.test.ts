@@ -250,7 +250,7 @@ describe('an install', () => {
     await all.world.run();
     expect(answers.map((error) => error?.code)).toEqual(Array.from({ length: 4 }, () => 'SYNC_REFUSED'));
     expect(answers[0]?.message).toContain('no leader has announced');
-    expect(answers[3]?.message).toContain('an install is under way already');
+    expect(answers[3]?.message).toContain('an install is already in progress');
     expect(all.world.host.status().session).not.toBeNull();
     expect(codeOf(() => all.cx.install(ANCHOR, null as never))).toBe('TypeError');
   });

@@ -95,7 +95,7 @@ describe('work that was started', () => {
     world.host.sessionOver(1, 'elected');
     await world.run();
     expect(heard).toEqual(['object', 'CONTEXT_REVOKED']);
-    expect(world.texts('warn')[0]).toContain('a: a listener of the signal of a session that has ended threw');
+    expect(world.texts('warn')[0]).toContain('a: an abort listener of a session that has ended threw');
   });
 
   it('is limited while its results are undelivered', async () => {

@@ -49,7 +49,7 @@ describe('wire versions', () => {
     expect(send('n2')).toBe(false);
     expect(world.sent).toEqual([]);
     expect(world.texts('warn')).toHaveLength(1);
-    expect(world.texts('warn')[0]).toMatch(/^replay: n2 speaks .*, and this node 2 to 4/);
+    expect(world.texts('warn')[0]).toMatch(/^replay: n2 supports .*, but this node supports 2 to 4/);
   });
 
   it('are requested once per election timeout while unknown', async () => {
@@ -202,7 +202,7 @@ describe('an incoming message', () => {
     await world.run(10_000);
     world.host.received(peer('n2'), envelope);
     await world.run();
-    expect(world.texts('warn')[1]).toContain('(and 49 times since it was last told)');
+    expect(world.texts('warn')[1]).toContain('(repeated 49 times since the last warning)');
   });
 
   it('is reported to the session if it is unreadable', async () => {
@@ -226,6 +226,6 @@ describe('an incoming message', () => {
     await world.run();
     expect(sync.count('provider receive')).toBe(7);
     expect(world.host.status().totals.dropped).toBe(13);
-    expect(world.texts('warn')[0]).toBe('replay: a message of n2 was dropped: too many wait for their turn');
+    expect(world.texts('warn')[0]).toBe('replay: dropped a message from n2: too many are queued');
   });
 });

@@ -241,7 +241,7 @@ describe('the checkpoints of a group', () => {
     expect(leader.announced).toEqual([]);
     const root = other.store.manifests()[0]?.root as PartName;
     expect(leader.repairs[0]).toMatchObject({ root });
-    expect(leader.checkpointer.status().diverged).toContain('not what a majority has');
+    expect(leader.checkpointer.status().diverged).toContain('diverged from the majority');
     const anchor = leader.repairs[0];
     if (anchor === undefined) throw new Error('no repair was asked for');
     leader.odd = '';
@@ -625,10 +625,10 @@ describe('a checkpoint entry', () => {
     expect(node.applied.index).toBe(world.log.length);
     expect(node.captures).toBe(0);
     expect(node.notes.slice(0, 4)).toEqual([
-      'makes no checkpoint at entry 3: the machine cannot be captured: it is not what this node writes',
-      'makes no checkpoint at entry 4: format 2 of checkpoints is not known here; this program knows 1 (at byte 1)',
-      'makes no checkpoint at entry 5: marker layout 9, known is 1 (at byte 0)',
-      'entry 6 tells of a checkpoint in an unknown way: outcome layout 7, known is 1 (at byte 0)',
+      'skipping the checkpoint at entry 3: cannot take a snapshot of the state machine: it is not what this node writes',
+      'skipping the checkpoint at entry 4: unsupported checkpoint format 2; this program supports 1 (at byte 1)',
+      'skipping the checkpoint at entry 5: unsupported marker layout 9; expected 1 (at byte 0)',
+      'entry 6 has an invalid checkpoint record: unsupported outcome layout 7; expected 1 (at byte 0)',
     ]);
   });
 });

@@ -209,7 +209,7 @@ describe('cutting', () => {
     take(captured(5, 2 * MIB));
     await sim.runFor(60_000);
     expect([seen.cut, seen.faults]).toEqual([[], []]);
-    expect(seen.notes).toEqual([expect.stringContaining('no room')]);
+    expect(seen.notes).toEqual([expect.stringContaining('the disk is full')]);
     store.capacity = Number.POSITIVE_INFINITY;
     await sim.runFor(10_000);
     expect([seen.cut, under.released]).toEqual([[5], 1]);

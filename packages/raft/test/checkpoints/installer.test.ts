@@ -110,7 +110,7 @@ describe('an install', () => {
     const world = await World.make();
     const { behind, ahead, driver, store } = world;
     expect(world.install()).toBeNull();
-    expect(world.install()).toBe('an install is under way already');
+    expect(world.install()).toBe('an install is already in progress');
     await world.durable();
     const { at } = world.anchor;
     expect(world.told).toEqual([null]);

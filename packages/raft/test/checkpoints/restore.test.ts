@@ -315,7 +315,7 @@ describe('a restart', () => {
     world.store.parts.delete(birth);
     expect(world.restore()).toMatchObject({ type: 'checkpoint', loaded: { anchor: { root: newest?.root } } });
     expect(world.store.parts.get(birth)).toEqual(bytes);
-    expect(world.notes).toEqual([expect.stringContaining('is put again')]);
+    expect(world.notes).toEqual([expect.stringContaining('restoring the missing parts')]);
   });
 
   it('continues without that part if the disk is full, but not if the store has failed', async () => {
@@ -352,9 +352,7 @@ describe('a restart', () => {
     const world = await World.make();
     world.sim.call<void>((done) => world.log.prunePrefix(400 as Index, done));
     world.store.list = [];
-    expect(() => world.restore()).toThrow(
-      'give this node the store of its checkpoints, or an empty directory',
-    );
+    expect(() => world.restore()).toThrow('give this node its checkpoint store, or an empty directory');
   });
 
   it('fails if its checkpoint is intact but cannot be loaded', async () => {

@@ -157,9 +157,9 @@ describe('the catch-up gate, at a follower', () => {
     expect(ask(bench, entriesOf(LOG, 2, 6))).toBeNull();
     const commit = (index: number, term: number): string | null =>
       refusalOf(bench.step({ type: 'session-commit', epoch: 1, at: at(index, term) }));
-    expect(commit(6, 2)).toMatch(/beyond what is verified, announced and durable: 3/);
+    expect(commit(6, 2)).toMatch(/beyond the last verified, announced and durable entry, 3/);
     bench.sync();
-    expect(commit(6, 1)).toMatch(/is of term 2/);
+    expect(commit(6, 1)).toMatch(/has term 2/);
     expect(commit(6, 2)).toBeNull();
     expect(bench.engine.commit).toBe(6);
     expect(bench.engine.view.last).toEqual(at(6, 2));
@@ -184,7 +184,7 @@ describe('the catch-up gate, at a follower', () => {
   it('H44: refuses genuine entries of a deposed leader', () => {
     const bench = inSession([1, 1, 1, 1]);
     const phantom = logOf(voters, [1, 1, 1, 1, 1, 1, 1, 1]).slice(5, 8);
-    expect(ask(bench, phantom)).toMatch(/entry 6 is of term 1, and what is committed of 2/);
+    expect(ask(bench, phantom)).toMatch(/entry 6 has term 1, but the committed entry has term 2/);
     expect(bench.engine.view.last).toEqual(at(5, 1));
   });
 
@@ -195,10 +195,10 @@ describe('the catch-up gate, at a follower', () => {
     const torn = entriesOf(LOG, 2, 6).filter((entry) => entry.index !== 4);
     expect(ask(bench, torn)).toMatch(/entry 5 does not follow 3/);
     expect(ask(bench, [])).toMatch(/no entries/);
-    expect(ask(bench, entriesOf(LOG, 2, 3), 2)).toMatch(/session 2 is over, session 1 is open/);
+    expect(ask(bench, entriesOf(LOG, 2, 3), 2)).toMatch(/session 2 has ended, and session 1 is open/);
     expect(bench.engine.view.last).toEqual(at(1, 1));
     bench.hear('b', append(3, at(1, 1), [3]));
-    expect(ask(bench, entriesOf(LOG, 2, 3))).toMatch(/session 1 is over/);
+    expect(ask(bench, entriesOf(LOG, 2, 3))).toMatch(/session 1 has ended/);
   });
 
   it('is done only at the durable end of the log, at or beyond the position', () => {
@@ -208,10 +208,10 @@ describe('the catch-up gate, at a follower', () => {
     expect(finish(1, 1)).toMatch(/position to reach is 9/);
     ask(bench, entriesOf(LOG, 2, 9));
     expect(finish(8, 2)).toMatch(/log ends at 9/);
-    expect(finish(9, 2)).toMatch(/durable up to 1 only/);
+    expect(finish(9, 2)).toMatch(/durable only up to 1/);
     bench.sync();
     expect(finish(9, 2)).toBeNull();
-    expect(finish(9, 2)).toMatch(/session 1 is over/);
+    expect(finish(9, 2)).toMatch(/session 1 has ended/);
   });
 
   it('raises the ceiling only for the leader whose table is open-ended', () => {
@@ -375,7 +375,7 @@ describe('the catch-up gate, at a follower', () => {
     const [write] = persists(effects);
     const shape = shapeOf(bench.entries);
     expect(over(bench.step({ type: 'disk-full', seq: write?.seq ?? 0, shape }))).toEqual(['disk-full']);
-    expect(ask(bench, entriesOf(LOG, 2, 5))).toMatch(/session 1 is over/);
+    expect(ask(bench, entriesOf(LOG, 2, 5))).toMatch(/session 1 has ended/);
     bench.step({ type: 'space-back' });
     bench.hear('b', catchUp({ term: 3, log: LOG, position: 9, ticket: 8 }));
     expect(bench.engine.session).toMatchObject({ epoch: 2, end: at(1, 1) });

@@ -271,7 +271,7 @@ describe('checkpoints, at a follower', () => {
     const bench = new Bench({ log: [...LOG.slice(0, 8)], commit: 9 });
     bench.hear('b', asks({ since: at(9, 2), position: 11, more: 0, anchor: anchorAt(9, 2) }));
     const epoch = bench.engine.session?.epoch ?? 0;
-    expect(bench.engine.mayInstall(epoch, anchorAt(9, 2))).toMatch(/committed here, up to 9/);
+    expect(bench.engine.mayInstall(epoch, anchorAt(9, 2))).toMatch(/commit index, 9/);
     expect(resets(install(bench, anchorAt(9, 2)))).toEqual([]);
   });
 
@@ -283,10 +283,10 @@ describe('checkpoints, at a follower', () => {
     }
     expect(bench.engine.session).toMatchObject({ anchor: anchorAt(12, 3), position: at(12, 3) });
     const may = (anchor: Anchor): string | null => bench.engine.mayInstall(1, anchor);
-    expect(may(anchorAt(9, 2))).toMatch(/none of those/);
+    expect(may(anchorAt(9, 2))).toMatch(/not among those/);
     for (const index of [10, 11, 12]) expect(may(anchorAt(index, 3))).toBeNull();
-    expect(may({ ...anchorAt(12, 3), root: anchorAt(9, 2).root })).toMatch(/none of those/);
-    expect(bench.engine.mayInstall(2, anchorAt(12, 3))).toMatch(/session 2 is over/);
+    expect(may({ ...anchorAt(12, 3), root: anchorAt(9, 2).root })).toMatch(/not among those/);
+    expect(bench.engine.mayInstall(2, anchorAt(12, 3))).toMatch(/session 2 has ended/);
     // After an older one the table of an older request goes on.
     install(bench, anchorAt(10, 3));
     bench.sync();
@@ -365,7 +365,7 @@ describe('checkpoints, at a follower', () => {
     const [other] = entriesOf(2, 2);
     if (other === undefined) throw new Error('there is an entry 2');
     const wrong = { type: 'session-install', epoch: 1, anchor: anchorAt(9, 2), stamp: 0 } as const;
-    expect(refusalOf(bench.step({ ...wrong, configuration: other }))).toMatch(/brings no configuration/);
+    expect(refusalOf(bench.step({ ...wrong, configuration: other }))).toMatch(/has no configuration/);
     expect(bench.engine.base).toEqual(at(0, 0));
     const grown = { ...genesis(configuration(['a', 'b', 'c', 'd'])), index: 4 as Index };
     const effects = bench.step({ ...wrong, configuration: grown });

@@ -115,7 +115,7 @@ describe('two nodes of one id', () => {
 
   it('do not both become members: the second learns where the first one runs', () => {
     const bench = led();
-    const refusal = { reason: 'running', text: expect.stringContaining('b is a member at') };
+    const refusal = { reason: 'running', text: expect.stringContaining('b is already a running member at') };
     expect(change(bench, { type: 'add', member: other }, { asOf: ASK })).toMatchObject(refusal);
     expect(change(bench, { type: 'add', member: member('a', 2) }, { asOf: ASK })).toMatchObject({
       reason: 'running',
@@ -135,7 +135,7 @@ describe('two nodes of one id', () => {
     const bench = led();
     change(bench, { type: 'add', member: { ...member('b'), address: '' } });
     expect(change(bench, { type: 'add', member: other }, { asOf: ASK })).toMatchObject({
-      text: expect.stringContaining('b is a member and runs'),
+      text: expect.stringContaining('b is already a running member'),
     });
   });
 

@@ -40,9 +40,9 @@ describe('a repair', () => {
     const termAt = (index: number) => bench.engine.session?.termAt(index as Index);
     expect([termAt(5), termAt(8), termAt(9)]).toEqual([1, 2, undefined]);
     expect(refusalOf(bench.step({ type: 'session-append', epoch: 1, entries: entriesOf(9, 10) }))).toMatch(
-      /repairs the state/,
+      /is repairing the state/,
     );
-    expect(refusalOf(bench.step({ type: 'session-finish', epoch: 1, at: at(8, 2) }))).toMatch(/damaged/);
+    expect(refusalOf(bench.step({ type: 'session-finish', epoch: 1, at: at(8, 2) }))).toMatch(/corrupt/);
   });
 
   it('leaves the log to replication, whose appends do not end it', () => {
@@ -67,22 +67,22 @@ describe('a repair', () => {
     const finish = (index: number, term: number): string | null =>
       refusalOf(bench.step({ type: 'session-finish', epoch: 1, at: at(index, term) }));
     expect(finish(10, 3)).toMatch(/unknown/);
-    expect(finish(8, 1)).toMatch(/of term 2, not of 1/);
+    expect(finish(8, 1)).toMatch(/has term 2, not 1/);
     expect(finish(8, 2)).toBeNull();
     expect(bench.engine.session).toBeNull();
   });
 
   it('installs nothing that the log does not go on from', () => {
     const bench = new Bench({ log: LOG.slice(0, 8), commit: 8, base: 4 });
-    expect(refusalOf(bench.step({ type: 'repair', anchor: anchorAt(3, 1) }))).toMatch(/begins after/);
-    expect(refusalOf(bench.step({ type: 'repair', anchor: anchorAt(6, 1) }))).toMatch(/begins after/);
+    expect(refusalOf(bench.step({ type: 'repair', anchor: anchorAt(3, 1) }))).toMatch(/starts after/);
+    expect(refusalOf(bench.step({ type: 'repair', anchor: anchorAt(6, 1) }))).toMatch(/starts after/);
     expect(bench.engine.session).toBeNull();
   });
 
   it('waits until the node does not lead, and until an install is on disk', () => {
     const leader = new Bench({ log: LOG.slice(0, 8), commit: 8 });
     leader.lead();
-    expect(refusalOf(leader.step({ type: 'repair', anchor: anchorAt(6, 2) }))).toMatch(/leads/);
+    expect(refusalOf(leader.step({ type: 'repair', anchor: anchorAt(6, 2) }))).toMatch(/is the leader/);
     const bench = damaged();
     install(bench, 6, 2);
     expect(refusalOf(bench.step({ type: 'repair', anchor: anchorAt(6, 2) }))).toMatch(/is being installed/);

@@ -37,18 +37,18 @@ describe('the node that bootstraps', () => {
     });
     expect(foundingOf(founder('n2', ALL), [met('n1', ALL), met('n3', ALL)])).toMatchObject({
       type: 'waits',
-      why: 'leaves it to n1 to found the cluster',
+      why: 'waiting for n1, which bootstraps the cluster',
     });
   });
 
   it('is none while a peer is missing, which may be connected under another id', () => {
     const me = founder('127.0.0.1-1', '127.0.0.1-1 localhost-2');
-    const waits = 'waits for localhost-2 to found the cluster';
+    const waits = 'waiting for localhost-2 to bootstrap the cluster';
     expect(foundingOf(me, [])).toMatchObject({ type: 'waits', why: waits });
     // Who is to join finds no cluster with them.
     expect(foundingOf(me, [met('n4', '')])).toMatchObject({ why: waits });
     expect(foundingOf(me, [met('127.0.0.1-2', '127.0.0.1-2 localhost-1')])).toMatchObject({
-      why: `${waits}, and has met 127.0.0.1-2, which it was not told of: name each node as it names itself`,
+      why: `${waits}; connected to 127.0.0.1-2, which is not in its peers: list each node under its own id`,
     });
   });
 
@@ -69,10 +69,10 @@ describe('the node that bootstraps', () => {
   });
 
   it.each([
-    ['n2 n3', {}, 'to found one with n1, n2, n3, and n2 with n2, n3'],
-    ['', {}, 'and n2 with nobody'],
+    ['n2 n3', {}, 'peers are n1, n2, n3, but those of n2 are n2, n3'],
+    ['', {}, 'those of n2 are not set'],
     [null, {}, 'n2 runs an older release'],
-    ['n2 n3', told, 'and n2 with n2, n3'],
+    ['n2 n3', told, 'those of n2 are n2, n3'],
   ])('is nobody while one of them names %j', (founders, changes, why) => {
     const me = founder('n1', ALL, { bootstrap: changes === told });
     const founding = foundingOf(me, [met('n2', founders, changes), met('n3', ALL)]);

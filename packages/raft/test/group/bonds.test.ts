@@ -53,9 +53,7 @@ describe('the reason why a node has no leader', () => {
   it('is included in the errors that it causes', async () => {
     const why = offlineReasonOf(refusal('n2', 'b:1'), null);
     expect(offline(why)).toMatchObject({ code: 'OFFLINE', cause: { code: 'BAD_PROOF' } });
-    expect(offline(why).message).toMatch(
-      /not sent; there is no bond with n2 at b:1: BAD_PROOF, another key$/,
-    );
+    expect(offline(why).message).toMatch(/not sent; not connected to n2 at b:1: BAD_PROOF, another key$/);
     expect(offline(offlineReasonOf(null, { why: 'it waits for n2' })).message).toContain('it waits for n2');
     expect(offline(null).message).toMatch(/not sent$/);
     const sim = new Simulation();
@@ -68,7 +66,7 @@ describe('the reason why a node has no leader', () => {
     end.abort();
     expect(await sim.complete(given)).toMatchObject({
       code: 'ABORTED',
-      message: expect.stringMatching(/; there is no bond with n2 at b:1/),
+      message: expect.stringMatching(/; not connected to n2 at b:1/),
     });
   });
 
@@ -78,13 +76,11 @@ describe('the reason why a node has no leader', () => {
     const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(member) as [Member, Member, Member, Member];
     const absence = (voters: Member[], outgoing: Member[], there: Member[]) =>
       absenceIn({ voters, outgoing, learners: [] }, (key) => there.map(keyOf).includes(key));
-    const text = '1 of 2 voting members is no majority, and this node does not hear b at b:1';
+    const text = '1 of 2 voting members is not a majority, and this node cannot reach b at b:1';
     expect(absence([a, b], [], [a])).toBe(text);
     expect(absence([a, b, c], [], [a, b])).toBeNull();
-    expect(absence([a, { ...b, address: '' }], [], [a])).toMatch(/does not hear b$/);
-    expect(absence([a, b], [a, c, d], [a, b])).toMatch(/^1 of 3 .* does not hear c at c:1, d at d:1$/);
-    expect(offlineReasonOf(refusal('b', 'b:1'), null, text)?.message).toMatch(
-      /b at b:1; there is no bond with b/,
-    );
+    expect(absence([a, { ...b, address: '' }], [], [a])).toMatch(/cannot reach b$/);
+    expect(absence([a, b], [a, c, d], [a, b])).toMatch(/^1 of 3 .* cannot reach c at c:1, d at d:1$/);
+    expect(offlineReasonOf(refusal('b', 'b:1'), null, text)?.message).toMatch(/b at b:1; not connected to b/);
   });
 });

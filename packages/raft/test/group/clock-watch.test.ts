@@ -14,8 +14,8 @@ it('a clock far from group time is logged once, and checked once per second', ()
   }
   expect(looks).toBe(6);
   expect(notes).toEqual([
-    expect.stringMatching(/^warn: .* is 10 s ahead of the time of the group/),
-    expect.stringMatching(/^info: .* agree again$/),
-    expect.stringMatching(/^warn: .* is 10 s behind the time of the group/),
+    expect.stringMatching(/^warn: .* is 10 s ahead of group time/),
+    expect.stringMatching(/^info: .* agrees with group time again$/),
+    expect.stringMatching(/^warn: .* is 10 s behind group time/),
   ]);
 });

@@ -127,9 +127,9 @@ describe('the driver of an engine', () => {
 
   it('does not call back what it refuses', () => {
     const shelf = behind();
-    expect(shelf.driver.mayInstall(2, anchorAt(9, 2))).toMatch(/session 2 is over/);
+    expect(shelf.driver.mayInstall(2, anchorAt(9, 2))).toMatch(/session 2 has ended/);
     const refusal = shelf.driver.install(1, anchorAt(8, 2), genesis(voters), 5, shelf.done('install'));
-    expect(refusal).toMatch(/none of those/);
+    expect(refusal).toMatch(/not among those/);
     expect(shelf.settle()).toEqual([]);
     shelf.driver.close();
     expect(shelf.driver.mayInstall(1, anchorAt(9, 2))).toMatch(/has stopped/);

@@ -141,6 +141,6 @@ it('a machine that returns a promise is stopped before its state is used', async
   const { one, send } = replica(() => Promise.resolve(1));
   await expect(send()).rejects.toThrow('nobody was told');
   expect(one.failures).toEqual([
-    expect.objectContaining({ message: expect.stringContaining('gave a promise') }),
+    expect.objectContaining({ message: expect.stringContaining('returned a promise') }),
   ]);
 });

@@ -91,7 +91,7 @@ describe('a leader', () => {
     expect(world.written).toEqual([]);
     world.hear('n3', 2);
     expect(world.written).toEqual([2]);
-    expect(world.notes).toEqual(['every member knows version 2 of the state machine: it comes into force']);
+    expect(world.notes).toEqual(['every member supports version 2 of the state machine: activating it']);
   });
 
   it('writes no second entry while one is unapplied, and none for the version in force', () => {

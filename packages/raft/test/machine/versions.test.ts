@@ -79,7 +79,7 @@ describe('the version in force', () => {
       expect.objectContaining({
         code: 'MACHINE_FAILED',
         message:
-          'entry 3 brings version 2 of the state machine into force, and this node knows only 1: upgrade this node',
+          'entry 3 activates version 2 of the state machine, but this node supports only 1: upgrade this node',
       }),
     ]);
   });
@@ -92,7 +92,7 @@ describe('the version in force', () => {
     expect(seen).toEqual([]);
     expect(again.applier.at.index).toBe(2);
     expect(String(again.failures[0])).toContain(
-      'version 1 of the state machine is in force, and this node knows 2 to 3',
+      'the group runs version 1 of the state machine, but this node supports 2 to 3',
     );
   });
 
@@ -101,7 +101,7 @@ describe('the version in force', () => {
     script.add(EntryKind.version, new Uint8Array([9]));
     const { again } = await applied(script);
     expect(String(again.failures[0])).toContain(
-      'entry 2 names no version of the state machine: version layout 9',
+      'entry 2 has an invalid state machine version: unsupported version layout 9',
     );
   });
 

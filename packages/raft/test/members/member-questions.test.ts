@@ -122,8 +122,8 @@ it('sends nothing that is too long, and survives a program that fails', async ()
   void ask();
   pair.deliver();
   expect(pair.notes).toEqual([
-    'an answer for n1 is not sent: it has 65537 bytes',
-    'a question of n1 is not answered: Error: a bug',
+    'the answer to n1 is too large to send: it has 65537 bytes',
+    'cannot answer a question from n1: Error: a bug',
   ]);
 });
 

@@ -119,10 +119,10 @@ describe('a request about the members', () => {
 });
 
 it.each([
-  [{ address: 'x'.repeat(10_000) }, /an address has at most/],
-  [{ address: '0.0.0.0:1' }, /name the address at which others reach the node/],
-  [{ preference: 'lazy' as 'normal' }, /not lazy/],
-  [{ id: 'not a name' }, /no node can be added like that/],
+  [{ address: 'x'.repeat(10_000) }, /an address must have at most/],
+  [{ address: '0.0.0.0:1' }, /give an address that peers can reach/],
+  [{ preference: 'lazy' as 'normal' }, /invalid preference lazy/],
+  [{ id: 'not a name' }, /cannot add the node/],
 ])('a node that is to be added cannot have %j, and nobody is asked', async (wrong, why) => {
   const transport = { isPlace: (address: string) => address !== '0.0.0.0:1' };
   const consensus = { consensus: BLANK };

@@ -306,6 +306,6 @@ describe('the data of a surviving replica', () => {
     await new Promise<void>((resolve) => log.prunePrefix(anchor.index, () => resolve()));
     expect((await remainsOf(old, log)).checkpoint?.root).toBe(root);
     old.store.parts.delete(root);
-    await expect(remainsOf(old, log)).rejects.toMatchObject({ ...corrupt, message: /log begins after/ });
+    await expect(remainsOf(old, log)).rejects.toMatchObject({ ...corrupt, message: /log starts after/ });
   });
 });

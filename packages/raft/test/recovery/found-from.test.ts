@@ -115,6 +115,6 @@ describe('a cluster created from another cluster’s checkpoint', () => {
 
   it('needs the state of a machine', () => {
     const sections = OLD.sections.filter(({ name }) => name !== 'machine');
-    expect(() => foundFrom({ ...OLD, sections }, FOUNDER, simHasher)).toThrow(/no state of a machine/);
+    expect(() => foundFrom({ ...OLD, sections }, FOUNDER, simHasher)).toThrow(/no state machine state/);
   });
 });

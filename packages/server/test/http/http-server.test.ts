@@ -435,10 +435,10 @@ describe('/healthz and /readyz', () => {
     expect((await call('GET', '/readyz')).status).toBe(200);
     service.online = false;
     expect(await call('GET', '/readyz')).toMatchObject({ status: 503, json: { code: 'NOT_READY' } });
-    service.awaitedPeers = 'waits for n2 to found the cluster';
+    service.awaitedPeers = 'waiting for n2 to bootstrap the cluster';
     expect(await call('GET', '/readyz')).toMatchObject({
       status: 200,
-      json: { status: 'waiting', why: 'waits for n2 to found the cluster' },
+      json: { status: 'waiting', why: 'waiting for n2 to bootstrap the cluster' },
     });
     service.group = null;
     expect(await call('GET', '/readyz')).toMatchObject({ status: 503, json: { code: 'NOT_READY' } });

@@ -278,7 +278,7 @@ describe('a node that cannot start', () => {
     const listen = `127.0.0.1:${await freePort()}`;
     await expect(start({ id: 'n2', listen, peers: { n2: listen } })).rejects.toMatchObject({
       code: 'STORAGE_FOREIGN',
-      message: expect.stringMatching(/belongs to node n1, and this is node n2/),
+      message: expect.stringMatching(/belongs to node n1, but this is node n2/),
     });
     expect(readdirSync(join(dir, 'data'))).toEqual(before);
   });

@@ -59,7 +59,7 @@ export class SimRandom implements Random {
 
   /** Returns a random element of `choices`. */
   pick<T>(choices: readonly T[]): T {
-    invariant(choices.length > 0, 'a choice among nothing');
+    invariant(choices.length > 0, 'cannot choose from an empty list');
     return choices[this.below(choices.length)] as T;
   }
 

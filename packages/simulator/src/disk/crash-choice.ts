@@ -46,7 +46,7 @@ export function chooser(choice: CrashChoice): Chooser {
     const outcome = decide(item, options);
     invariant(
       Number.isInteger(outcome) && outcome >= 0 && outcome < options,
-      `a choice of ${outcome} of ${options}`,
+      `invalid choice ${outcome} of ${options} options`,
     );
     return outcome;
   };

@@ -49,7 +49,7 @@ export class Namespace {
     for (const name of path === '' ? [] : path.split('/')) {
       const next = folder.names.get(name);
       if (next === undefined) throw new DiskError('missing', path, `the folder ${path} does not exist`);
-      if (!(next instanceof Folder)) throw new DiskError('denied', path, `${path} is no folder`);
+      if (!(next instanceof Folder)) throw new DiskError('denied', path, `${path} is not a folder`);
       folder = next;
     }
     return folder;
@@ -73,7 +73,7 @@ export class Namespace {
     const there = target.folder.names.get(target.name);
     if (there === thing) return;
     if (there !== undefined && (there instanceof Folder || thing instanceof Folder)) {
-      throw new DiskError('denied', to, `${to} is in the way`);
+      throw new DiskError('denied', to, `${to} already exists`);
     }
     source.folder.names.delete(source.name);
     target.folder.names.set(target.name, thing);
@@ -154,7 +154,7 @@ export class Namespace {
   #place(path: string): { folder: Folder; name: string } {
     const slash = path.lastIndexOf('/');
     const name = path.slice(slash + 1);
-    if (name === '' || name === '.' || name === '..') invariant(false, `"${path}" names no file`);
+    if (name === '' || name === '.' || name === '..') invariant(false, `"${path}" is not a file name`);
     return { folder: this.folder(slash < 0 ? '' : path.slice(0, slash)), name };
   }
 }

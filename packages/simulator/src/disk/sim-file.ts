@@ -101,6 +101,6 @@ export class SimFile implements DiskFile {
 }
 
 function checkRange(offset: number, length: number): void {
-  if (!Number.isSafeInteger(offset) || offset < 0) invariant(false, `an offset of ${offset}`);
-  if (!Number.isSafeInteger(length) || length < 0) invariant(false, `a length of ${length}`);
+  if (!Number.isSafeInteger(offset) || offset < 0) invariant(false, `invalid offset ${offset}`);
+  if (!Number.isSafeInteger(length) || length < 0) invariant(false, `invalid length ${length}`);
 }

@@ -17,11 +17,11 @@ export function explain<State extends NonNullable<unknown>, Input, Output>(
   const of = keys.length === 0 ? '' : ` for ${keys.length === 1 ? 'key' : 'keys'} ${keys.join(', ')}`;
   const earlier = hidden === 0 ? '' : `, after ${hidden} that are not shown`;
   return [
-    `not linearizable${of}: no order reaches farther than this one${earlier}:`,
+    `not linearizable${of}: this is the longest valid order${earlier}:`,
     ...shown.map(show),
-    `which leads to the state ${model.stateKey(state)}, and leaves no place for`,
+    `which leads to the state ${model.stateKey(state)}, from which the model rejects`,
     show(stuck),
-    ...(pending.length === 0 ? [] : ['nor does it help to place any of']),
+    ...(pending.length === 0 ? [] : ['and which cannot be continued with any of']),
     ...pending.map(show),
   ];
 }

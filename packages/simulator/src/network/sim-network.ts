@@ -109,7 +109,7 @@ export class SimNetwork implements Medium {
   }
 
   carry(from: string, to: string, bytes: number, deliver: () => void, lane = ''): boolean {
-    if (!(bytes >= 0)) invariant(false, `something of ${bytes} bytes`);
+    if (!(bytes >= 0)) invariant(false, `invalid message size: ${bytes} bytes`);
     this.#watch(from);
     this.#watch(to);
     const way = this.#direction(from, to);

@@ -43,7 +43,7 @@ export async function shrink<Item>(
 ): Promise<Shrunk<Item>> {
   if (!(maxRuns >= 1)) throw new Error(`shrinking takes at least 1 run, not ${maxRuns}`);
   const runs = new ShrinkRuns(fails, maxRuns);
-  if (!(await runs.fails(items))) throw new Error('what is to be shrunk does not fail');
+  if (!(await runs.fails(items))) throw new Error('the input to shrink does not fail');
   let best = items;
   if (failure !== undefined) {
     const before = items.filter((item) => failure.timeOf(item) <= failure.at);

@@ -137,7 +137,7 @@ export class Simulation {
   step(): boolean {
     const event = this.#queue.pop();
     if (event === undefined) return false;
-    invariant(!this.#running, 'a simulation is driven from within one of its events');
+    invariant(!this.#running, 'a simulation cannot be driven from within one of its events');
     this.#now = event.at;
     this.#events += 1;
     this.#digest.add(String(event.at), ' ', event.label);
@@ -224,7 +224,7 @@ export class Simulation {
       invariant(answers.length === 0, 'a callback was called twice');
       answers.push({ error, value });
     });
-    invariant(answers.length === 0, 'a callback was called within the call that it was given to');
+    invariant(answers.length === 0, 'a callback was called synchronously');
     this.runUntilSync(() => answers.length > 0, limitMs);
     const [answer] = answers;
     if (answer === undefined) {
@@ -242,6 +242,6 @@ export class Simulation {
   /** Describes the next event, for error messages. */
   get idle(): string {
     const next = this.#queue.peek();
-    return next === undefined ? 'nothing is left to happen' : `next is ${next.label} at ${next.at}`;
+    return next === undefined ? 'no event is scheduled' : `next is ${next.label} at ${next.at}`;
   }
 }

@@ -58,7 +58,8 @@ export function directoryOf(
     checkUnmade: (names) => {
       const others = names.filter((name) => name !== UNFINISHED_IDENTITY_FILE);
       if (others.some(isOfCheckpoints)) throw damaged(location, 'missing');
-      if (others.length > 0) throw notEmpty(location, 'has no checkpoints of Smalti', others, owner.node);
+      if (others.length > 0)
+        throw notEmpty(location, 'is not a Smalti checkpoint directory', others, owner.node);
     },
   };
 }
@@ -81,7 +82,7 @@ export function* ownerIn(disk: Disk, hasher: Hasher): Steps<ChunksOwner | null> 
 function checkIdentity(lines: readonly string[], owner: ChunksOwner, location: string): void {
   const ours = linesOf(owner);
   if (lines.join('\n') === ours.join('\n')) return;
-  const message = `${location} has the checkpoints of ${lines.join(', ')}, and these are to be those of ${ours.join(', ')}: give each its own directory`;
+  const message = `${location} holds the checkpoints of ${lines.join(', ')}, but was opened for ${ours.join(', ')}: give each its own directory`;
   throw new SmaltiError('STORAGE_FOREIGN', message, { details: { location, found: lines, owner } });
 }
 
@@ -90,9 +91,7 @@ function linesIn(bytes: Uint8Array, location: string, hasher: Hasher): readonly 
   const [version, ...lines] = decodeText(bytes, hasher) ?? [];
   if (version === undefined) throw damaged(location, 'damaged');
   if (version !== VERSION) {
-    const message =
-      `${location} has the format "${version}", and this program reads "${VERSION}": ` +
-      'use the version of the program that wrote it, or remove the directory';
+    const message = `${location} has format "${version}", but this program reads "${VERSION}": use the release that wrote it, or remove the directory`;
     throw new SmaltiError('STORAGE_VERSION', message, { details: { location, version } });
   }
   return lines;
@@ -103,8 +102,6 @@ function isOfCheckpoints(name: string): boolean {
 }
 
 function damaged(location: string, how: 'damaged' | 'missing'): SmaltiError {
-  const message =
-    `${location}/${IDENTITY_FILE}: the file that says whose checkpoints these are is ${how}. ` +
-    'Remove the directory: the node makes its checkpoints again, or fetches them';
+  const message = `${location}/${IDENTITY_FILE}: the identity file is ${how}. Remove the directory: the node recreates or fetches its checkpoints`;
   return new SmaltiError('STORAGE_CORRUPT', message, { details: { location, file: IDENTITY_FILE } });
 }

@@ -111,7 +111,7 @@ export class PartReads {
     this.#index.lose(name, pack, at);
     meter.count('chunks.damaged_parts');
     const where = { file: `${disk.location}/${pack.file.path}`, offset: at, part: name };
-    logger.warn('a part of a checkpoint is damaged, and has to be fetched again', { ...where, error });
+    logger.warn('a checkpoint part is damaged, and must be fetched again', { ...where, error });
     done(null);
   }
 }

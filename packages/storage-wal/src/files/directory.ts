@@ -46,7 +46,7 @@ export function directoryOf(
     checkUnmade: (names) => {
       if (names.length === 0 || names.includes(UNFINISHED_IDENTITY_FILE)) return;
       const ours = names.find(isOfLog);
-      if (ours === undefined) throw notEmpty(location, 'is no directory of Smalti', names, node);
+      if (ours === undefined) throw notEmpty(location, 'is not a Smalti data directory', names, node);
       throw noIdentity(location, ours);
     },
   };
@@ -68,7 +68,7 @@ export function* ownerIn({ disk, hasher }: Pick<StorePorts, 'disk' | 'hasher'>):
 
 /** @param found the name of a log file that exists although the identity file does not. */
 function noIdentity(location: string, found: string): SmaltiError {
-  return corrupt(location, IDENTITY_FILE, 0, `the file is missing, and there is a log (${found})`);
+  return corrupt(location, IDENTITY_FILE, 0, `the file is missing, but a log exists (${found})`);
 }
 
 /**
@@ -113,9 +113,7 @@ function decodeIdentity(bytes: Uint8Array, node: PeerId, location: string, hashe
   const identity = readIdentity(bytes, location, hasher);
   const { node: owner } = identity;
   if (owner !== node) {
-    const message =
-      `${location} belongs to node ${owner}, and this is node ${node}: ` +
-      `start this node with its own directory, or with the id ${owner}`;
+    const message = `${location} belongs to node ${owner}, but this is node ${node}: start this node with its own directory, or with the id ${owner}`;
     throw new SmaltiError('STORAGE_FOREIGN', message, { details: { location, owner, node } });
   }
   return identity;
@@ -125,17 +123,17 @@ function decodeIdentity(bytes: Uint8Array, node: PeerId, location: string, hashe
 function readIdentity(bytes: Uint8Array, location: string, hasher: Hasher): StoreIdentity {
   const [, version, body = ''] = FORM.exec(decodeText(bytes, hasher)?.join('\n') ?? '') ?? [];
   if (version === undefined) {
-    throw corrupt(location, IDENTITY_FILE, 0, 'the file that says whose directory this is is damaged');
+    throw corrupt(location, IDENTITY_FILE, 0, 'the identity file is damaged');
   }
   if (Number(version) !== FORMAT_VERSION) {
     const message =
-      `${location} has format version ${version}, and this program reads version ${FORMAT_VERSION}: ` +
-      'use the version of the program that wrote it, or give this node another directory';
+      `${location} has format version ${version}, but this program reads version ${FORMAT_VERSION}: use the ` +
+      'release that wrote it, or give this node another directory';
     throw new SmaltiError('STORAGE_VERSION', message, { details: { location, version: Number(version) } });
   }
   const [, owner, incarnation] = BODY.exec(body) ?? [];
   if (owner === undefined || incarnation === undefined) {
-    const what = 'the file that says whose directory this is cannot be understood';
+    const what = 'the identity file is invalid';
     throw corrupt(location, IDENTITY_FILE, 0, what);
   }
   return { node: toPeerId(owner), incarnation: toIncarnation(incarnation) };

@@ -73,7 +73,7 @@ export class FrameReader {
             this.#location,
             segmentName(segment.number),
             where,
-            'what was written there has changed',
+            'the data has changed since it was written',
           );
         }
       }
@@ -98,7 +98,7 @@ export class FrameReader {
       const entry = entries[i];
       if (entry?.index === offset(first, i) && entry.frame.length === frame.length) continue;
       const name = segmentName(segment.number);
-      throw corrupt(this.#location, name, offsetOf(frame.place), `entry ${first + i} is not there`, cause);
+      throw corrupt(this.#location, name, offsetOf(frame.place), `entry ${first + i} is missing`, cause);
     }
     return entries;
   }

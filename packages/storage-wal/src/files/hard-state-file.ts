@@ -111,7 +111,7 @@ export class HardStateFile {
     if (newest === undefined) {
       // A read error may be temporary. Reporting it as corruption would lead the operator to delete the directory.
       if (unreadable !== null) throw unreadable;
-      throw corrupt(env.disk.location, HARD_STATE_FILE, 0, 'neither copy of the terms and votes is whole');
+      throw corrupt(env.disk.location, HARD_STATE_FILE, 0, 'both copies of the terms and votes are damaged');
     }
     return { file: new HardStateFile(file, env.hasher, slotBytes, newest.version), promises: newest };
   }

@@ -60,7 +60,7 @@ export class RecordFile implements NodeRecord {
     if (bytes === null) {
       // A node without its record is treated as rolled back to an older copy, and recovers what it may have lost from its peers.
       const cause = unreadable === null ? {} : { error: unreadable };
-      ports.logger.warn('the record of this node is damaged, and counts as empty', {
+      ports.logger.warn('the record file of this node is damaged, and is treated as empty', {
         file: RECORD_FILE,
         ...cause,
       });

@@ -324,6 +324,6 @@ function* giveUp(env: Environment, file: DiskFile, name: string): Steps<void> {
     yield* close(file);
     yield* unlink(env.disk, name);
   } catch (error) {
-    env.logger.warn('a file that could not be made could not be removed either', { file: name, error });
+    env.logger.warn('a partly created file could not be removed', { file: name, error });
   }
 }

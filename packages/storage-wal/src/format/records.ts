@@ -214,7 +214,7 @@ function readRecord(reader: ByteReader): WalRecord {
 function readKind(reader: ByteReader): (typeof KINDS)[number] {
   const at = reader.offset;
   const kind = KINDS[reader.u8() - 1];
-  if (kind === undefined) throw new DecodeError('a record of a kind that is not known', at);
+  if (kind === undefined) throw new DecodeError('unknown record kind', at);
   return kind;
 }
 

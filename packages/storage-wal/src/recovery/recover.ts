@@ -90,7 +90,7 @@ export function* recover(
   const parts = { env, promises, groups, use };
   if (isClean) return { ...parts, segments: new SegmentFiles(env, kept, highest + 1), end };
 
-  env.logger.warn('the end of the log was damaged and is left behind', {
+  env.logger.warn('the end of the log was damaged and is discarded', {
     file: segmentName(segment.number),
     offset: segment.sectors * SECTOR_BYTES,
     tail: tail.kind,
@@ -162,7 +162,7 @@ function* walk(
         const at = before.sectors * SECTOR_BYTES;
         throw damage(
           { location, segment: before.number, offset: at },
-          'a batch is damaged, and there are later ones',
+          'a batch is damaged, and later batches exist',
         );
       }
       replay.continueWith(head, start);
@@ -170,7 +170,10 @@ function* walk(
     end = head.end;
     segment.sectors = head.head.sectors;
     if (segment.bytes < record.bytes) {
-      throw damage({ ...start, offset: segment.bytes }, `the file ends there, and had ${record.bytes} bytes`);
+      throw damage(
+        { ...start, offset: segment.bytes },
+        `the file is truncated: it had ${record.bytes} bytes`,
+      );
     }
     const bytes = yield* read(segment.file, 0, segment.bytes);
     const sectors = new SectorReader(bytes, segment.salt, env.hasher);
@@ -226,7 +229,7 @@ function* checkNotBegun(env: Environment, found: SegmentChain, logEnd: LogEnd, c
     }
     if (tail.kind !== 'clean' && !noted) {
       const at = { ...where, segment: last.number, offset: last.sectors * SECTOR_BYTES };
-      throw damage(at, `a batch is damaged, and a later segment, ${segmentName(segment.number)}, was begun`);
+      throw damage(at, `a batch is damaged, and a later segment, ${segmentName(segment.number)}, exists`);
     }
   }
 }
@@ -265,7 +268,7 @@ function checkCommit(
       segment: segment.number,
       offset: segment.sectors * SECTOR_BYTES,
     };
-    throw damage(where, `a batch is damaged that held committed entries of group ${group}, up to ${commit}`);
+    throw damage(where, `a damaged batch held committed entries of group ${group}, up to ${commit}`);
   }
 }
 
@@ -293,7 +296,7 @@ function mergeHardStates(
 }
 
 function contradiction(env: Environment, group: GroupId): SmaltiError {
-  const what = `it and the log name different votes in one term of group ${group}`;
+  const what = `this file and the log record different votes in one term of group ${group}`;
   return corrupt(env.disk.location, HARD_STATE_FILE, 0, what);
 }
 

@@ -39,7 +39,7 @@ export function segmentRecordOf(batch: Batch, identity: StoreIdentity, where: Ba
   ) {
     return record;
   }
-  throw damage(where, 'the segment begins as one of another store');
+  throw damage(where, 'the segment belongs to another store');
 }
 
 /** Rebuilds the state of every group by applying batches in order. */
@@ -76,7 +76,7 @@ export class Replay {
       }
       state.hardState = record.hardState;
     }
-    if (missing.size > 0) throw damage(where, `the segment does not name group ${[...missing][0]}`);
+    if (missing.size > 0) throw damage(where, `the segment does not list group ${[...missing][0]}`);
   }
 
   /** Applies the next batch. @throws SmaltiError `STORAGE_CORRUPT` if it does not follow from the earlier batches. */
@@ -159,6 +159,6 @@ function explained<T>(where: BatchLocation, work: () => T): T {
   } catch (error) {
     if (!(error instanceof DecodeError || error instanceof InvariantError || error instanceof RangeError))
       throw error;
-    throw damage(where, `a batch makes no sense: ${error.message}`, error);
+    throw damage(where, `a batch is invalid: ${error.message}`, error);
   }
 }

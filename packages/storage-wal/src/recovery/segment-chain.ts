@@ -82,10 +82,5 @@ function* readHead(env: Environment, segment: Segment): Steps<StartedSegment | n
 }
 
 function noSegment(env: Environment, number: number | undefined): SmaltiError {
-  return corrupt(
-    env.disk.location,
-    segmentName(number ?? 1),
-    0,
-    'there is no segment of the log that can be read',
-  );
+  return corrupt(env.disk.location, segmentName(number ?? 1), 0, 'the log has no readable segment');
 }

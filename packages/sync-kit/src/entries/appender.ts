@@ -36,7 +36,7 @@ export class Appender {
         // The entries on both sides were checked against the leader's term table, so the peer's claim must be wrong.
         runs.discard();
         claims.delete(run.first);
-        const reason = `it claims term ${claim.prevTerm} before entry ${run.first}, where ${before.term} is`;
+        const reason = `it claims term ${claim.prevTerm} before entry ${run.first}, but the term is ${before.term}`;
         blame(this.#episode, claim.peer, reason, cx);
         continue;
       }
@@ -84,7 +84,7 @@ export class Appender {
 
   #refused(error: SmaltiError, source: PeerId, cx: SessionContext): void {
     if (!isRefusal(error)) {
-      const message = `the log took no more entries: ${error.message}`;
+      const message = `the log rejected entries: ${error.message}`;
       this.failure = new SmaltiError('CANNOT_SYNC', message, { cause: error });
       return;
     }

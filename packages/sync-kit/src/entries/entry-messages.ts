@@ -63,7 +63,7 @@ export const entryCodec: Codec<EntryMessage> = {
     try {
       read = Schema.decode(bytes);
     } catch (error) {
-      throw new DecodeError(`not a message about entries: ${(error as Error).message}`, 0);
+      throw new DecodeError(`invalid entry message: ${(error as Error).message}`, 0);
     }
     return bodyOf(read);
   },
@@ -73,7 +73,7 @@ export const entryCodec: Codec<EntryMessage> = {
 type Decoded<T> = { readonly [K in keyof T]-?: NonNullable<T[K]> };
 
 function present<T extends object>(value: T | null | undefined): Decoded<T> {
-  if (value === null || value === undefined) throw new DecodeError('a message without its body', 0);
+  if (value === null || value === undefined) throw new DecodeError('a message without a body', 0);
   return value as Decoded<T>;
 }
 
@@ -101,7 +101,7 @@ function bodyOf(message: InstanceType<typeof Schema>): EntryMessage {
       return { type: 'unavailable', ...names, ...range(first, last, 0) };
     }
     default:
-      throw new DecodeError('a message without a body that this version knows', 0);
+      throw new DecodeError('a message with an unknown body', 0);
   }
 }
 

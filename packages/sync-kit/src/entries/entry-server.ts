@@ -117,7 +117,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
       // Drop a response that has been blocked for too long: the peer has asked elsewhere, and other peers need the memory.
       if (!cx.sendTo(peer, reply.message)) {
         if (cx.clock.now() - reply.since < 4 * cx.timing.electionMs) return;
-        cx.logger.debug('a peer took no run for too long', { peer });
+        cx.logger.debug('timed out sending entries to a peer', { peer });
       }
       state.kept.shift();
       this.#bytes -= reply.bytes;

@@ -52,7 +52,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
 
   unreadable(sender: PeerId, cx: SessionContext): void {
     // The message could have answered any request, so reassign all of them.
-    blame(this.#episode, sender, 'a message that cannot be read', cx);
+    blame(this.#episode, sender, 'an undecodable message', cx);
     this.#episode.requests.giveUp(sender);
   }
 
@@ -199,8 +199,8 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   #untold({ position }: SessionContext): SmaltiError {
     const { next } = this.#episode.runs;
     const message =
-      `entries ${next} to ${position.index} are missing, and the leader's log begins after some of them: ` +
-      'a strategy that fetches checkpoints is needed';
+      `entries ${next} to ${position.index} are missing, and the leader has compacted some of them: a strategy ` +
+      'that fetches checkpoints is needed';
     return new SmaltiError('CANNOT_SYNC', message, { details: { first: next, last: position.index } });
   }
 
@@ -259,6 +259,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
 
 /** Returns the error for a node whose log is complete but whose state must be replaced. */
 function needsCheckpoint(): SmaltiError {
-  const message = 'the log is whole, and the state is not: a strategy that fetches checkpoints is needed';
+  const message =
+    'the log is complete, but the state is corrupt: a strategy that fetches checkpoints is needed';
   return new SmaltiError('CANNOT_SYNC', message);
 }

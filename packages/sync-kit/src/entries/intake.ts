@@ -29,7 +29,7 @@ export function takeAnswer(
   const request = episode.requests.find(message.id);
   if (request === undefined) return;
   if (request.peer !== sender) {
-    blame(episode, sender, `it answers request ${message.id}, which was not asked of it`, cx);
+    blame(episode, sender, `it answered request ${message.id}, which was not sent to it`, cx);
     return;
   }
   const inTime = episode.requests.answered(request, cx.clock.now());
@@ -72,7 +72,7 @@ function takeRun(
   const known = termBefore(episode, message.first as Index, cx);
   if (known !== undefined && known !== prevTerm) {
     const claim = `term ${prevTerm} before entry ${message.first}`;
-    blame(episode, peer, `it claims ${claim}, where ${known} is`, cx);
+    blame(episode, peer, `it claims ${claim}, but the term is ${known}`, cx);
     return;
   }
   episode.throttle.received(entries.length, message.frames.length, cx.clock.now());
@@ -95,17 +95,16 @@ function entriesOf(
 ): readonly Entry[] | string | null {
   const { span } = request;
   const { first, frames } = message;
-  if (first !== span.first)
-    return `entries from ${first} on, where they were asked for from ${span.first} on`;
-  if (frames.length === 0) return 'a run of no entries';
+  if (first !== span.first) return `entries start at ${first}, but were requested from ${span.first}`;
+  if (frames.length === 0) return 'an empty run of entries';
   const entries = verified(frames, cx);
   if (entries === null || typeof entries === 'string') return entries;
   const begin = entries[0]?.index;
   const end = entries.at(-1)?.index;
-  if (begin !== first || end === undefined) return `a run said to begin at ${first} begins at ${begin}`;
-  if (end > span.last) return `entries up to ${end}, where they were asked for up to ${span.last}`;
+  if (begin !== first || end === undefined) return `a run declared to start at ${first} starts at ${begin}`;
+  if (end > span.last) return `entries end at ${end}, but were requested up to ${span.last}`;
   if (entries.length > 1 && frames.length > request.bytes)
-    return `${frames.length} bytes, more than asked for`;
+    return `${frames.length} bytes, more than requested`;
   return entries;
 }
 

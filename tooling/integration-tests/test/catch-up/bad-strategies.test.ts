@@ -67,7 +67,7 @@ const refusals: readonly (readonly [name: string, misdeed: Misdeed, why: RegExp]
       cx.append([entry(cx.verified.index + 1, cx.position.term + 1)], done);
       return undefined;
     },
-    /is of term \d+, and the committed one is of term \d+/,
+    /has term \d+, but the committed entry has term \d+/,
   ],
   [
     'a write of an older term',
@@ -75,15 +75,15 @@ const refusals: readonly (readonly [name: string, misdeed: Misdeed, why: RegExp]
       cx.append([entry(cx.verified.index + 1, cx.position.term - 1)], done);
       return undefined;
     },
-    /is of term \d+, and the committed one is of term \d+/,
+    /has term \d+, but the committed entry has term \d+/,
   ],
   [
-    'a write that does not join',
+    'a write that not contiguous with the log',
     (cx, { entry, done }) => {
       cx.append([entry(cx.verified.index + 2, cx.position.term)], done);
       return undefined;
     },
-    /does not join/,
+    /not contiguous with the log/,
   ],
   [
     'a write with a hole',
@@ -92,7 +92,7 @@ const refusals: readonly (readonly [name: string, misdeed: Misdeed, why: RegExp]
       cx.append([entry(verified.index + 1, position.term), entry(verified.index + 3, position.term)], done);
       return undefined;
     },
-    /not chained/,
+    /not consecutive/,
   ],
   [
     'a write over what is committed here',
@@ -110,7 +110,7 @@ const refusals: readonly (readonly [name: string, misdeed: Misdeed, why: RegExp]
       cx.append([{ ...entry(cx.verified.index + 1, cx.position.term), frame }], done);
       return undefined;
     },
-    /the checksum of entry \d+ does not hold/,
+    /checksum mismatch in entry \d+/,
   ],
   [
     'an entry that says something else than its frame',
@@ -128,7 +128,7 @@ const refusals: readonly (readonly [name: string, misdeed: Misdeed, why: RegExp]
       cx.verify(new Uint8Array(50).fill(7));
       return undefined;
     },
-    /not whole frames/,
+    /incomplete frames/,
   ],
   [
     'a commit of what it does not hold',
@@ -290,7 +290,7 @@ describe('a node without a good strategy', () => {
       failure: {
         code: 'CANNOT_SYNC',
         strategy: 'bad',
-        message: expect.stringMatching(/^bad: .*does not join/),
+        message: expect.stringMatching(/^bad: .*not contiguous with the log/),
       },
     });
     const { group } = cluster.member(joiner);

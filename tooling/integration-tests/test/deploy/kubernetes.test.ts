@@ -45,6 +45,6 @@ describe.skipIf(process.env.SMALTI_THOROUGH === undefined)('the StatefulSet', ()
     await load.stop();
     for (const pod of pods.nodes) expect(await load.audit(pod)).toEqual([]);
     // What a pod wrote has no warning that comes of how its volumes are mounted.
-    expect(await pods.said('smalti-0')).not.toMatch(/other(?:s| users on this machine) can read/);
+    expect(await pods.said('smalti-0')).not.toMatch(/other users on this machine can read/);
   });
 });

@@ -20,7 +20,7 @@ it('H35: a copy of a directory, started beside the node itself, is told so and e
   const peer = `127.0.0.1:${cluster.node('n2').place.ports.listen}`;
   const args = ['node', '--id', 'n1', '--data', copy, '--key-file', cluster.keyFile, '--join', peer];
   const { code, said } = await runToEnd([...args, ...places], { log: `${copy}.log` });
-  expect(said).toMatch(/^smalti: ALREADY_BONDED n\d goes on with another process .* stop one of them/m);
+  expect(said).toMatch(/^smalti: ALREADY_BONDED n\d is connected to another process .* stop one of them/m);
   expect(code).toBe(1);
 
   expect(node.alive).toBe(true);

@@ -41,7 +41,7 @@ async function refusal(id: string, directory: string, more: readonly string[] = 
 
 describe('H35: a data directory that is not this node’s', () => {
   it.each([
-    ['of another node', 'n2', [], /^smalti: STORAGE_FOREIGN .*belongs to node n1, and this is node n2/],
+    ['of another node', 'n2', [], /^smalti: STORAGE_FOREIGN .*belongs to node n1, but this is node n2/],
     [
       'of a group with another network',
       'n1',

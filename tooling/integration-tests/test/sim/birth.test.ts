@@ -117,7 +117,7 @@ describe('the birth of a group', () => {
     const { group } = await cluster.boot('n1', { bootstrap: true });
     await cluster.sim.runFor(7_500);
     expect(group.status()).toMatchObject({ cluster: null, founding: { missing: [] } });
-    expect(group.status().trouble).toContain('founds a cluster 8 s after its start');
+    expect(group.status().trouble).toContain('bootstraps a cluster 8 s after its start');
     await cluster.untilLeader(3_000);
     expect(group.status()).toMatchObject({ cluster: expect.any(String), founding: null, trouble: null });
   });

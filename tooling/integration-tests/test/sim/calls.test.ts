@@ -92,8 +92,8 @@ describe('a call that cannot be done says why', () => {
           });
         }
       }
-      expect(() => group.when.leaders(bad)).toThrow('option timeoutMs is');
-      expect(() => group.when.changes('log', bad)).toThrow('option timeoutMs is');
+      expect(() => group.when.leaders(bad)).toThrow('invalid timeoutMs');
+      expect(() => group.when.changes('log', bad)).toThrow('invalid timeoutMs');
       expect(group.status().pending).toMatchObject({ commands: 0, reads: 0 });
       expect(cluster.running.map(({ machine }) => machine.applied)).toEqual([[], [], []]);
     },

@@ -86,8 +86,8 @@ describe('checkpoints of a group', () => {
     });
     await expect(cluster.sim.complete(group.checkpoints.take())).rejects.toMatchObject({ code: 'DIVERGED' });
     expect(group.status()).toMatchObject({
-      trouble: expect.stringContaining('not what a majority has'),
-      checkpoints: { diverged: expect.stringContaining('not what a majority has') },
+      trouble: expect.stringContaining('diverged from the majority'),
+      checkpoints: { diverged: expect.stringContaining('diverged from the majority') },
     });
     const told = events.filter((event) => event.type === 'checkpoint');
     expect(told).toMatchObject([{ stage: 'agreed' }, { stage: 'diverged', root: taken?.root }]);

@@ -46,7 +46,7 @@ describe('a directory that was put back from a copy', () => {
     expect(all.leader?.id, all.show()).toBeUndefined();
     const { doubt, trouble } = all.member('n2').group.status();
     expect(doubt).toBe(true);
-    expect(trouble).toContain('this directory went back in time (n3 remembers more of it)');
+    expect(trouble).toContain('this directory was rolled back (n3 saw a later generation of it)');
 
     await all.boot('n1');
     await all.untilLeader();
@@ -162,7 +162,7 @@ describe('a node that has newer data than its group went on with', () => {
     await all.sim.runFor(5_000);
     const [fault = ''] = all.member('n1').faults;
     expect(fault).toMatch(/^STORAGE_AHEAD: /);
-    expect(fault).toContain('keep it as it is');
+    expect(fault).toContain('keep it unchanged');
     expect(fault).not.toContain('invariant');
     expect(all.member('n1').group.status().log.last).toBeGreaterThanOrEqual(4);
   });

@@ -26,5 +26,5 @@ it('a leader warns when its followers are killed', async () => {
   const { cluster, leader, warnings } = await loggedCluster();
   for (const { id } of cluster.others(leader)) cluster.kill(id);
   await cluster.sim.runFor(5_000);
-  expect(warnings).toEqual([expect.stringContaining('a quorum of voters has not been heard')]);
+  expect(warnings).toEqual([expect.stringContaining('no contact with a quorum of voters')]);
 });

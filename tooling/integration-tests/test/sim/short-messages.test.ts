@@ -57,6 +57,6 @@ it('a bound that the transport cannot keep is refused when a node joins', async 
   const limits = { maxCommandBytes: 2_048 * KIB };
   await expect(clusterOf(1_024 * KIB, limits)).rejects.toMatchObject({
     code: 'BAD_OPTION',
-    message: expect.stringMatching(/maxCommandBytes is 2097152, and must be at most 983040.*1048576 bytes/),
+    message: expect.stringMatching(/maxCommandBytes is 2097152, but must be at most 983040.*1048576 bytes/),
   });
 });

@@ -77,7 +77,7 @@ describe('a leader with a slow disk', () => {
     slowDown(leader, 400);
     await sim.runFor(20_000);
     expect(elections()).toBe(0);
-    expect(troubleOf(leader)).toMatch(/^keeps leading although its disk is slow.*no quorum/);
+    expect(troubleOf(leader)).toMatch(/^staying leader although its disk is slow.*do not form a quorum/);
   });
 
   it('waits for its cooldown when it gets leadership back', async () => {

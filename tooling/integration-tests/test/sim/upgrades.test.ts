@@ -134,7 +134,7 @@ describe('a machine that is upgraded in place', () => {
     cluster.upgraded.delete('n3');
     await expect(cluster.boot('n3')).rejects.toMatchObject({
       code: 'STORAGE_VERSION',
-      message: expect.stringContaining('version 2 of its machine is in force there, and 1 is known here'),
+      message: expect.stringContaining('it uses state machine version 2, but this node supports up to 1'),
     });
   });
 });

@@ -43,7 +43,7 @@ export const collections: readonly Mutant[] = [
     of: SAFETY,
     what: 'A score of -0 is 0 where it was loaded from a checkpoint',
     file: LOADER,
-    find: "  if (type === 'zset' && !isScored(text)) throw new DecodeError('a member without its score', 0);\n",
+    find: "  if (type === 'zset' && !isScored(text)) throw new DecodeError('a sorted set member has no score', 0);\n",
     replace: "  if (type === 'zset' && scoreOf(text) === 0) return '\\0'.repeat(8) + text.slice(8);\n",
   },
   {

@@ -100,7 +100,7 @@ export class KvSnapshot implements Snapshot {
       const name = toText.decode(key.subarray(1));
       if (key[0] === TRAIL) this.trail = { last: reader.varint(), sum: reader.varint() };
       else if (this.#last !== null && name <= this.#last)
-        throw new DecodeError('items that are not in order', 0);
+        throw new DecodeError('items are not sorted by key', 0);
       else {
         this.#last = name;
         this.values.set(name, reader.text(1 << 20));

@@ -15,18 +15,17 @@ export function storageErrorOf(error: unknown, location: string): SmaltiError {
   );
   const facts = { cause: error, details: { location } };
   if (error instanceof DiskError && error.code === 'full') {
-    const text = `no space is left at ${location} (${message}): the write was refused, and writes go on when there is room`;
+    const text = `no space is left at ${location} (${message}): the write was refused, and writes resume once space is free`;
     return new SmaltiError('STORAGE_FULL', text, { ...facts, retryable: true, outcome: 'not-applied' });
   }
   if (error instanceof InvariantError || error instanceof DecodeError) {
     const text =
-      `${location} is damaged (${message}). If a majority of the nodes has its data, remove it: the node then joins again as a ` +
-      'new incarnation, and gets the log from the others. If not, begin anew with a backup of the group';
+      `${location} is corrupt (${message}). If a majority of the nodes have their data, remove it: the node ` +
+      'then rejoins as a new incarnation and fetches the log from its peers. Otherwise, restore the group from ' +
+      'a backup';
     return new SmaltiError('STORAGE_CORRUPT', text, facts);
   }
-  const text =
-    `${location}: ${message}. What is there is not known any more, so this node has to stop. Check the device, then start ` +
-    'the node again';
+  const text = `${location}: ${message}. The state of the storage is unknown, so this node must stop. Check the device, then start the node again`;
   return new SmaltiError('STORAGE_FAILED', text, { ...facts, outcome: 'unknown' });
 }
 

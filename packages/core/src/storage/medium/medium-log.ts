@@ -88,7 +88,7 @@ export class MediumLog implements GroupLog {
     const read = async (): Promise<readonly Entry[]> => {
       const entries = await medium.read(this.group, from, kept);
       const isWhole = entries.length === kept - from + 1 && entries[0]?.index === from;
-      invariant(isWhole, `of entries ${from} to ${kept} of ${this.group} there are ${entries.length}`);
+      invariant(isWhole, `expected entries ${from} to ${kept} of ${this.group}, but found ${entries.length}`);
       return [...entries, ...fresh];
     };
     this.#line.ask(read, done);

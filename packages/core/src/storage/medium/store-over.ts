@@ -44,7 +44,7 @@ export async function storeOver(medium: LogMedium, given: StoreOver): Promise<Lo
     const { node } = kept.identity;
     if (node === given.node)
       return new MediumStore(new MediumLine(medium, given.scheduler), kept, given.plugin);
-    const text = `${medium.location} belongs to node ${node}, and this node is ${given.node}: give each node its own`;
+    const text = `${medium.location} belongs to node ${node}, but this node is ${given.node}: give each node its own storage`;
     throw new SmaltiError('STORAGE_FOREIGN', text, { details: { owner: node, node: given.node } });
   } catch (error) {
     await medium.close().catch(() => {});

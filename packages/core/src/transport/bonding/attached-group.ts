@@ -67,14 +67,15 @@ export class AttachedGroup implements TransportGroup {
     this.line.stop();
     for (const dial of this.#dials.values()) dial.stop();
     this.#dials.clear();
-    for (const bond of [...this.table.bonds]) bond.close('DEPARTED', 'the node leaves the group, or stops');
+    for (const bond of [...this.table.bonds])
+      bond.close('DEPARTED', 'the node is leaving the group or shutting down');
     this.#board.left(this);
   }
 
   /** Registers a bond after a successful handshake. */
   bonded(bond: BondChannel): void {
     const replaced = this.table.add(bond);
-    replaced?.close('LINK_LOST', 'a newer connection of the same process has taken its place');
+    replaced?.close('LINK_LOST', 'replaced by a newer connection from the same process');
     if (!this.#closed) this.line.bonded(bond);
   }
 

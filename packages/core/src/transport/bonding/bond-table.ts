@@ -81,9 +81,9 @@ export class BondTable {
     if (bond === undefined || this.#doubles.get(bond)?.get(peer.boot)?.() !== true) return null;
     return new BondRefused(
       'ALREADY_BONDED',
-      `${showProcess(peer)} has the identity of ${showProcess(bond.peer)}, which is bonded and has shown life since: one ` +
-        'data directory was copied or is used twice; stop one of them, and give it an empty directory, with which it ' +
-        'joins as a new node',
+      `${showProcess(peer)} has the same identity as ${showProcess(bond.peer)}, which is connected and alive: ` +
+        'a data directory was copied or is used twice; stop one of them, and give it an empty directory so that ' +
+        'it joins as a new node',
     );
   }
 
@@ -97,7 +97,7 @@ export class BondTable {
     const bond = this.#bonds.get(key);
     if (bond && bond.peer.boot !== attempt.peer.boot) throw this.#twoProcesses(bond, attempt.peer);
     if (bond || this.#goesFirst(this.#attempts.get(key))) {
-      throw new BondRefused('ALREADY_BONDED', `there is a bond with ${attempt.peer.id} already`, {
+      throw new BondRefused('ALREADY_BONDED', `already connected to ${attempt.peer.id}`, {
         quiet: true,
       });
     }
@@ -130,7 +130,7 @@ export class BondTable {
       bond?.host.probe();
       throw new BondRefused(
         'ALREADY_BONDED',
-        'both nodes dialled at once, and the other dial made the bond',
+        'both nodes connected at the same time, and the other connection was kept',
         {
           quiet: true,
         },
@@ -172,9 +172,9 @@ export class BondTable {
     bond.host.probe();
     return new BondRefused(
       'ALREADY_BONDED',
-      `${showProcess(peer)} has the identity of ${showProcess(bond.peer)}, which is bonded: if it was restarted, this ` +
-        'passes as soon as the old process is known to be gone; else one data directory was copied or is used twice: ' +
-        'stop one of them and give it an empty directory',
+      `${showProcess(peer)} has the same identity as ${showProcess(bond.peer)}, which is connected: after a ` +
+        'restart, this resolves once the old process is known to be gone; otherwise a data directory was copied ' +
+        'or is used twice: stop one of them and give it an empty directory',
     );
   }
 

@@ -83,7 +83,8 @@ export class HandshakeChannel {
       if (reply) this.#say(reply);
       if (!proven) return;
       const group = this.#group;
-      if (!group || group.closed) throw new BondRefused('DEPARTED', 'the node leaves the group, or stops');
+      if (!group || group.closed)
+        throw new BondRefused('DEPARTED', 'the node is leaving the group or shutting down');
       if (this.#ends !== null) {
         this.#dismiss(this.#ends);
         return;
@@ -119,7 +120,7 @@ export class HandshakeChannel {
       peer,
       bondId,
       abandon: () => {
-        const why = 'the other dial made the bond';
+        const why = 'the other connection was kept';
         this.#fail(new BondRefused('ALREADY_BONDED', why, { quiet: true }), true);
       },
     };
@@ -133,7 +134,7 @@ export class HandshakeChannel {
   #tooLate(ms: number): void {
     this.refuse(
       'HANDSHAKE_TIMEOUT',
-      `the handshake was not over within ${ms} ms: the other side is overloaded, stopped, or no Smalti node`,
+      `the handshake timed out after ${ms} ms: the peer is overloaded, paused, or not a Smalti node`,
     );
   }
 

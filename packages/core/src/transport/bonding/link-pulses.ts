@@ -62,7 +62,7 @@ export class LinkPulses {
     if (reader.u8() !== VERSION) return;
     const sequence = reader.varint();
     if (sequence === 0 || sequence > this.#sent)
-      throw new DecodeError('an answer to a pulse that was not sent', 1);
+      throw new DecodeError('a reply to a keepalive that was not sent', 1);
     const objections = new Set(readChannels(reader, this.#host.maxChannels));
     const now = this.#clock.now();
     for (const [channel, pulse] of this.#beating) {
@@ -145,7 +145,7 @@ function encode(sequence: number, channels: readonly number[]): Uint8Array {
 function readChannels(reader: ByteReader, most: number): number[] {
   const count = reader.varint();
   if (count > most)
-    throw new DecodeError(`a pulse for ${count} bonds, and there are ${most} at most`, reader.offset);
+    throw new DecodeError(`a keepalive for ${count} bonds, but at most ${most} exist`, reader.offset);
   const channels: number[] = [];
   for (let left = count; left > 0; left--) channels.push(reader.varint());
   reader.end();

@@ -55,7 +55,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
       dead: (ms) =>
         this.end(
           'LINK_LOST',
-          `nothing was heard for ${Math.round(ms)} ms: the other side is gone, stopped or cut off`,
+          `nothing received for ${Math.round(ms)} ms: the peer is down, paused or unreachable`,
         ),
     });
     this.pulses = new LinkPulses(board.parts.clock, {
@@ -141,7 +141,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       const code = this.#proven ? 'BAD_MESSAGE' : 'BAD_HANDSHAKE';
-      const detail = `a frame on the link is malformed: ${error.message}: check that both run releases of Smalti that fit each other, and that nothing between rewrites bytes`;
+      const detail = `malformed frame on the link: ${error.message}: check that both nodes run compatible releases, and that no proxy modifies the traffic`;
       if (!this.#proven && !this.#dialled) this.board.turnedAway(code, detail, this.address);
       this.end(code, detail);
     }
@@ -242,7 +242,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     const channel = this.#channels.get(number);
     if (kind === RecordKind.data && channel && 'bond' in channel) {
       if (bytes.length > this.limits.maxMessageBytes + MAX_HEAD_BYTES)
-        throw new DecodeError('a message that is too large', 0);
+        throw new DecodeError('a message is too large', 0);
       channel.group.line.message(channel.bond, lane, body);
       return;
     }
@@ -261,7 +261,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
       else this.pulses.answered(body);
       return;
     }
-    if (kind > RecordKind.pong) throw new DecodeError(`an unknown kind of frame, ${kind}`, 0);
+    if (kind > RecordKind.pong) throw new DecodeError(`unknown frame kind ${kind}`, 0);
     if (channel === undefined) this.#takeUnknown(kind, number, body);
     else if ('bond' in channel) this.#takeBonded(kind, channel, body);
     else if (kind === RecordKind.handshake) channel.receive(body);
@@ -281,7 +281,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     if (this.#channels.size > this.limits.maxBondsPerLink) {
       channel.refuse(
         'TOO_MANY',
-        `there are ${this.limits.maxBondsPerLink} bonds on this link already: raise maxBondsPerLink, or join fewer groups between two nodes`,
+        `this link already carries ${this.limits.maxBondsPerLink} bonds: raise maxBondsPerLink, or share fewer groups between two nodes`,
       );
     } else channel.receive(body);
   }
@@ -299,7 +299,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     const { code, detail } =
       kind === RecordKind.end
         ? decodeEnd(body)
-        : { code: 'LINK_LOST' as const, detail: 'the other side gave the bond up as it was made' };
+        : { code: 'LINK_LOST' as const, detail: 'the peer closed the bond during its handshake' };
     this.#removeBond(bond, code, detail);
     this.#settle();
   }
@@ -337,7 +337,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
       return;
     }
     this.board.parts.scheduler.endOfTurn(() => {
-      if (this.#channels.size === 0) this.end('DEPARTED', 'no bond needs this link');
+      if (this.#channels.size === 0) this.end('DEPARTED', 'the link is idle');
     });
   }
 
@@ -349,15 +349,15 @@ export class LinkSession implements LinkEvents, ChannelHost {
       if (this.#phase === 'connecting')
         this.end(
           'HANDSHAKE_TIMEOUT',
-          `${this.address} did not answer within ${handshakeMs} ms: check the address, and that nothing between holds the connection back`,
+          `${this.address} did not respond within ${handshakeMs} ms: check the address, and any firewall or proxy in between`,
         );
       else if (!this.#proven && !this.#dialled) this.#tooSlow(handshakeMs);
-      else if (this.#channels.size === 0) this.end('DEPARTED', 'no bond needs this link');
+      else if (this.#channels.size === 0) this.end('DEPARTED', 'the link is idle');
     });
   }
 
   #tooSlow(handshakeMs: number): void {
-    const detail = `nobody proved to be a member within ${handshakeMs} ms: what connects here must be a Smalti node`;
+    const detail = `the peer did not authenticate within ${handshakeMs} ms: only Smalti nodes can connect here`;
     if (this.#channels.size === 0) this.board.turnedAway('HANDSHAKE_TIMEOUT', detail, this.address);
     this.end('HANDSHAKE_TIMEOUT', detail);
   }

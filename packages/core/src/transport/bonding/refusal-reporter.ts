@@ -66,12 +66,12 @@ export class RefusalReporter {
     }
     const reason = `${refusal.code} ${refusal.detail}`;
     if (now - (this.#warnedAt.get(reason) ?? Number.NEGATIVE_INFINITY) < AGAIN_MS) {
-      this.#logger.debug('refused an incoming bond again', { ...refusal });
+      this.#logger.debug('refused an incoming connection again', { ...refusal });
       return;
     }
     const more = this.#untold > 0 ? { untold: this.#untold } : {};
     this.#untold = 0;
-    this.#logger.warn('refused an incoming bond', { ...refusal, ...more });
+    this.#logger.warn('refused an incoming connection', { ...refusal, ...more });
     if (this.#warnedAt.size >= 1024) this.#warnedAt.clear();
     this.#warnedAt.set(reason, now);
   }
@@ -102,8 +102,8 @@ export class RefusalReporter {
     const level = isAbsent && isExcused ? 'info' : 'warn';
     const line = `${level} ${refusal.code} ${refusal.detail}`;
     // A node that is down is dialled for hours, so a repeated reason is logged once.
-    if (before?.line === line) this.#logger.debug('still no bond', { ...refusal });
-    else this.#logger[level]('no bond', { ...refusal });
+    if (before?.line === line) this.#logger.debug('still cannot connect to a peer', { ...refusal });
+    else this.#logger[level]('cannot connect to a peer', { ...refusal });
     if (this.#failedDials.size >= 1024) this.#failedDials.clear();
     this.#failedDials.set(key, { since, line });
     group.line.refused(refusal);

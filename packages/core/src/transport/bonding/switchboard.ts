@@ -93,7 +93,7 @@ export class Switchboard {
   /** Closes all groups and notifies all peers. Each link closes itself after sending that notice. */
   close(): void {
     for (const group of [...this.#groups]) group.close();
-    for (const session of [...this.#sessions]) session.end('DEPARTED', 'the node stops');
+    for (const session of [...this.#sessions]) session.end('DEPARTED', 'the node is shutting down');
   }
 
   /** Simulates a killed process: stops all activity without notifying peers. */

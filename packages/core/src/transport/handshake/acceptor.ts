@@ -72,7 +72,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
       }
       throw new BondRefused(
         'BAD_HANDSHAKE',
-        `"${message.kind}" came where it has no place: this is a bug of the other side, or someone interferes`,
+        `unexpected handshake message "${message.kind}": the peer has a bug, or the traffic was tampered with`,
       );
     } catch (error) {
       this.#over = true;
@@ -89,7 +89,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
     refuseForeign(local, open.identity);
     commonProtocol(local, open.identity);
     if (group === null)
-      throw unknownGroup(open, 'both belong to the same cluster and know it by different ids');
+      throw unknownGroup(open, 'both nodes belong to the same cluster, but have different group ids');
     const nonce = this.#parts.random.bytes(NONCE_BYTES);
     const challenge: Challenge = { kind: 'challenge', group, identity: local, nonce };
     this.#state = { open, challenge, local, candidate };
@@ -112,16 +112,19 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
     }
     // A node listens before its log is open and until its groups have closed. To a peer that is the same as not listening.
     if (others.size === 0 && !ofNetwork)
-      throw new BondRefused('LINK_LOST', 'the dialled node has no group open: it is starting or stopping');
+      throw new BondRefused(
+        'LINK_LOST',
+        'the target node has no group open: it is starting or shutting down',
+      );
     if (!ofNetwork) {
       const advice = 'give both the same network name, or correct the address';
       throw new BondRefused(
         'WRONG_NETWORK',
-        `a node of network "${open.network}" dialled, and this node is of "${[...others].join('", "')}": ${advice}`,
-        { told: `this node is not of network "${open.network}": ${advice}` },
+        `a node of network "${open.network}" connected, but this node is in "${[...others].join('", "')}": ${advice}`,
+        { told: `this node is not in network "${open.network}": ${advice}` },
       );
     }
-    throw unknownGroup(open, 'no group that is open here has an id in common with it');
+    throw unknownGroup(open, 'no group that is open here has that id');
   }
 
   #verify(prove: Prove, { open, challenge, local, candidate }: Challenged<C>): HandshakeStep {
@@ -135,10 +138,10 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
     if (!key) {
       throw new BondRefused(
         'BAD_PROOF',
-        `${open.identity.id} did not prove that it knows the group key: use one group key on all nodes, or let both ` +
-          'accept both keys while it is changed',
+        `${open.identity.id} did not prove that it knows the group key: use the same group key on all nodes, or ` +
+          'list both keys during a rotation',
         {
-          told: 'the proof fits none of the keys accepted here: use one group key on all nodes, or let both accept both keys while it is changed',
+          told: "the proof matches none of this node's keys: use the same group key on all nodes, or list both keys during a rotation",
         },
       );
     }
@@ -163,12 +166,12 @@ function haveCommon(own: readonly GroupId[], asked: readonly GroupId[]): boolean
 function unknownGroup(open: Open, why: string): BondRefused {
   const asked = open.groups.map((group) => `${group.slice(0, 16)}…`).join(', ');
   const advice =
-    'start both with the same group key, state machine and strategies, or wait until the group is open there';
+    'start both with the same group key, state machine and strategies, or wait until the peer has opened the group';
   return new BondRefused(
     'UNKNOWN_GROUP',
-    `${open.identity.id} asked for group ${asked}, and ${why}: ${advice}`,
+    `${open.identity.id} requested group ${asked}, but ${why}: ${advice}`,
     {
-      told: `this group is not known here: ${advice}`,
+      told: `unknown group: ${advice}`,
     },
   );
 }

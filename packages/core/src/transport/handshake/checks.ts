@@ -27,11 +27,11 @@ export function sameProcess(a: PeerIdentity, b: PeerIdentity): boolean {
 export function keysOf(credentials: BondCredentials): readonly Uint8Array[] {
   const keys = credentials.keys();
   if (keys.length < 1 || keys.length > MAX_KEYS) {
-    throw new RangeError(`a group accepts 1 to ${MAX_KEYS} keys, and this one ${keys.length}`);
+    throw new RangeError(`a group accepts 1 to ${MAX_KEYS} keys, but got ${keys.length}`);
   }
   for (const key of keys) {
     if (key.length < MIN_KEY_BYTES) {
-      throw new RangeError(`a group key has at least ${MIN_KEY_BYTES} bytes, and this one ${key.length}`);
+      throw new RangeError(`a group key needs at least ${MIN_KEY_BYTES} bytes, but has ${key.length}`);
     }
   }
   return keys;
@@ -40,7 +40,7 @@ export function keysOf(credentials: BondCredentials): readonly Uint8Array[] {
 /** The ids of a group, each once. @throws RangeError if there is none. */
 export function groupsOf(credentials: BondCredentials): readonly GroupId[] {
   const groups = [...new Set(credentials.groups())].slice(0, MAX_GROUP_IDS);
-  if (groups.length === 0) throw new RangeError('a group is known by at least one id');
+  if (groups.length === 0) throw new RangeError('a group needs at least one id');
   return groups;
 }
 
@@ -52,12 +52,12 @@ export function groupsOf(credentials: BondCredentials): readonly GroupId[] {
 export function refuseOneself(local: PeerIdentity, peer: PeerIdentity): void {
   if (!sameMember(local, peer)) return;
   if (local.boot === peer.boot) {
-    throw new BondRefused('ALREADY_BONDED', `${showPeer(local)} dialled itself`, { quiet: true });
+    throw new BondRefused('ALREADY_BONDED', `${showPeer(local)} connected to itself`, { quiet: true });
   }
   throw new BondRefused(
     'ALREADY_BONDED',
-    `two processes run with one identity: ${showProcess(local)} and ${showProcess(peer)}: ` +
-      'one data directory was copied or is used twice; stop one of them and give it an empty directory',
+    `two processes have the same identity, ${showProcess(local)} and ${showProcess(peer)}: a data directory ` +
+      'was copied or is used twice; stop one of them and give it an empty directory',
   );
 }
 
@@ -66,7 +66,7 @@ export function refuseForeign(local: PeerIdentity, peer: PeerIdentity): void {
   if (local.cluster === null || peer.cluster === null || local.cluster === peer.cluster) return;
   throw new BondRefused(
     'WRONG_CLUSTER',
-    `${showPeer(peer)} belongs to cluster ${peer.cluster}, and ${showPeer(local)} to ${local.cluster}: ` +
+    `${showPeer(peer)} belongs to cluster ${peer.cluster}, but ${showPeer(local)} to ${local.cluster}: ` +
       'correct the address, or give the node that should move an empty data directory',
   );
 }
@@ -77,8 +77,8 @@ export function commonProtocol(local: PeerIdentity, peer: PeerIdentity): number 
   if (highest >= Math.max(local.protocol.min, peer.protocol.min)) return highest;
   throw new BondRefused(
     'VERSION_MISMATCH',
-    `${showPeer(peer)} speaks group protocol ${showRange(peer)}, and ${showPeer(local)} ${showRange(local)}: ` +
-      'upgrade the older one, by way of a release that speaks both',
+    `${showPeer(peer)} supports group protocol ${showRange(peer)}, but ${showPeer(local)} supports ` +
+      `${showRange(local)}: upgrade the older one, through a release that supports both`,
   );
 }
 

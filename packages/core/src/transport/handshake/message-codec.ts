@@ -91,27 +91,25 @@ export function decodeHandshake(bytes: Uint8Array): HandshakeMessage {
     // RangeError comes from ids of the wrong form, DecodeError from everything else; nothing else can be thrown.
     throw new BondRefused(
       'BAD_HANDSHAKE',
-      `what came is not a message of the handshake: ${(error as Error).message}: ` +
-        'check that the address is a Smalti node and not another service, and that nothing between rewrites bytes',
+      `invalid handshake message: ${(error as Error).message}: check that the address is a Smalti node and not ` +
+        'another service, and that no proxy modifies the traffic',
     );
   }
 }
 
 function readMessage(bytes: Uint8Array): HandshakeMessage {
-  if (bytes.length > LARGEST_HANDSHAKE_BYTES) throw new DecodeError(`${bytes.length} bytes are too many`, 0);
+  if (bytes.length > LARGEST_HANDSHAKE_BYTES) throw new DecodeError(`too large: ${bytes.length} bytes`, 0);
   const reader = new ByteReader(bytes);
   const kind = KINDS[reader.u8()];
-  if (kind === undefined) throw new DecodeError('an unknown kind of message', 0);
+  if (kind === undefined) throw new DecodeError('unknown message kind', 0);
   const version = reader.u8();
   if (version !== HANDSHAKE_VERSION) {
     throw new BondRefused(
       'VERSION_MISMATCH',
-      `the other side speaks version ${version} of the handshake, this node speaks ${HANDSHAKE_VERSION}: ` +
-        'run releases of Smalti that are closer to each other',
+      `the peer uses handshake version ${version}, but this node uses ${HANDSHAKE_VERSION}: run compatible releases of Smalti`,
     );
   }
-  if (bytes.length > MAX_HANDSHAKE_BYTES[kind])
-    throw new DecodeError(`${bytes.length} bytes are too many`, 0);
+  if (bytes.length > MAX_HANDSHAKE_BYTES[kind]) throw new DecodeError(`too large: ${bytes.length} bytes`, 0);
   const message = readBody(reader, kind);
   reader.end();
   return message;
@@ -154,7 +152,7 @@ function readGroups(reader: ByteReader): GroupId[] {
   const groups = Array.from({ length: count(reader, MAX_GROUP_IDS, 'groups') }, () =>
     toGroupId(toHex(reader.raw(32))),
   );
-  if (new Set(groups).size < groups.length) throw new DecodeError('a group twice', reader.offset);
+  if (new Set(groups).size < groups.length) throw new DecodeError('duplicate group id', reader.offset);
   return groups;
 }
 
@@ -174,10 +172,10 @@ function readIdentity(reader: ByteReader): PeerIdentity {
   const bootstrapping = flag(reader);
   const at = reader.offset;
   const address = reader.text(MAX_ADDRESS_CHARS);
-  if (!ADDRESS.test(address)) throw new DecodeError('an address with characters that no address has', at);
+  if (!ADDRESS.test(address)) throw new DecodeError('an address with invalid characters', at);
   const protocol = { min: reader.u32(), max: reader.u32() };
   if (protocol.min > protocol.max)
-    throw new DecodeError('a range of versions that is upside down', reader.offset);
+    throw new DecodeError('a version range whose minimum exceeds its maximum', reader.offset);
   return { id, incarnation, boot, cluster, bootstrapping, address, protocol };
 }
 
@@ -193,21 +191,21 @@ export function writeRefusal(writer: ByteWriter, code: Refusal['code'], detail: 
 export function readRefusal(reader: ByteReader): { code: Refusal['code']; detail: string } {
   const at = reader.offset;
   const code = REFUSAL_CODES[reader.u8()];
-  if (code === undefined) throw new DecodeError('an unknown code of refusal', at);
+  if (code === undefined) throw new DecodeError('unknown refusal code', at);
   return { code, detail: reader.text(MAX_DETAIL_BYTES).replace(UNPRINTABLE, '?') };
 }
 
 function count(reader: ByteReader, most: number, what: string): number {
   const at = reader.offset;
   const value = reader.u8();
-  if (value < 1 || value > most) throw new DecodeError(`${value} ${what} where 1 to ${most} are allowed`, at);
+  if (value < 1 || value > most) throw new DecodeError(`${value} ${what}, but 1 to ${most} are allowed`, at);
   return value;
 }
 
 function flag(reader: ByteReader): boolean {
   const at = reader.offset;
   const value = reader.u8();
-  if (value > 1) throw new DecodeError('a yes or no that is neither', at);
+  if (value > 1) throw new DecodeError('invalid boolean', at);
   return value === 1;
 }
 

@@ -103,7 +103,7 @@ export class Opener {
       }
       throw new BondRefused(
         'BAD_HANDSHAKE',
-        `"${message.kind}" came where it has no place: this is a bug of the other side, or someone interferes`,
+        `unexpected handshake message "${message.kind}": the peer has a bug, or the traffic was tampered with`,
       );
     } catch (error) {
       this.#over = true;
@@ -134,8 +134,8 @@ export class Opener {
     if (fits) return;
     throw new BondRefused(
       'UNKNOWN_GROUP',
-      `the node at the other end answers for group ${group.slice(0, 16)}…, which is not the one that was asked for: ` +
-        'check that both were started with the same group key, machine and strategies',
+      `the peer responded for group ${group.slice(0, 16)}…, which is not the requested group: check that both ` +
+        'were started with the same group key, state machine and strategies',
     );
   }
 
@@ -148,8 +148,8 @@ export class Opener {
     if (!key) {
       throw new BondRefused(
         'BAD_PROOF',
-        'the node at the other end did not prove that it knows the group key: someone else answers at that ' +
-          'address, or the keys differ; use one group key on all nodes, or accept both while it is changed',
+        'the peer did not prove that it knows the group key: another program has that address, or the keys ' +
+          'differ; use the same group key on all nodes, or list both keys during a rotation',
       );
     }
     return {

@@ -47,7 +47,7 @@ export class Fetcher {
       this.#ask({ type: 'session-commit', epoch: this.#epoch, at: end });
       const at = session.anchor !== null && this.#random.chance(0.2) ? end : view.last;
       if (this.#ask({ type: 'session-finish', epoch: this.#epoch, at })) {
-        must(durable, `the session of ${this.#port.node.name} is done before ${end.index} is on its disk`);
+        must(durable, `the ${this.#port.node.name} sync session finished before ${end.index} is on its disk`);
         return false;
       }
     }
