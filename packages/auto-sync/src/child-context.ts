@@ -10,7 +10,7 @@ type Outer = Pick<
 /** The lifecycle state of a child session or provider. */
 export interface Life {
   over: boolean;
-  /** True once it has asked for an install. */
+  /** True once the strategy has requested an install. */
   installing: boolean;
 }
 

@@ -4,7 +4,7 @@ import { type AnyStateMachine, behind, type Codec, type StateSync } from '@smalt
 // biome-ignore lint/suspicious/noExplicitAny: contexts and messages go through to the strategy's own types
 export type AnyStrategy = StateSync<any, any>;
 
-/** A message of one of the strategies. */
+/** A message of one of the wrapped strategies. */
 export interface ChildMessage {
   /** The index of the strategy, in name order. */
   readonly child: number;

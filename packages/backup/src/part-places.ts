@@ -20,7 +20,7 @@ export class PartPlaces {
     return this.#size;
   }
 
-  /** How many of them were marked. */
+  /** The number of marked parts. */
   get marked(): number {
     return this.#asked;
   }

@@ -3,7 +3,7 @@ import type { PartSource } from './write-archive.ts';
 
 /** Random access to an archive, such as a file or bytes in memory. */
 export interface ByteSource {
-  /** For messages, e.g. the path of the file. */
+  /** The name to show in messages, such as the path of the file. */
   readonly name: string;
   /** The total size in bytes. */
   readonly length: number;

@@ -1,6 +1,6 @@
 import type { ByteSource } from './source.ts';
 
-/** Reads ahead, for readers that go forward most of the time. */
+/** Buffers ahead of the read position, for mostly sequential readers. */
 export class Window {
   readonly #source: ByteSource;
   readonly #ahead: number;

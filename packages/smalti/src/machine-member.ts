@@ -16,7 +16,7 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
   /** The Raft group: members, status, events and checkpoints. */
   readonly group: GroupOf<StateMachine<Command, Query, Result>>;
   readonly servers: SmaltiServers;
-  /** Resolves with the reason if this process cannot take part any more, for example after a disk failure or its removal from the group. */
+  /** Resolves with the reason if this process can no longer take part, for example after a disk failure or its removal from the group. */
   readonly failed: Promise<SmaltiError>;
   readonly #member: Member<StateMachine<Command, Query, Result>>;
 

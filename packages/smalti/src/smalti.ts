@@ -26,7 +26,7 @@ export class Smalti extends Collections implements AsyncDisposable {
   /** The Raft group: members, status, events and checkpoints. */
   readonly group: KvGroup;
   readonly servers: SmaltiServers;
-  /** Resolves with the reason if this process cannot take part any more, for example after a disk failure or its removal from the group. */
+  /** Resolves with the reason if this process can no longer take part, for example after a disk failure or its removal from the group. */
   readonly failed: Promise<SmaltiError>;
   readonly #member: Member;
 

@@ -33,7 +33,7 @@ export type ClientCommand =
 /** The validated settings of an operator's command. */
 export interface ClientSettings {
   readonly command: ClientCommand;
-  /** Where nodes serve HTTP: `status` and `audit` ask all of them, other commands the first that answers. */
+  /** The HTTP addresses of nodes. `status` and `audit` query all of them; other commands use the first that responds. */
   readonly http: readonly string[];
   /** The ids of those nodes if they come from `smalti start`; empty if `--http` was given or `start` has created none. */
   readonly started?: readonly string[];

@@ -48,7 +48,7 @@ export class Held implements AsyncDisposable {
   /** The end of the lease on the local clock. */
   #until = 0;
   #timers: readonly Timer[] = [];
-  /** Says why the program may not rely on the lock any more. */
+  /** Returns the reason why the program may no longer rely on the lock. */
   #error: SmaltiError | null = null;
   #released: Promise<void> | null = null;
 

@@ -36,13 +36,37 @@ export class Lock {
   /**
    * Waits for the lock, without a limit unless `timeoutMs` or `signal` is given. Release it when the work is done: `close()` waits for that.
    *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const held = await smalti.lock('report').acquire({ timeoutMs: 5_000 });
+   * try {
+   *   console.log('fencing token', held.token);
+   * } finally {
+   *   await held.release();
+   * }
+   * ```
+   *
    * @throws SmaltiError `TIMEOUT`, `ABORTED`, `GROUP_CLOSED`, or an error of the group, such as `OFFLINE` while it has no leader.
    */
   async acquire(options: CallOptions = {}): Promise<Held> {
     return await this.#locks.acquire(this.#terms, this.#read(options), undefined);
   }
 
-  /** Takes the lock if it is free and no caller waits for it. Otherwise it returns undefined. @throws SmaltiError of the group. */
+  /**
+   * Takes the lock if it is free and no caller waits for it. Otherwise it returns undefined. @throws SmaltiError of the group.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await using held = await smalti.lock('cleanup').tryAcquire();
+   * if (held === undefined) console.log('another process is cleaning up');
+   * ```
+   */
   async tryAcquire(options: CallOptions = {}): Promise<Held | undefined> {
     return await this.#locks.tryAcquire(this.#terms, this.#read(options), undefined);
   }
@@ -50,6 +74,14 @@ export class Lock {
   /**
    * Waits for the lock, runs `work`, and releases the lock. `signal` ends the wait, and later aborts the signal that `work` receives. If the
    * lock is lost meanwhile, a warning is logged and the result of `work` is still returned.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const token = await smalti.lock('report').run((held) => held.token, { timeoutMs: 5_000 });
+   * ```
    */
   async run<T>(work: (held: Held) => T | Promise<T>, options: CallOptions = {}): Promise<T> {
     checkFunction(this.#terms.where, 'the work', work);

@@ -12,11 +12,11 @@ export interface DeadJob<V> {
   readonly id: string;
   /** Undefined if the queue's codec cannot decode it. */
   readonly value: V | undefined;
-  /** How often it was taken. */
+  /** The number of attempts. */
   readonly attempts: number;
   /** How many of those attempts lost their lease. The others failed. */
   readonly lostLeases: number;
-  /** Why it died, in one line. */
+  /** Why it was moved to the dead-letter queue, in one line. */
   readonly reason: string;
   /** The error of its last attempt, if that threw one. */
   readonly error?: JobError;
@@ -36,6 +36,7 @@ export class DeadJobs<V> {
     this.#values = values;
   }
 
+  /** Returns the number of dead jobs. */
   async size(options: ReadOptions = {}): Promise<number> {
     return (await this.#state(null, 0, options)).deadSize;
   }
@@ -65,11 +66,23 @@ export class DeadJobs<V> {
     return this.values();
   }
 
-  /** Requeues jobs, with their failures and lost leases reset to 0. */
+  /**
+   * Requeues jobs, with their failures and lost leases reset to 0.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const { dead } = smalti.queue('mails');
+   * for await (const job of dead.values()) await dead.putBack(job.id);
+   * ```
+   */
   putBack(ids: string | readonly string[], options: CallOptions = {}): Promise<Changed> {
     return this.#change('revive', ids, options);
   }
 
+  /** Deletes dead jobs permanently. */
   remove(ids: string | readonly string[], options: CallOptions = {}): Promise<Changed> {
     return this.#change('remove', ids, options);
   }

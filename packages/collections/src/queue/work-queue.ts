@@ -36,7 +36,17 @@ export class WorkQueue<V> {
     this.dead = new DeadJobs(this.#at, this.#values);
   }
 
-  /** Adds one job. */
+  /**
+   * Adds one job.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.queue<string>('mails').put('ada@example.com', { delayMs: 60_000 });
+   * ```
+   */
   put(value: V, options: PutOptions = {}): Promise<Changed> {
     return this.putAll([value], options);
   }
@@ -55,6 +65,14 @@ export class WorkQueue<V> {
   /**
    * Runs `work` for each job, until the signal aborts or `close()` is called, and resolves when the running jobs have ended. A job is
    * acknowledged when `work` resolves. If `work` throws, the job is retried later, and after its last attempt moves to the dead-letter queue.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.queue<string>('mails').work(async (job) => console.log(job.value), { concurrency: 4 });
+   * ```
    */
   async work(work: Work<V>, options: WorkOptions = {}): Promise<void> {
     checkFunction(this.#at.where, 'the handler', work);
@@ -67,6 +85,15 @@ export class WorkQueue<V> {
   /**
    * Takes a job that the caller then ends itself, with {@link Job.done} or {@link Job.retry}; `close()` waits for that. It waits until there
    * is a job, or returns undefined after `timeoutMs`.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const job = await smalti.queue<string>('mails').take({ timeoutMs: 1_000 });
+   * await job?.done();
+   * ```
    */
   async take(options: CallOptions = {}): Promise<Job<V> | undefined> {
     const call = this.#at.callOf(options, CALL_OPTIONS);

@@ -44,7 +44,7 @@ export class Attempt implements Transaction {
   readonly #upToDate: () => Promise<Placed>;
   readonly #calls: Call[] = [];
   readonly #jobs: Job<unknown>[] = [];
-  /** Reads that have not ended. */
+  /** The reads in flight. */
   readonly #reads = new Set<string>();
   #over = false;
 

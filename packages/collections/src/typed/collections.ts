@@ -55,6 +55,19 @@ export class Collections {
     this.#workers = new ProcessWorkers(this.#shutdown);
   }
 
+  /**
+   * Returns a replicated map from string keys to values.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const users = smalti.map<{ name: string }>('users');
+   * await users.set('ada', { name: 'Ada' });
+   * const ada = await users.get('ada');
+   * ```
+   */
   map<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedMap<V> {
     return this.#made(
       'map',
@@ -65,6 +78,19 @@ export class Collections {
     );
   }
 
+  /**
+   * Returns a replicated cell, which holds one value.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const motd = smalti.cell<string>('motd');
+   * await motd.set('Hello');
+   * const text = await motd.get();
+   * ```
+   */
   cell<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedCell<V> {
     return this.#made(
       'cell',
@@ -75,6 +101,17 @@ export class Collections {
     );
   }
 
+  /**
+   * Returns a write-once cell: the first value that any process writes wins.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const { current: owner } = await smalti.once<string>('owner').set('n1');
+   * ```
+   */
   once<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedOnce<V> {
     return this.#made(
       'once',
@@ -85,6 +122,19 @@ export class Collections {
     );
   }
 
+  /**
+   * Returns a replicated set.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const admins = smalti.set('admins');
+   * await admins.add(['ada', 'grace']);
+   * const isAdmin = await admins.has('ada');
+   * ```
+   */
   set<T = string>(name: Name, options?: ValueOptions<T>): ReplicatedSet<T> {
     return this.#made(
       'set',
@@ -95,6 +145,19 @@ export class Collections {
     );
   }
 
+  /**
+   * Returns a replicated list with access by index.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const steps = smalti.vec<string>('steps');
+   * await steps.push('build');
+   * const first = await steps.get(0);
+   * ```
+   */
   vec<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedVec<V> {
     return this.#made(
       'vec',
@@ -105,12 +168,37 @@ export class Collections {
     );
   }
 
+  /**
+   * Returns a replicated priority queue, whose entries have a key, a priority and a value.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const tasks = smalti.priorityQueue<string>('tasks');
+   * await tasks.set('task-1', 10, 'rebuild the index');
+   * const next = await tasks.min();
+   * ```
+   */
   priorityQueue<V = unknown>(name: Name, options?: QueueOptions<V>): ReplicatedPriorityQueue<V> {
     const make = (client: Backend, read: QueueOptions<V>) => new ReplicatedPriorityQueue(client, name, read);
     return this.#made('priority queue', name, options, QUEUE_OPTIONS, make);
   }
 
-  /** Returns a job queue. Redis clients can neither see nor remove its jobs. */
+  /**
+   * Returns a job queue. Redis clients can neither see nor remove its jobs.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const mails = smalti.queue<string>('mails');
+   * await mails.put('ada@example.com');
+   * await mails.work(async (job) => console.log('sending to', job.value));
+   * ```
+   */
   queue<V = unknown>(name: Name, options?: WorkQueueOptions<V>): WorkQueue<V> {
     const make = (client: Backend, read: WorkQueueOptions<V>) =>
       new WorkQueue(client, name, read, this.#workers);
@@ -145,7 +233,19 @@ export class Collections {
     return transact(this.#client, work, options);
   }
 
-  /** Returns a distributed lock, or with `permits` a semaphore. */
+  /**
+   * Returns a distributed lock, or with `permits` a semaphore.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.lock('migration').run(async (held) => {
+   *   console.log('fencing token', held.token);
+   * });
+   * ```
+   */
   lock(name: Name, options: LockOptions = {}): Lock {
     return new Lock(this.#locks, termsOf(name, options));
   }
@@ -153,13 +253,37 @@ export class Collections {
   /**
    * Leader election: one process at a time runs `lead`, until it returns or its signal aborts; then the process that has waited longest
    * follows. Resolves when `options.signal` aborts or `close()` is called, once `lead` has ended. Rejects with what `lead` throws while it leads.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.elect('scheduler', async ({ signal }) => {
+   *   const timer = setInterval(() => console.log('only the leader runs this'), 1_000);
+   *   await new Promise((resolve) => signal.addEventListener('abort', resolve));
+   *   clearInterval(timer);
+   * });
+   * ```
    */
   async elect(name: Name, lead: Lead, options: ElectOptions = {}): Promise<void> {
     const { signal, ...terms } = readOptions('elect', options, ELECT_OPTIONS);
     await elect(this.#locks, termsOf(name, terms), checkFunction('elect', 'the work', lead), signal);
   }
 
-  /** Resolves once this process has applied the log up to `at`. Pass the `at` of a write made elsewhere to read it here. */
+  /**
+   * Resolves once this process has applied the log up to `at`. Pass the `at` of a write made elsewhere to read it here.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * declare const at: number; // from the result of a write in another process
+   * await smalti.reaches(at);
+   * const ada = smalti.map('users').peek('ada');
+   * ```
+   */
   async reaches(at: number, options: CallOptions = {}): Promise<void> {
     const call = readOptions('reaches', options, CALL_OPTIONS);
     await this.#client.reaches(wholeNumber('reaches', 'at', at, 0), call);
@@ -169,6 +293,14 @@ export class Collections {
    * Shuts this process's work down. It aborts the `signal` of locks and elections, stops workers from taking jobs, and waits until all locks are
    * released and all jobs have ended. Meanwhile their leases are renewed and the whole API works. At `timeoutMs` it aborts `job.signal` and
    * `held.lostSignal`. Work that is still running then keeps its lock or job until the lease ends, and the job is charged no attempt.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.close({ timeoutMs: 10_000 });
+   * ```
    */
   async close(options: CloseOptions = {}): Promise<void> {
     checkOptions('close', options, CLOSE_OPTIONS);

@@ -77,6 +77,7 @@ export class ReplicatedCell<V> {
     return { at: (await this.#at.execute(command, call)).at.index, changed: true };
   }
 
+  /** Empties the cell. */
   clear(options: CallOptions = {}): Promise<Changed> {
     return this.#at.clear(options);
   }
@@ -93,6 +94,14 @@ export class ReplicatedCell<V> {
   /**
    * Replaces the value by what `updater` returns for it, atomically; `undefined` clears the cell. Calls run one at a time in this process, and
    * are retried if another process changes the value, so `updater` must have no side effects. The cell keeps its TTL.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.cell<string[]>('hosts').update((hosts = []) => [...hosts, 'n4']);
+   * ```
    */
   update<Next extends V | undefined = V>(
     updater: Updater<V, Next>,
@@ -103,6 +112,14 @@ export class ReplicatedCell<V> {
 
   /**
    * Adds `by` to the number in the cell atomically, in one log entry. An empty cell counts as 0. The schema does not check the sum.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const { value: id } = await smalti.cell<number>('next-id').increment();
+   * ```
    *
    * @throws SmaltiError `REJECTED` if the cell holds no number.
    */
@@ -134,6 +151,14 @@ export class ReplicatedCell<V> {
   /**
    * Yields every change in order, as this process applies it, until the signal aborts or the loop is left. Watchers share the decoded
    * values, so copy a value before you modify it.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * for await (const change of smalti.cell('config').watch()) console.log(change);
+   * ```
    */
   watch(options: WatchOptions = {}): AsyncIterableIterator<CellChange<V>> {
     const { codec } = this.#values;
@@ -153,6 +178,7 @@ export class ReplicatedCell<V> {
     );
   }
 
+  /** Returns the value, or undefined if the cell is empty. */
   async get(options: ReadOptions = {}): Promise<V | undefined> {
     return this.#read(textIn((await this.#at.query({ op: 'get', key: this.#at.key }, options)).result));
   }

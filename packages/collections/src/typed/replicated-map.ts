@@ -61,7 +61,17 @@ export class ReplicatedMap<V> {
     this.#values = new Values(this.#at, options);
   }
 
-  /** Writes the value. Resolves when a majority has it on disk and this process has applied it. */
+  /**
+   * Writes the value. Resolves when a majority has it on disk and this process has applied it.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.map<string>('sessions').set('s1', 'ada', { ttlMs: 60_000, if: 'absent' });
+   * ```
+   */
   set(key: Name, value: V, options: EntryOptions = {}): Promise<Changed> {
     return this.extend([[key, value]], options);
   }
@@ -83,18 +93,28 @@ export class ReplicatedMap<V> {
     return { at, changed: when === 'always' || changed };
   }
 
+  /** Deletes one entry, or several atomically. */
   async delete(keys: Name | readonly Name[], options: CallOptions = {}): Promise<Changed> {
     const fields = this.#at.members(keys);
     if (fields.length === 0) return await this.#at.nothing(options);
     return await this.#at.change({ op: 'hdel', key: this.#at.key, fields }, options);
   }
 
+  /** Deletes all entries. */
   clear(options: CallOptions = {}): Promise<Changed> {
     return this.#at.clear(options);
   }
 
   /**
    * Writes `next` if the stored value equals `expected`; `undefined` stands for no entry, in both. The entry keeps its TTL.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const { exchanged } = await smalti.map<string>('orders').compareExchange('o1', 'open', 'paid');
+   * ```
    *
    * @returns the value that the entry has now, which another caller may have written.
    */
@@ -170,6 +190,17 @@ export class ReplicatedMap<V> {
     return this.#at.unchanged(options);
   }
 
+  /**
+   * Returns the value at `key`, or undefined if there is no entry.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const name = (await smalti.map<string>('sessions').get('s1')) ?? 'guest';
+   * ```
+   */
   async get(key: Name, options: ReadOptions = {}): Promise<V | undefined> {
     const query = { op: 'hget', key: this.#at.key, fields: [this.#at.member(key)] } as const;
     return this.#read(valuesOf((await this.#at.query(query, options)).result)[0] ?? null, query.fields[0]);
@@ -186,16 +217,28 @@ export class ReplicatedMap<V> {
     return this.#read(valuesOf(this.#at.peek(query))[0] ?? null, query.fields[0]);
   }
 
+  /** Returns true if the map has an entry at `key`. */
   async has(key: Name, options: ReadOptions = {}): Promise<boolean> {
     const query = { op: 'hget', key: this.#at.key, fields: [this.#at.member(key)] } as const;
     return (valuesOf((await this.#at.query(query, options)).result)[0] ?? null) !== null;
   }
 
+  /** Returns the number of entries. */
   async size(options: ReadOptions = {}): Promise<number> {
     return integerOf((await this.#at.query({ op: 'size', key: this.#at.key, type: 'hash' }, options)).result);
   }
 
-  /** Yields all entries from one snapshot, in the byte order of their keys. A large map is read as the loop advances. */
+  /**
+   * Yields all entries from one snapshot, in the byte order of their keys. A large map is read as the loop advances.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * for await (const [key, value] of smalti.map('users').entries()) console.log(key, value);
+   * ```
+   */
   async *entries(options: ReadOptions = {}): AsyncIterableIterator<[string, V]> {
     for await (const page of wholePairs(this.#at.pages(this.#all, options)))
       yield* this.#pairs(page, (read) => [read()]);
@@ -208,6 +251,14 @@ export class ReplicatedMap<V> {
   /**
    * Yields every change in order, as this process applies it, until the signal aborts or the loop is left. Watchers share the decoded
    * values, so copy a value before you modify it.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * for await (const change of smalti.map('users').watch()) console.log(change);
+   * ```
    */
   watch(options: WatchOptions = {}): AsyncIterableIterator<MapChange<V>> {
     const { codec } = this.#values;

@@ -46,6 +46,7 @@ export class ReplicatedOnce<V> {
     return { at: at.index, exchanged: before === null, current };
   }
 
+  /** Returns the value, or undefined if none has been written. */
   get(options: ReadOptions = {}): Promise<V | undefined> {
     return this.#cell.get(options);
   }
@@ -60,7 +61,17 @@ export class ReplicatedOnce<V> {
     return this.#cell.peek();
   }
 
-  /** Resolves with the value as soon as there is one in this process. Waits for ever, unless `timeoutMs` or `signal` say otherwise. */
+  /**
+   * Resolves with the value as soon as this process has it. Waits indefinitely, unless `timeoutMs` or `signal` is given.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const owner = await smalti.once<string>('owner').wait({ timeoutMs: 5_000 });
+   * ```
+   */
   async wait(options: CallOptions = {}): Promise<V> {
     const { client } = this.#at;
     const call = this.#at.callOf(options, CALL_OPTIONS);

@@ -100,6 +100,7 @@ export class ReplicatedPriorityQueue<V> {
     this.#capacity = capacity;
   }
 
+  /** Writes the priority and the value of `key`. */
   set(key: Name, priority: number, value: V, options: CallOptions = {}): Promise<Changed> {
     return this.extend([{ key, priority, value }], options);
   }
@@ -170,6 +171,7 @@ export class ReplicatedPriorityQueue<V> {
     }
   }
 
+  /** Deletes one entry, or several atomically. */
   async delete(keys: Name | readonly Name[], options: CallOptions = {}): Promise<Changed> {
     const members = this.#at.members(keys);
     if (members.length === 0) return await this.#at.nothing(options);
@@ -183,6 +185,7 @@ export class ReplicatedPriorityQueue<V> {
     return await this.#at.change({ op: 'zremrange', key: this.#at.key, range }, options);
   }
 
+  /** Deletes all entries. */
   clear(options: CallOptions = {}): Promise<Changed> {
     return this.#at.clear(options);
   }
@@ -192,18 +195,22 @@ export class ReplicatedPriorityQueue<V> {
     return this.#pop('min', options);
   }
 
+  /** Removes and returns the entry with the highest priority. */
   popMax(options: CallOptions = {}): Promise<Taken<QueueEntry<V>>> {
     return this.#pop('max', options);
   }
 
+  /** Returns the entry with the lowest priority, or undefined if the queue is empty. */
   min(options: ReadOptions = {}): Promise<QueueEntry<V> | undefined> {
     return this.#first('up', options);
   }
 
+  /** Returns the entry with the highest priority, or undefined if the queue is empty. */
   max(options: ReadOptions = {}): Promise<QueueEntry<V> | undefined> {
     return this.#first('down', options);
   }
 
+  /** Returns the entry at `key`, or undefined if there is none. */
   async get(key: Name, options: ReadOptions = {}): Promise<QueueEntry<V> | undefined> {
     return (await this.see(key, options)).value;
   }
@@ -218,6 +225,7 @@ export class ReplicatedPriorityQueue<V> {
     return { at: at.index, value: this.#read(found), unchanged: { key: queue, member, held } };
   }
 
+  /** Returns the number of entries. */
   async size(options: ReadOptions = {}): Promise<number> {
     return integerOf((await this.#at.query({ op: 'size', key: this.#at.key, type: 'zset' }, options)).result);
   }

@@ -43,16 +43,19 @@ export class ReplicatedSet<T = string> {
     return await this.#at.change({ op: 'sadd', key: this.#at.key, members }, options);
   }
 
+  /** Deletes one value, or several atomically. */
   async delete(values: T | readonly T[], options: CallOptions = {}): Promise<Changed> {
     const members = listOf(values).map((value) => this.#values.encoded(value));
     if (members.length === 0) return await this.#at.nothing(options);
     return await this.#at.change({ op: 'srem', key: this.#at.key, members }, options);
   }
 
+  /** Deletes all values. */
   clear(options: CallOptions = {}): Promise<Changed> {
     return this.#at.clear(options);
   }
 
+  /** Returns true if the set contains `value`. */
   async has(value: T, options: ReadOptions = {}): Promise<boolean> {
     const query = { op: 'shas', key: this.#at.key, members: [this.#values.encoded(value)] } as const;
     return valuesOf((await this.#at.query(query, options)).result)[0] != null;
@@ -73,6 +76,7 @@ export class ReplicatedSet<T = string> {
     return valuesOf(found)[0] != null;
   }
 
+  /** Returns the number of values. */
   async size(options: ReadOptions = {}): Promise<number> {
     return integerOf((await this.#at.query({ op: 'size', key: this.#at.key, type: 'set' }, options)).result);
   }

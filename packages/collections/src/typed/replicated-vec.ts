@@ -57,6 +57,7 @@ export class ReplicatedVec<V> {
     );
   }
 
+  /** Adds one value at the start. */
   async pushFront(value: V, options: CallOptions = {}): Promise<Changed> {
     const encoded = this.#values.allToStored([value]);
     const values = encoded instanceof Promise ? await encoded : encoded;
@@ -71,6 +72,7 @@ export class ReplicatedVec<V> {
     return this.#pop('right', options);
   }
 
+  /** Removes and returns the first value. */
   popFront(options: CallOptions = {}): Promise<Taken<V>> {
     return this.#pop('left', options);
   }
@@ -106,6 +108,7 @@ export class ReplicatedVec<V> {
     return { at: at.index, changed: true };
   }
 
+  /** Swaps the values at two indices. */
   async swap(a: number, b: number, options: CallOptions = {}): Promise<Changed> {
     const places = { a: this.#at.whole('the index', a), b: this.#at.whole('the index', b) };
     const { at } = await this.#at.execute({ op: 'lswap', key: this.#at.key, ...places }, options);
@@ -122,10 +125,12 @@ export class ReplicatedVec<V> {
     return { at: at.index, changed: true };
   }
 
+  /** Deletes all values. */
   clear(options: CallOptions = {}): Promise<Changed> {
     return this.#at.clear(options);
   }
 
+  /** Returns the value at `index`, or undefined if there is none. */
   async get(index: number, options: ReadOptions = {}): Promise<V | undefined> {
     return this.#read(valuesOf((await this.#at.query(this.#one(index), options)).result)[0], index);
   }
@@ -147,6 +152,7 @@ export class ReplicatedVec<V> {
     return Number((await this.#at.firstValue(query, options)) ?? -1);
   }
 
+  /** Returns the number of values. */
   async size(options: ReadOptions = {}): Promise<number> {
     return integerOf((await this.#at.query({ op: 'size', key: this.#at.key, type: 'list' }, options)).result);
   }

@@ -52,7 +52,7 @@ export class ObservedSession implements Observed {
   }
 }
 
-/** What an observer needs to know of its cluster. */
+/** The view of the cluster that an observer needs. */
 export interface Surroundings {
   now(): number;
   /** Returns a function that returns true while the node's current process is alive. */

@@ -36,7 +36,7 @@ export interface Entry {
   readonly index: Index;
   readonly term: Term;
   readonly kind: EntryKind;
-  /** Group time in milliseconds: never less than that of the entry before. */
+  /** Group time in milliseconds. It is never less than that of the previous entry. */
   readonly stamp: number;
   /** The header and payload, as a view into the batch in which the entry was created or read. */
   readonly frame: Uint8Array;

@@ -1,7 +1,7 @@
 /** The name of a node, chosen by its operator: 1 to 64 characters of `A-Z a-z 0-9 . _ -`, e.g. `n1`. */
 export type PeerId = string & { readonly __brand: 'PeerId' };
 
-/** The name of a network: nodes of different networks never bond. 1 to 64 characters, as a {@link PeerId}. */
+/** The name of a network. Nodes of different networks never connect. It has 1 to 64 characters, like a {@link PeerId}. */
 export type NetworkId = string & { readonly __brand: 'NetworkId' };
 
 /** The id of a group: 64 hex digits, derived at bootstrap (see `deriveGroupId`) and stored in entry 1. */

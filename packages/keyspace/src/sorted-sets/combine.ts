@@ -23,7 +23,7 @@ const MAX_SORT_PASSES = 8;
 /** The memory of one member in a batch. Its strings are shared with the state. */
 const BATCH_MEMBER_BYTES = 80;
 
-/** How the scores that a member has in several sets become one. */
+/** How a member's scores in several sets are combined. */
 export type Aggregate = 'sum' | 'min' | 'max';
 
 /** A combination of sorted sets and sets. The members of a set have the score 1. */

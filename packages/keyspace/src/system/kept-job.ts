@@ -109,7 +109,7 @@ export interface KeptJob extends JobHeader {
   readonly due: number;
   /** The fencing token of the worker that has it; 0 while it waits. */
   readonly token: number;
-  /** How often it was taken. */
+  /** The number of attempts. */
   readonly attempt: number;
   readonly payload: string;
 }

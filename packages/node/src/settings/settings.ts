@@ -89,21 +89,25 @@ export interface NodeSettings extends MemberSettings {
 /** The settings of `smalti node`. A node with a custom machine has no Redis address. */
 export type ProcessSettings = Omit<NodeSettings, 'resp'> & Pick<MemberSettings, 'resp'>;
 
-/** Bounds of the node's servers. */
+/** The limits of a node's Redis and HTTP servers. */
 export interface ServerLimits {
-  /** Connections of Redis clients. One more gets an error, and is closed. Default 10,000. */
+  /** The maximum number of Redis connections. Further ones receive an error and are closed. Default 10,000. */
   readonly maxRespConnections: number;
-  /** Commands of one Redis connection that have no reply yet. At the limit the connection is not read from.
+  /**
+   * The maximum number of unanswered commands on one Redis connection. At the limit, the server stops reading from the connection.
    * Default 1,024, and never more than `maxHandlePending`.
    */
   readonly maxOutstanding: number;
-  /** Bytes of those commands and their replies. At the limit the connection is not read from. Default 8 MiB. */
+  /**
+   * The maximum size of those commands and their replies, in bytes. At the limit, the server stops reading from the connection. Default
+   * 8 MiB.
+   */
   readonly maxOutstandingBytes: number;
-  /** Connections of HTTP clients. One more gets 503, and is closed. Default 10,000. */
+  /** The maximum number of HTTP connections. Further ones receive 503 and are closed. Default 10,000. */
   readonly maxHttpConnections: number;
   /**
-   * Bytes that all Redis connections together keep in memory. Beyond it the one that keeps most is closed. Default an eighth of the heap of
-   * Node.js.
+   * The maximum memory of all Redis connections together, in bytes. Beyond it, the connection that uses the most is closed. Default: an
+   * eighth of the Node.js heap.
    */
   readonly maxClientBytes?: number;
 }

@@ -1,4 +1,4 @@
-// Its handles are `AsyncDisposable`, which a consumer without the types of Node.js has from nowhere else.
+// Handles are `AsyncDisposable`. This reference provides that type to consumers without @types/node.
 /// <reference lib="esnext.disposable" preserve="true" />
 import type {
   AnyStateMachine,

@@ -127,7 +127,7 @@ export function newLoopWindow(since: number): LoopWindow {
   return { since, lateBeats: 0, blockedMs: 0, rounds: 0, round: null, replyDelays: new Map() };
 }
 
-/** What a leader measures to find out that it is slow: see `slow-leader.ts`. */
+/** The measurements by which a leader detects that it is slow: see `slow-leader.ts`. */
 export interface Slowness {
   /** The write that is being timed, by its last entry. */
   write: { readonly index: Index; readonly at: number } | null;

@@ -26,7 +26,7 @@ const MAX_COMPARED_BYTES = 4 * 1024;
 /** The command of a `PUT` or a `DELETE`. */
 export type KeyWrite = Extract<KvPlainCommand, { readonly op: 'set' | 'del' }>;
 
-/** What a conditional write needs of its node and its request. */
+/** The parts of the node and of the request that a conditional write needs. */
 export interface ConditionalWriteDeps {
   readonly machine: KvMachine;
   /** True if the request has a session number. It must then submit exactly one entry, whose result a resent request gets again. */

@@ -65,7 +65,7 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
   return app;
 }
 
-/** What `/status` has besides the status of the group. */
+/** The fields that `/status` adds to the status of the group. */
 interface NodeFacts {
   /** The number of the process. */
   readonly pid: number;

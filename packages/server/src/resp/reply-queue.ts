@@ -6,7 +6,7 @@ import { WORD_OVERHEAD } from './resp-parser.ts';
 
 /** From this many waiting bytes on, reads stream their replies, so that a pipeline cannot make one turn of the event loop encode much more. */
 const MAX_BACKLOG_BYTES = 512 * 1024;
-/** What a streamed reply counts as while it waits, which bounds the number of snapshots that a connection holds. */
+/** The nominal size of a waiting streamed reply, which bounds the number of snapshots that a connection holds. */
 const STREAM_BYTES = 64 * 1024;
 
 /** The connection that owns a reply queue. */

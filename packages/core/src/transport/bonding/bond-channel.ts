@@ -7,7 +7,7 @@ import type { LinkPulses } from './link-pulses.ts';
 import type { Pulse } from './pulse.ts';
 import { RecordKind, recordHead } from './record.ts';
 
-/** What a bond needs of the link session it lives on. */
+/** The operations that a bond needs from its link session. */
 export interface ChannelHost {
   readonly link: Link;
   readonly limits: BondLimits;

@@ -10,11 +10,11 @@ export const NONCE_BYTES = 32;
 export const PROOF_BYTES = 32;
 /** Length of a bond's id. */
 export const BOND_ID_BYTES = 16;
-/** The most keys that a node may accept at a time, and so the most proofs in a message. */
+/** The maximum number of keys that a node accepts at a time, and so of proofs in a message. */
 export const MAX_KEYS = 8;
 /** The shortest group key, in bytes. */
 export const MIN_KEY_BYTES = 16;
-/** The most ids by which a node may know one group: its own, and one for each accepted key. */
+/** The maximum number of ids by which a node may know one group: its own, and one for each accepted key. */
 export const MAX_GROUP_IDS = 9;
 /** The longest address in an identity, in characters. */
 export const MAX_ADDRESS_CHARS = 256;
@@ -70,7 +70,7 @@ export interface Refuse {
 /** Any message exchanged before a bond exists. */
 export type HandshakeMessage = Open | Challenge | Prove | Bonded | Refuse;
 
-/** The most bytes that each message takes when encoded. Receivers refuse longer ones unread. */
+/** The maximum encoded size of each message. Receivers reject longer ones without decoding them. */
 export const MAX_HANDSHAKE_BYTES: Readonly<Record<HandshakeMessage['kind'], number>> = Object.freeze({
   open: 1024,
   challenge: 640,
@@ -79,5 +79,5 @@ export const MAX_HANDSHAKE_BYTES: Readonly<Record<HandshakeMessage['kind'], numb
   refuse: 1088,
 });
 
-/** The most bytes that any message of a handshake takes. */
+/** The maximum encoded size of any handshake message. */
 export const LARGEST_HANDSHAKE_BYTES = 1088;
