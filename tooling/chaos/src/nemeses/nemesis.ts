@@ -19,7 +19,7 @@ export interface Wound {
 /** Picks one element by a number in [0, 1). */
 export function pick<T>(all: readonly T[], at: number | undefined): T {
   const found = all[Math.floor((at ?? 0) * all.length)];
-  if (found === undefined) throw new Error('cannot choose from an empty list');
+  if (found === undefined) throw new Error('a choice among nothing');
   return found;
 }
 

@@ -100,7 +100,7 @@ const refusals: readonly (readonly [name: string, misdeed: Misdeed, why: RegExp]
       cx.append([entry(cx.committed.index, cx.committed.term + 1)], done);
       return undefined;
     },
-    /is of term/,
+    /has term/,
   ],
   [
     'a damaged entry',
@@ -120,7 +120,7 @@ const refusals: readonly (readonly [name: string, misdeed: Misdeed, why: RegExp]
       cx.append([{ ...other, term: position.term as Term }], done);
       return undefined;
     },
-    /is of term/,
+    /has term/,
   ],
   [
     'bytes that are no entries',

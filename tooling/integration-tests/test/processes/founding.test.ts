@@ -20,7 +20,7 @@ it('nodes with equal flags, each started once the one before is ready, found one
     });
     expect(JSON.parse(answer)).toMatchObject({
       status: 'waiting',
-      why: expect.stringMatching(/^waits for .*n3/),
+      why: expect.stringMatching(/^waiting for .*n3/),
     });
   }
   third.launch();

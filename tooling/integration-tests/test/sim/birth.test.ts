@@ -92,7 +92,7 @@ describe('the birth of a group', () => {
     await cluster.sim.runFor(20_000);
     expect(clustersOf(cluster)).toEqual([]);
     expect(cluster.member('n1').group.status().trouble).toContain(
-      'n2 with n1, n2, n3: give all of them the same',
+      'those of n2 are n1, n2, n3: give all of them the same',
     );
     // To say it of one of them settles it, whatever the others name.
     cluster.crash('n3');

@@ -112,7 +112,7 @@ export const COUNTERFEITS: Readonly<Record<string, (press: Press) => Counterfeit
   'an item beyond all bounds': (press) =>
     alone(press.leaf(split(MAX_ITEM_BYTES + 1, press.part('segment').name))),
   'an inner node as low as leaves': (press) => alone(press.inner(0, press.leaf(item('a')))),
-  'an empty subtree': (press) =>
+  'a child with nothing below it': (press) =>
     alone(press.inner(1, { ...press.leaf(item('a')), items: 0 }, press.leaf(item('b')))),
   'more items than there are': (press) => {
     const leaf = press.leaf(item('a'));
@@ -136,7 +136,7 @@ export const COUNTERFEITS: Readonly<Record<string, (press: Press) => Counterfeit
     return { ...alone(top), looksRight: true };
   },
   'a short item that is split': (press) => alone(press.leafOver(9, press.part('segment', encoded(1, 9)))),
-  'an empty segment': (press) => {
+  'a segment without bytes': (press) => {
     const segment = press.part('segment');
     return below(press.leafOver(press.maxBytes, segment), segment);
   },
