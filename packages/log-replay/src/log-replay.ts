@@ -1,9 +1,7 @@
-import type { AnyStateMachine, StateSync } from '@smalti/core';
-import { entryCodec } from '@smalti/sync-kit';
+import type { AnyStateMachine, Index, StateSync } from '@smalti/core';
+import { EntryServer, EntrySession, entryCodec } from '@smalti/sync-kit';
 import type { LogReplayMessage } from './messages.ts';
 import { type LogReplayOptions, settingsOf } from './options.ts';
-import { LogReplayProvider } from './provider.ts';
-import { LogReplaySession } from './session.ts';
 
 /**
  * Creates a sync strategy that fetches the missing committed entries and applies them in order. It fetches from all peers in parallel, and
@@ -38,3 +36,17 @@ export function logReplay(options: LogReplayOptions = {}): StateSync<AnyStateMac
     createSession: (context) => new LogReplaySession(settings, context),
   };
 }
+
+/** Serves committed entries from the log, in their stored encoding. */
+class LogReplayProvider extends EntryServer {
+  /** Abstains, which leaves log compaction to strategies that have checkpoints. */
+  safeToPrunePrefix(): Index | null {
+    return null;
+  }
+}
+
+/**
+ * Fetches the entries after `verified`, up to the ceiling, from all peers that have them, and appends them in order. Verified entries stay
+ * valid across leader changes.
+ */
+class LogReplaySession extends EntrySession {}

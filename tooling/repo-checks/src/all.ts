@@ -22,7 +22,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'packages are imported by their entry points': checkEntryPoints,
   'libraries that are imported are declared': checkDeclared,
   'dependencies form no cycle': checkCycles,
-  'files of raft import each other without cycles': (repository) => checkFileCycles(repository),
+  'files import each other without cycles': (repository) => checkFileCycles(repository),
   'time, chance and timers come through ports': (repository) => checkPorts(repository),
   'manifests are alike': checkManifests,
   'the root can be installed from git': checkRootManifest,

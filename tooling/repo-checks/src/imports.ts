@@ -82,16 +82,19 @@ export function checkCycles({ packages }: Repository): Violation[] {
   });
 }
 
-/** Checks that files in the listed folders have no import cycles, including type imports. */
+/** The files of every package import each other without cycles. In the given folders, imports of types count too. */
 export function checkFileCycles(
   { files }: Repository,
   folders: readonly string[] = withoutCycles,
 ): Violation[] {
   const graph = new Map(
     files
-      .filter(({ path }) => folders.some((folder) => path.startsWith(`${folder}/`)))
+      .filter(({ path }) => /^[^/]+\/[^/]+\/src\//.test(path))
       .map((file) => {
-        const own = parse(file).imports.filter(({ name }) => isRelative(name));
+        const countsTypes = folders.some((folder) => file.path.startsWith(`${folder}/`));
+        const own = parse(file).imports.filter(
+          ({ name, isOfTypes }) => isRelative(name) && (countsTypes || !isOfTypes),
+        );
         return [file.path, own.map(({ name }) => resolve(file, name))];
       }),
   );

@@ -98,7 +98,7 @@ export const zones: readonly Zone[] = [
   { folder: 'apps/*/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
 ];
 
-/** The folders that must have no import cycles, direct or indirect. */
+/** Folders in which even imports of types form no cycle. Cycles of other imports are refused everywhere. */
 export const withoutCycles: readonly string[] = [
   'packages/raft/src',
   'packages/node/src',

@@ -107,7 +107,10 @@ function install(): void {
 }
 
 async function tryReadmeProgram(): Promise<void> {
-  const program = /^```ts run\n(.*?)^```$/ms.exec(readFileSync(join(root, 'README.md'), 'utf8'))?.[1] ?? '';
+  const program =
+    /^```ts run\n(.*?)^```$/ms
+      .exec(readFileSync(join(root, 'README.md'), 'utf8'))?.[1]
+      ?.replace('openSmalti()', "openSmalti({ data: './data' })") ?? '';
   const address = `127.0.0.1:${values['base-port']}`;
   writeFileSync(join(project, 'map.mjs'), program.replace(/127\.0\.0\.1:\d+/, address));
   for (const run of ['a new', 'an existing']) {

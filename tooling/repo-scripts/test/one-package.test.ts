@@ -1,18 +1,102 @@
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { bundleApp, installInto } from '../src/runtimes/bundles.ts';
 import { root } from '../src/turbo.ts';
 
-it('the root becomes one package that can be imported, and has the command', () => {
-  const run = (...args: readonly string[]) =>
-    execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' }).trim();
-  run('tooling/repo-scripts/src/one-package.js');
-  const { bin, exports, version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  // Within a package its own name stands for what others import.
-  const program = "import { openSmalti } from 'smalti'; console.log(typeof openSmalti);";
-  expect(run('--input-type=module', '--eval', program)).toBe('function');
-  expect(run(bin.smalti, '--version')).toBe(version);
-  const options = ['--noEmit', '--strict', '--module', 'nodenext', '--target', 'es2023', '--types', 'node'];
-  expect(run('node_modules/typescript/bin/tsc', ...options, exports['.'].import.types)).toBe('');
+const home = mkdtempSync(join(tmpdir(), 'smalti-one-package-'));
+const project = join(home, 'project');
+const run = (cwd: string, ...args: readonly string[]) =>
+  execFileSync(process.execPath, args, { cwd, encoding: 'utf8' }).trim();
+
+beforeAll(() => {
+  run(root, 'tooling/repo-scripts/src/one-package.js');
+  installInto(project);
+}, 300_000);
+afterAll(() => rmSync(home, { recursive: true, force: true }));
+
+it('has the command', () => {
+  const { bin, version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  expect(run(project, join('node_modules/smalti', bin.smalti), '--version')).toBe(version);
+});
+
+it('type-checks under node16, both imported and required', () => {
+  const uses =
+    'export const open: Promise<smalti.Smalti> = smalti.openSmalti();\nexport const cluster = testing.testCluster();\n// @ts-expect-error\nsmalti.openSmalti({ data: 1 });';
+  writeFileSync(
+    join(project, 'a.cts'),
+    `import smalti = require('smalti');\nimport testing = require('smalti/testing');\n${uses}`,
+  );
+  writeFileSync(
+    join(project, 'b.mts'),
+    `import * as smalti from 'smalti';\nimport * as testing from 'smalti/testing';\n${uses}`,
+  );
+  const options = [
+    '--noEmit',
+    '--strict',
+    '--module',
+    'node16',
+    '--target',
+    'es2023',
+    '--types',
+    'node',
+    '--typeRoots',
+    join(root, 'node_modules/@types'),
+  ];
+  expect(run(project, join(root, 'node_modules/typescript/bin/tsc'), ...options, 'a.cts', 'b.mts')).toBe('');
+});
+
+it('require and import give the same classes', () => {
+  expect(
+    run(
+      project,
+      '-e',
+      "import('smalti').then((esm) => console.log(esm.SmaltiError === require('smalti').SmaltiError))",
+    ),
+  ).toBe('true');
+});
+
+it.each(['esm', 'cjs'] as const)(
+  'works in an %s bundle of esbuild, with the servers and the dashboard',
+  (format) => {
+    expect(run(home, bundleApp(project, format, home))).toBe('works');
+  },
+);
+
+/** Each of these is defined only in the code of HTTP, RESP, the command or the metrics. */
+const OPTIONAL = [
+  'CommanderError',
+  'Hono',
+  'HttpServer',
+  'NodeMetrics',
+  'RespServer',
+  'WebSocketServer',
+  'allMetrics',
+  'collectDefaultMetrics',
+];
+
+/** Returns the names of `OPTIONAL` that the modules define which a program loads. */
+function loadedBy(program: string): string[] {
+  const hooked = `
+    import { registerHooks } from 'node:module';
+    let loaded = '';
+    registerHooks({ load(url, context, next) {
+      const module = next(url, context);
+      loaded += module.source;
+      return module;
+    } });
+    const { openSmalti } = await import('smalti');
+    ${program};
+    const defines = (name) => new RegExp('(class|var|const|function) ' + name + '[ (]').test(loaded);
+    console.log(JSON.stringify(${JSON.stringify(OPTIONAL)}.filter(defines)));`;
+  return JSON.parse(run(project, '--input-type=module', '-e', hooked));
+}
+
+it('loads no HTTP, RESP, CLI or metrics code unless a port is opened', () => {
+  expect(loadedBy("await (await openSmalti({ data: 'data' })).close()")).toEqual([]);
+  expect(loadedBy("await (await openSmalti({ http: '127.0.0.1:0', redis: '127.0.0.1:0' })).close()")).toEqual(
+    ['Hono', 'HttpServer', 'NodeMetrics', 'RespServer', 'allMetrics'],
+  );
 });

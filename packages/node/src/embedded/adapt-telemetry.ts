@@ -62,7 +62,7 @@ class ReportedNode extends Recorder implements GroupMeter {
   constructor(meter: OpenTelemetryMeter) {
     super(keptDistributions);
     // The callback stays registered for the meter's lifetime, and reports nothing while there is no group.
-    reportMetrics(meter, () => this.#look());
+    reportMetrics(meter, allMetrics, () => this.#look());
   }
 
   joined(group: MeasuredGroup): void {

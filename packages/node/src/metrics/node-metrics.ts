@@ -18,6 +18,8 @@ export function measure(metrics: readonly Metric[], from: Sources): readonly Mea
 
 /** The metrics of a node. Components report events as they happen, and everything else is read when the metrics are collected. */
 export class NodeMetrics implements KvMetrics {
+  /** The definitions of all metrics. */
+  readonly all: readonly Metric[] = allMetrics;
   readonly #service: MeasuredNode;
   readonly #recorder: Recorder;
   readonly #now: () => number;

@@ -61,7 +61,15 @@ const ITSELF = 'this node, which is shutting down';
 /** How long a command waits for the log to open, which is as long as it would wait for a leader. */
 const OPENING_MS = 10_000;
 
-const NO_METRICS = { node: '', meter: silentMeter, heard: () => {}, read: () => [], text: async () => '' };
+/** Stands for the metrics of a node whose metrics nothing can read. */
+const NO_METRICS: Pick<NodeMetrics, keyof NodeMetrics> = {
+  all: [],
+  node: '',
+  meter: silentMeter,
+  heard: () => {},
+  read: () => [],
+  text: async () => '',
+};
 
 /** Callbacks for the lifecycle of a node. */
 export interface NodeEvents<Machine extends AnyStateMachine = KvMachine> {
@@ -95,7 +103,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   calls: CallsTo<Machine> | null = null;
   readonly overview = new ClusterOverview(this);
   readonly times = new CommandTimes();
-  metrics: Pick<NodeMetrics, keyof NodeMetrics> = NO_METRICS;
+  metrics: NodeMetrics = NO_METRICS as NodeMetrics;
   /** The clock and the randomness that the node runs on. */
   readonly ports: Pick<Platform, 'clock' | 'random'>;
   rehearsal: KvRehearsal | null = null;
@@ -263,7 +271,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   reportTo({ meter, tracer }: Telemetry): void {
     if (meter != null) {
       const attributes = { node: this.node.id };
-      const stop = reportMetrics(meter, () => [{ attributes, measured: this.metrics.read() }]);
+      const stop = reportMetrics(meter, this.metrics.all, () => [
+        { attributes, measured: this.metrics.read() },
+      ]);
       this.#closers.push(async () => stop());
     }
     if (tracer != null) this.tracer = new CommandTracer(tracer, openTelemetryApi(), this.node.id);

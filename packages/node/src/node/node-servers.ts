@@ -1,7 +1,19 @@
 import { type Logger, SmaltiError } from '@smalti/core';
-import { Access, type KvTraffic, type NodeService, NodeTls, usesKeyspace } from '../service/index.ts';
-import { certificateOf, passwordsOf, settingName, UsageError } from '../settings/index.ts';
-import { type ClientPort, exposureOf } from './exposure.ts';
+import {
+  Access,
+  isLoopback,
+  type KvTraffic,
+  type NodeService,
+  NodeTls,
+  usesKeyspace,
+} from '../service/index.ts';
+import {
+  certificateOf,
+  passwordsOf,
+  type SettingsOrigin,
+  settingName,
+  UsageError,
+} from '../settings/index.ts';
 import { LiveFiles } from './live-files.ts';
 import type { LoadProtocols, ProtocolServer, ServedSettings } from './protocols.ts';
 
@@ -144,4 +156,29 @@ async function tlsOf(settings: ServedSettings, files: LiveFiles, logger: Logger)
     else tls.renew(certificate);
   });
   return made[0] ?? null;
+}
+
+/** A client port: the flag that sets it, the value that was given, and the address that it is bound to. */
+export interface ClientPort {
+  readonly flag: string;
+  readonly given: string;
+  readonly boundTo: string;
+}
+
+/** Returns a warning, with advice, if other machines can use any of the ports without a password; otherwise null. */
+export function exposureOf(
+  ports: readonly ClientPort[],
+  access: Access,
+  origin: SettingsOrigin = {},
+): string | null {
+  if (access.needsPassword || access.protectedMode) return null;
+  const open = ports
+    .filter(({ boundTo }) => !isLoopback(boundTo))
+    .map(({ flag, given }) => `${flag} ${given}`);
+  if (open.length === 0) return null;
+  return (
+    `anyone who can reach ${open.join(' or ')} can read and change all data: set a password with ` +
+    `${settingName(origin, 'passwordFile')}, or restrict the node to local clients with ` +
+    `${settingName(origin, 'protectedMode')}`
+  );
 }

@@ -1,4 +1,3 @@
-import { allMetrics } from '../metrics/all-metrics.ts';
 import type { Measured, Metric } from '../metrics/metric.ts';
 import type { OpenTelemetryAttributes, OpenTelemetryMeter } from './open-telemetry.ts';
 import { SampledHistogram } from './sampled-histogram.ts';
@@ -13,10 +12,14 @@ export interface MetricsSource {
  * Reports the measurements that `look` returns whenever the `Meter` is collected.
  * @returns a function that stops reporting.
  */
-export function reportMetrics(meter: OpenTelemetryMeter, look: () => readonly MetricsSource[]): () => void {
+export function reportMetrics(
+  meter: OpenTelemetryMeter,
+  metrics: readonly Metric[],
+  look: () => readonly MetricsSource[],
+): () => void {
   const histograms = new Map<Metric, SampledHistogram>();
   const observables = new Map<Metric, object>();
-  for (const metric of allMetrics) {
+  for (const metric of metrics) {
     const { name, unit, help: description } = metric;
     const options = { description, unit };
     if (metric.kind === 'histogram') {

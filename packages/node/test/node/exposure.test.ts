@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { exposureOf } from '../../src/node/exposure.ts';
+import { exposureOf } from '../../src/node/node-servers.ts';
 import { Access } from '../../src/service/index.ts';
 
 const port = (flag: string, boundTo: string) => ({ flag, given: `${boundTo}:1`, boundTo });

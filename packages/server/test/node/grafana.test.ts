@@ -14,7 +14,7 @@ it('every query of the Grafana dashboard finds one series in the Prometheus expo
     samples: [{ value: 1 }],
     distribution: metric.kind === 'histogram' ? ({ counts: [1], sums: [0.1] } as never) : null,
   }));
-  reportMetrics(provider.getMeter('smalti'), () => [{ attributes: { node: 'n1' }, measured }]);
+  reportMetrics(provider.getMeter('smalti'), allMetrics, () => [{ attributes: { node: 'n1' }, measured }]);
   const text = new PrometheusSerializer().serialize((await exporter.collect()).resourceMetrics);
   await provider.shutdown();
   const exported = [...new Set(text.match(/^\w+/gm))];

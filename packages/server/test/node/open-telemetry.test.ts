@@ -62,7 +62,9 @@ describe('a Meter', () => {
   beforeEach(() => {
     shown = new ShownMeter();
     metrics = new NodeMetrics(fakeService(new FakeGroup()));
-    stop = reportMetrics(shown.meter, () => [{ attributes: { node: 'n1' }, measured: metrics.read() }]);
+    stop = reportMetrics(shown.meter, metrics.all, () => [
+      { attributes: { node: 'n1' }, measured: metrics.read() },
+    ]);
   });
 
   it('has all that Prometheus has, with its units', () => {

@@ -66,7 +66,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   private constructor({ nodes = 3, seed = 1, now = Date.now(), ...options }: TestClusterOptions) {
     if (!Number.isInteger(nodes) || nodes < 1 || nodes > MAX_NODES)
       throw invalid('nodes', nodes, `an integer from 1 to ${MAX_NODES}`);
-    if (typeof now === 'string' || !(Number(now) > 0))
+    if (typeof now === 'string' || !(Number(now) >= 0))
       throw invalid('now', now, 'a Date, or milliseconds since 1970');
     const time = new VirtualTime(seed, Number(now));
     const { simulation } = time;

@@ -21,7 +21,6 @@ import { SegmentUse } from '../group/segment-use.ts';
 import { segmentBytesOf } from '../options.ts';
 import type { JournalDeps } from '../writing/journal.ts';
 import { headSectors, segmentHead } from '../writing/segment-head.ts';
-import { higher } from './promises.ts';
 import { damage, Replay } from './replay.ts';
 import { openSegments, type SegmentChain, type StartedSegment } from './segment-chain.ts';
 import { judgeTail, type Tail } from './tail.ts';
@@ -307,4 +306,16 @@ function* removeUnused(env: Environment, { leftOver, notBegun }: SegmentChain): 
     yield* unlink(env.disk, segmentName(number));
   }
   if (unused.length > 0) yield* syncDirectory(env.disk);
+}
+
+/**
+ * Merges the two copies of a hard state. Term and vote come from the newer copy. The commit index comes from the log's copy,
+ * which is never behind the other. Returns null if the copies hold different votes in one term, which no crash can cause.
+ */
+function higher(log: HardState, second: HardState): HardState | null {
+  const doubt = log.doubt || second.doubt;
+  if (second.term > log.term) return { ...log, term: second.term, vote: second.vote, doubt };
+  if (second.term < log.term || second.vote === null) return { ...log, doubt };
+  if (log.vote !== null && log.vote !== second.vote) return null;
+  return { ...log, vote: second.vote, doubt };
 }

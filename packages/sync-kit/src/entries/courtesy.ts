@@ -1,7 +1,6 @@
-import type { SyncTiming } from '@smalti/core';
+import type { PeerId, SyncTiming } from '@smalti/core';
 import { Pace } from '../pace.ts';
 import type { Request } from '../request-table.ts';
-import { Delays } from './delays.ts';
 import type { EntrySettings } from './entry-settings.ts';
 
 /** The fetch rate for entries is at least this multiple of the group's commit rate. */
@@ -226,5 +225,20 @@ export class Courtesy {
   /** The estimated bytes per second by which the backlog of entries grows. */
   get #growth(): number {
     return this.#fetches === 'entries' ? this.#perSecond * this.#entryBytes : 0;
+  }
+}
+
+/** Measures the delay of responses: how much longer each took than the fastest one of similar size from the same peer. */
+class Delays {
+  /** The fastest response times in milliseconds, by peer and by the base-2 logarithm of the size. */
+  readonly #quickest = new Map<PeerId, Map<number, number>>();
+
+  /** Records a response, and returns its delay in milliseconds. */
+  note(peer: PeerId, bytes: number, tookMs: number): number {
+    const byLength = this.#quickest.get(peer) ?? new Map<number, number>();
+    const length = Math.ceil(Math.log2(bytes));
+    const quickest = Math.min(tookMs, byLength.get(length) ?? tookMs);
+    this.#quickest.set(peer, byLength.set(length, quickest));
+    return tookMs - quickest;
   }
 }

@@ -1,6 +1,7 @@
 import { joinLargeRow, joinSmallRow, logRow, restartManyRow, restartRow } from './catch-up.ts';
 import { collectionsRow } from './collections.ts';
 import { embeddedRow, groupsRow, sizesRow } from './embedded.ts';
+import { footprintRow } from './footprint.ts';
 import { keysRow, manyKeysRow } from './keys.ts';
 import { loadManyRow, loadRow } from './load.ts';
 import { nodesRow } from './nodes.ts';
@@ -29,5 +30,6 @@ export function allRows(builds: readonly Build[]): Row[] {
     restartManyRow,
     loadRow,
     loadManyRow,
+    footprintRow,
   ].map((row) => row(builds));
 }

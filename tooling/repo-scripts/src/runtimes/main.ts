@@ -1,0 +1,195 @@
+/**
+ * Runs the single package under the bundlers, runtimes and test runners that the documentation names. Needs Linux.
+ *
+ * Usage: pnpm try-runtimes [--project DIR] [WORD...]
+ * `--project` keeps the installed tools for the next run, and the words select cases by name.
+ */
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { root } from '../turbo.ts';
+import { installInto } from './bundles.ts';
+
+const TOOLS = [
+  'bun@1.5.0',
+  'deno@2.9.6',
+  'jest@30.5.2',
+  'next@16.5.3',
+  'react@19.3.1',
+  'react-dom@19.3.1',
+  'vitest@5.1.1',
+];
+const NEXT = 'node_modules/next/dist/bin/next';
+const TIMEOUT_MS = 600_000;
+
+const { values, positionals } = parseArgs({
+  options: { project: { type: 'string' } },
+  allowPositionals: true,
+});
+const project = values.project ?? mkdtempSync(join(tmpdir(), 'smalti-runtimes-'));
+const env = { ...process.env, NEXT_TELEMETRY_DISABLED: '1', DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' };
+const node = process.execPath;
+
+function run(program: string, ...args: readonly string[]): string {
+  return execFileSync(program, args, {
+    cwd: project,
+    env,
+    encoding: 'utf8',
+    timeout: TIMEOUT_MS,
+    stdio: 'pipe',
+  });
+}
+
+function write(file: string, text: string): string {
+  mkdirSync(dirname(join(project, file)), { recursive: true });
+  writeFileSync(join(project, file), text);
+  return file;
+}
+
+/** Returns a test file that runs a failover and a TTL with real and with fake timers. */
+function testFile(header: string, fakeTimers: string): string {
+  return `${header}
+for (const fake of [false, true]) test('fake timers: ' + fake, async () => {
+  if (fake) ${fakeTimers};
+  const cluster = await testCluster();
+  await cluster.node('n1').map('m').set('a', { b: [1] }, { ttlMs: 60_000 });
+  cluster.crash(await cluster.leader());
+  if ((await cluster.nodes[0].map('m').get('a')).b[0] !== 1) throw new Error('the entry is lost');
+  await cluster.advance(60_000);
+  if (await cluster.nodes[0].map('m').has('a')) throw new Error('the entry has not expired');
+  await cluster.close();
+  if (!fake) await (await openSmalti()).close();
+});`;
+}
+const IMPORTS = "import { openSmalti } from 'smalti'; import { testCluster } from 'smalti/testing';";
+
+/** Writes a route that counts its calls in a durable node with a port, and answers with `version` and the count. */
+function writeRoute(version: string, listen: string): void {
+  write(
+    'app/count/route.js',
+    `import { sharedSmalti } from 'smalti';
+export const dynamic = 'force-dynamic';
+export async function GET() {
+  const smalti = await sharedSmalti({ data: './data-next', listen: '${listen}', key: 'the key of a test of Next.js', http: '127.0.0.1:0' });
+  const page = await fetch('http://' + smalti.servers.http + '/page/page.css');
+  return new Response('${version} ' + page.status + ' ' + (await smalti.cell('count').increment(1)).value);
+}`,
+  );
+}
+
+async function freeAddress(): Promise<string> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), 'close');
+  return `127.0.0.1:${port}`;
+}
+
+async function next(mode: 'dev' | 'start', ...flags: readonly string[]): Promise<void> {
+  const [address, listen] = [await freeAddress(), await freeAddress()];
+  for (const old of ['data-next', '.next']) rmSync(join(project, old), { recursive: true, force: true });
+  writeRoute('first', listen);
+  if (mode === 'start') run(node, NEXT, 'build', ...flags);
+  const args = [
+    NEXT,
+    mode,
+    '-H',
+    '127.0.0.1',
+    '-p',
+    address.split(':')[1] ?? '',
+    ...(mode === 'dev' ? flags : []),
+  ];
+  const server = spawn(node, args, {
+    cwd: project,
+    env,
+    detached: true,
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
+  const exited = once(server, 'exit');
+  /** Returns the count in the first answer of that version of the route. */
+  const countOf = async (version: string): Promise<number> => {
+    for (
+      const end = Date.now() + TIMEOUT_MS;
+      Date.now() < end && server.exitCode === null;
+      await sleep(250)
+    ) {
+      const response = await fetch(`http://${address}/count`).catch(() => null);
+      if (response === null) continue;
+      const [answered, page, count] = (await response.text()).split(' ');
+      assert.deepEqual([response.status, page], [200, '200']);
+      if (answered === version) return Number(count);
+    }
+    throw new Error(`Next.js did not serve the ${version} version of the route`);
+  };
+  try {
+    assert.equal(await countOf('first'), 1);
+    if (mode === 'start') return;
+    writeRoute('second', listen);
+    assert.ok((await countOf('second')) > 1);
+  } finally {
+    if (server.exitCode === null && server.pid !== undefined) process.kill(-server.pid, 'SIGKILL');
+    await exited;
+  }
+}
+
+const works = (output: string): void => assert.equal(output, 'works\n');
+const CASES: Readonly<Record<string, () => unknown>> = {
+  bun: () => works(run('node_modules/.bin/bun', 'app.mjs')),
+  deno: () => works(run('node_modules/.bin/deno', 'run', '-A', 'app.mjs')),
+  'node:test': () =>
+    run(
+      node,
+      '--test',
+      write(
+        'node.mjs',
+        testFile(`import { mock, test } from 'node:test'; ${IMPORTS}`, 'mock.timers.enable()'),
+      ),
+    ),
+  jest() {
+    const header =
+      "const { openSmalti } = require('smalti'); const { testCluster } = require('smalti/testing');";
+    run(
+      node,
+      'node_modules/jest/bin/jest.js',
+      '--testTimeout=60000',
+      write('jest.test.js', testFile(header, 'jest.useFakeTimers()')),
+    );
+  },
+  vitest() {
+    const text = testFile(`import { test, vi } from 'vitest'; ${IMPORTS}`, 'vi.useFakeTimers()');
+    run(node, 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout=60000', write('vite.test.mjs', text));
+  },
+  'next build': () => next('start'),
+  'next dev': () => next('dev'),
+  'next webpack': () => next('start', '--webpack'),
+};
+
+try {
+  if (!existsSync(join(project, 'node_modules/next'))) {
+    write('package.json', '{}');
+    run('npm', 'install', '--no-audit', '--no-fund', ...TOOLS);
+  }
+  execFileSync(node, [join(root, 'tooling/repo-scripts/src/one-package.js')], { stdio: 'inherit' });
+  rmSync(join(project, 'node_modules/smalti'), { recursive: true, force: true });
+  installInto(project);
+  for (const [name, attempt] of Object.entries(CASES)) {
+    if (positionals.length > 0 && !positionals.some((word) => name.includes(word))) continue;
+    try {
+      await attempt();
+      console.log(`${name}: works`);
+    } catch (error) {
+      console.log(
+        `${name}: FAILED\n${(error as Error).message}\n${Reflect.get(Object(error), 'stdout') ?? ''}`,
+      );
+      process.exitCode = 1;
+    }
+  }
+} finally {
+  if (values.project === undefined) rmSync(project, { recursive: true, force: true });
+}
