@@ -1455,6 +1455,9 @@ importers:
       '@smalti/core':
         specifier: workspace:^
         version: link:../../packages/core
+      '@smalti/keyspace':
+        specifier: workspace:^
+        version: link:../../packages/keyspace
       '@smalti/log-replay':
         specifier: workspace:^
         version: link:../../packages/log-replay

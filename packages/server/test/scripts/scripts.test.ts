@@ -67,8 +67,10 @@ describe.for([2, 3])('in RESP%i, scripts get the replies of redis-server', (prot
 });
 
 it('a script that exceeds a limit has no effect, nor has the transaction around it', async () => {
-  const greedy = evaluate("redis.call('set', 'a', 1) pcall(string.rep, 'x', 2^30)");
-  const large = evaluate("for i = 1, 5 do redis.pcall('set', 'a', string.rep('x', 2^20)) end");
+  const greedy = evaluate(
+    "redis.call('set', 'a', 1) pcall(function() local s = 'x' while true do s = s .. s end end)",
+  );
+  const large = [...evaluate("for i = 1, 5 do redis.pcall('set', 'a', ARGV[1]) end"), 'x'.repeat(2 ** 20)];
   const replies = await send([
     greedy,
     large,

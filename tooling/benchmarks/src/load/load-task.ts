@@ -8,7 +8,7 @@ export interface Endpoint {
 /** The task of the load generator process, passed as JSON. */
 export interface LoadTask {
   readonly endpoint: Endpoint;
-  readonly operation: 'set' | 'get';
+  readonly operation: 'set' | 'get' | 'script';
   readonly connections: number;
   /** The pipeline depth: a connection sends this many commands, and the next ones when all are answered. */
   readonly depth: number;

@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import type { Client, ClientTask, Failed } from './client.ts';
 import type { LoadTask } from './load-task.ts';
@@ -12,12 +14,23 @@ function command(...words: readonly (string | Buffer)[]): Buffer {
   ]);
 }
 
+/** The script of the operation `script`: a read, a decision and a write. It must be loaded first. */
+export const SCRIPT = `local before = redis.call('GET', KEYS[1])
+if before and #before > #ARGV[1] then
+  return redis.error_reply('ERR the value would shrink')
+end
+return redis.call('SET', KEYS[1], ARGV[1])`;
+
 /** Returns the request for one key and its expected reply. */
 export function dialogue({ operation, bytes }: Pick<LoadTask, 'operation' | 'bytes'>): {
   readonly request: Buffer;
   readonly reply: Buffer;
 } {
   const value = makeValue(bytes - KEY_BYTES);
+  if (operation === 'script') {
+    const sha = createHash('sha1').update(SCRIPT).digest('hex');
+    return { request: command('EVALSHA', sha, '1', KEY, value), reply: Buffer.from('+OK\r\n') };
+  }
   return operation === 'set'
     ? { request: command('SET', KEY, value), reply: Buffer.from('+OK\r\n') }
     : {
@@ -82,4 +95,13 @@ export class RespClient implements Client {
     this.#got += chunk.length;
     if (this.#got === this.#expected) this.#answered();
   }
+}
+
+/** Adds {@link SCRIPT} to a server's cache. @throws Error if the server refuses it. */
+export async function loadScript({ port }: LoadTask['endpoint']): Promise<void> {
+  const socket = connect({ host: '127.0.0.1', port });
+  socket.write(command('SCRIPT', 'LOAD', SCRIPT));
+  const [reply] = await once(socket, 'data');
+  socket.destroy();
+  if (!String(reply).startsWith('$40')) throw new Error(`SCRIPT LOAD failed: ${reply}`);
 }

@@ -7,13 +7,14 @@ import { loadManyRow, loadRow } from './load.ts';
 import { nodesRow } from './nodes.ts';
 import type { Build, Row } from './row.ts';
 import { steadyRow } from './steady.ts';
-import { getRow, pipelineRow, setRow } from './throughput.ts';
+import { getRow, pipelineRow, scriptRow, setRow } from './throughput.ts';
 
 /** Returns all rows in order. The first build is the baseline for the others. */
 export function allRows(builds: readonly Build[]): Row[] {
   return [
     setRow,
     pipelineRow,
+    scriptRow,
     getRow,
     steadyRow,
     embeddedRow,

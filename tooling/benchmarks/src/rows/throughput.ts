@@ -1,6 +1,6 @@
 import { stepsOf } from '../distribution.ts';
 import type { LoadFigures, LoadTask } from '../load/load-task.ts';
-import { dialogue } from '../load/resp-client.ts';
+import { dialogue, loadScript } from '../load/resp-client.ts';
 import { fill, runLoad } from '../load/run-load.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
 import { type Server, startBareServer, startRedis } from '../systems/server.ts';
@@ -64,6 +64,7 @@ function under(loads: Loads, start: () => Promise<Server>): Contender['measure']
     const server = await start();
     try {
       if (loads.operation === 'get') await fill(server.endpoint, KEYS, BYTES);
+      if (loads.operation === 'script') await loadScript(server.endpoint);
       return await measureLoads(server, loads, size);
     } finally {
       await server.close();
@@ -110,6 +111,22 @@ export function setRow(builds: readonly Build[]): Row {
       ...smaltis(builds, loads),
       { ...ETCD, measure: under(loads, () => EtcdMembers.start()) },
       bareServer(loads),
+    ],
+  };
+}
+
+export function scriptRow(builds: readonly Build[]): Row {
+  const lines = new Map([['64 connections', { connections: 64, depth: 1 }]]);
+  const sets = smaltis(builds, { operation: 'set', lines });
+  return {
+    name: 'script',
+    title: `A Lua script of five lines that reads and writes ${BYTES} B, three processes`,
+    unit: 'a second',
+    each: 'call',
+    lines: [...lines.keys()],
+    contenders: [
+      ...smaltis(builds, { operation: 'script', lines }),
+      ...sets.map((each) => ({ ...each, name: `${each.name}, SET`, about: 'plain SET, without a script' })),
     ],
   };
 }

@@ -1,0 +1,60 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type ClusterNode, PROGRAM, QUICK } from '@smalti/integration-tests/processes';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { MixedGroup } from '../../src/mixed-group.ts';
+import { findRelease, releasedProgram } from '../../src/released.ts';
+
+const RUNAWAYS = [
+  'while true do end',
+  'while true do pcall(function() while true do end end) end',
+  "local t = {} while true do pcall(function() t[#t + 1] = string.rep('x', 1e6) .. #t end) end",
+  "return string.rep('x', 2^30)",
+  "return string.find(string.rep('a', 3000), string.rep('a*', 12) .. 'b')",
+  "while true do redis.pcall('get', 'k') end",
+];
+
+/** Sends one inline command, and returns its reply. */
+async function ask({ resp }: ClusterNode, line: string): Promise<string> {
+  const socket = connect({ host: '127.0.0.1', port: Number(resp.split(':')[1]) });
+  socket.write(`${line}\r\nQUIT\r\n`);
+  return (await socket.toArray()).join('').replace(/\r\n\+OK\r\n$/, '');
+}
+
+async function leadership({ http }: ClusterNode): Promise<{ leader: string; term: number }> {
+  const { leader, term } = (await (await fetch(`http://${http}/status`)).json()) as {
+    leader: string;
+    term: number;
+  };
+  return { leader, term };
+}
+
+it('scripts are refused during an upgrade from 0.2.0; after it they run on every node, and a runaway causes no election', async () => {
+  const scratch = mkdtempSync(join(tmpdir(), 'smalti-released-'));
+  onTestFinished(() => rmSync(scratch, { recursive: true }));
+  const release = findRelease('0.2.0');
+  const released = releasedProgram(release, scratch);
+  const timing = { ...QUICK, electionMinMs: 1_000, electionMaxMs: 2_000 };
+  await using group = await MixedGroup.plan(release, released, 3, 1, timing);
+  const [n1, n2, n3] = group.nodes as [ClusterNode, ClusterNode, ClusterNode];
+  await Promise.all([group.start(n1, PROGRAM), group.start(n2, PROGRAM), group.start(n3, released)]);
+  const count = `EVAL "return redis.call('incr', KEYS[1])" 1 scripted`;
+  expect(await ask(n1, count)).toMatch(/^-ERR EVAL .*version 4/);
+  expect(await ask(n1, 'INCR scripted')).toBe(':1');
+
+  await group.start(n3, PROGRAM);
+  for (const node of group.nodes)
+    await vi.waitFor(async () => expect(await ask(node, 'EVAL "return 1" 0')).toBe(':1'), 30_000);
+  for (const [at, node] of group.nodes.entries()) expect(await ask(node, count)).toBe(`:${at + 2}`);
+
+  const before = await leadership(n1);
+  const follower = before.leader === n1.id ? n2 : n1;
+  for (const source of RUNAWAYS) {
+    const reply = await ask(follower, `EVAL "redis.call('del', 'scripted') ${source}" 0`);
+    expect(reply, source).toMatch(/^-ERR the script was stopped and has no effect/);
+  }
+  expect(await ask(follower, count)).toBe(':5');
+  expect(await leadership(n1)).toEqual(before);
+});
