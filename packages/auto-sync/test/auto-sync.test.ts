@@ -19,7 +19,7 @@ import { type AnyStrategy, type AutoSyncOptions, autoSync, type ChildMessage } f
 
 type Cx = SyncSessionContext<never, string>;
 
-/** A strategy that does what a test says. */
+/** A strategy that the test controls. */
 class Scripted {
   readonly descriptor = { name: 'test', version: '1.0.0', contract: 'state-sync', contractVersion: 1 };
   readonly name: string;
@@ -33,7 +33,7 @@ class Scripted {
   closed = 0;
   cx: Cx | null = null;
   readonly got: string[] = [];
-  /** What its sessions say last. */
+  /** The last message that its sessions send. */
   last: string | null = null;
   throws = false;
   cannotBegin = false;
@@ -219,7 +219,7 @@ describe('a session', () => {
   });
 
   it('falls back when a strategy returns an invalid poll result', () => {
-    // A promise that is rejected must not end the process either.
+    // A rejected promise must not end the process either.
     for (const nonsense of ['maybe', undefined, {}, Promise.reject(new Error('late'))]) {
       const [log, parts] = [new Scripted('log'), new Scripted('parts')];
       [log.cost, parts.cost] = [costs(1), costs(2)];
@@ -293,7 +293,7 @@ describe('a session', () => {
     const { made, cx, sent, started } = session(parts, log);
     log.cx?.sendTo(toPeerId('n2'), 'hi');
     parts.cx?.sendTo(toPeerId('n2'), 'ho');
-    // Places follow the names, whatever is preferred here.
+    // Positions follow the order of the names, regardless of the local preference.
     expect(sent).toEqual([
       { child: 0, message: 'hi' },
       { child: 1, message: 'ho' },

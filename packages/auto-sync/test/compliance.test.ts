@@ -15,5 +15,5 @@ const factory: StateSyncFactory<ChildMessage> = {
   heldBytes: 256 * 1024,
 };
 
-// What it is made of passes all of them by itself.
+// The underlying strategies already pass all cases on their own.
 registerCases({ describe, it }, 'auto sync', oneIn(3, stateSyncSuite(factory)));

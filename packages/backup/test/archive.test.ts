@@ -25,7 +25,7 @@ async function partsOfArchive(bytes: Uint8Array): Promise<[PartName, Uint8Array]
   return all;
 }
 
-/** An archive of these parts, right in itself, whatever they are. */
+/** Builds a well-formed archive from arbitrary chunks. */
 function forge(
   manifest: Checkpoint['manifest'],
   parts: readonly (readonly [PartName, Uint8Array])[],

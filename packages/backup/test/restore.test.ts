@@ -26,7 +26,7 @@ import { archiveOf, type Checkpoint, cut, hasher, items, sourceOf } from './supp
 
 const CLUSTER = toClusterId('d4'.repeat(16));
 
-/** The same state as another cluster. */
+/** Returns the same state as the checkpoint of a new cluster. */
 function found(root: CheckpointRoot): NewCheckpoint {
   const anchor = cursor(1, root.anchor.index);
   const bytes = encodeRoot({ ...root, cluster: CLUSTER, anchor });
@@ -42,7 +42,7 @@ function into(store: SnapshotStore): Pick<Restoring, 'begin'> {
 
 interface Place {
   readonly store: SnapshotStore;
-  /** The calls of the store as calls of promises, of which each runs virtual time until it is done. */
+  /** The store with promise-based calls, each of which runs virtual time until it completes. */
   readonly driven: SnapshotStore;
 }
 

@@ -34,7 +34,7 @@ it.each([
   ['ttl', 'ttlMs'],
   ['maxMemory', 'maxMemoryBytes'],
 ])('treats %s as a misspelling of %s', (given, meant) => {
-  // Also if nothing is in it: the name is wrong all the same.
+  // An unknown name is refused even if its value is undefined.
   expect(refusal('', { [given]: undefined })).toMatchObject({
     code: 'BAD_OPTION',
     message: `unknown option ${given}; did you mean ${meant}?`,

@@ -30,7 +30,7 @@ function keyOf(n: number): SessionKey {
   return sessionKeyOf(toClientSessionId(n.toString(16).padStart(32, '0')));
 }
 
-/** A table that is driven by entries 1, 2, 3, …, and replies with so many bytes. */
+/** A session table driven by entries 1, 2, 3, …, with replies of a chosen size. */
 class Driven {
   table = new SessionTable();
   index = 0;
@@ -67,7 +67,7 @@ class Driven {
     this.table.close(keyOf(n), this.stamp);
   }
 
-  /** Group time passes in steps that count in full. */
+  /** Advances group time in steps small enough to count in full. */
   pass(ms: number): void {
     for (let left = ms; left > 0; left -= SESSION_STEP_MS) {
       this.stamp += Math.min(left, SESSION_STEP_MS);
@@ -103,7 +103,7 @@ describe('the table of client sessions', () => {
     expect(driven.take(1, 1)).toEqual({ type: 'gone' });
     expect(driven.take(1, 2).type).toBe('replied');
     expect(driven.table.replyBytes).toBe(2 * (1 + REPLY_OVERHEAD));
-    // A late copy takes nothing back.
+    // A late duplicate reverts nothing.
     expect(driven.take(1, 2, { through: 0 }).type).toBe('replied');
     expect(driven.take(1, 1)).toEqual({ type: 'gone' });
   });
@@ -165,7 +165,7 @@ describe('the table of client sessions', () => {
     expect(driven.table.replyBytes).toBe(MAX_SESSION_REPLY_BYTES);
     expect(driven.take(1, 2)).toEqual({ type: 'gone' });
     expect(driven.take(1, 3).type).toBe('replied');
-    // A reply that is beyond the bound by itself is not kept, and the command has counted.
+    // A reply that alone exceeds the limit is not kept, but the command still counts as applied.
     expect(driven.take(1, 7, { bytes: MAX_SESSION_REPLY_BYTES }).type).toBe('next');
     expect(driven.take(1, 7)).toEqual({ type: 'gone' });
     expect(driven.table.replyBytes).toBe(0);
@@ -175,7 +175,7 @@ describe('the table of client sessions', () => {
     const driven = new Driven();
     const bytes = MAX_SESSION_REPLY_BYTES - REPLY_OVERHEAD;
     const sessions = MAX_REPLY_BYTES / MAX_SESSION_REPLY_BYTES;
-    // It was used least lately, and keeps nothing that could be dropped.
+    // The session is the least recently used, and has no replies that could be dropped.
     driven.take(10, 0, { opening: 0 });
     for (let n = 1; n <= sessions; n++) driven.take(n, 1, { opening: driven.index, bytes });
     expect(driven.table.replyBytes).toBe(MAX_REPLY_BYTES);
@@ -189,7 +189,7 @@ describe('the table of client sessions', () => {
   });
 });
 
-/** What may happen to a table; numbers choose among what makes sense. */
+/** Random operations on a table. The numbers select among the valid choices. */
 const steps = fc.array(
   fc.record({
     kind: fc.constantFrom('next', 'next', 'next', 'copy', 'skip', 'open', 'close', 'time'),
@@ -297,7 +297,7 @@ describe('a table as checkpoint items', () => {
 
   it('returns any range of its items in key order', () => {
     const driven = new Driven();
-    // First bytes all over the range, in no order.
+    // The first bytes cover the whole range, in no order.
     const names = Array.from(
       { length: 300 },
       (_, i) => `${((i * 37) % 256).toString(16).padStart(2, '0')}${i}`,

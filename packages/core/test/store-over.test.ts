@@ -31,14 +31,14 @@ function commands(first: number, last: number, term = 1): Entry[] {
   return framer.seal(drafts, first as Index, term as Term, 0);
 }
 
-/** A medium whose calls last until the test says what comes of them. */
+/** A medium whose calls stay pending until the test completes them. */
 class HeldMedium implements LogMedium {
   readonly location = 'the medium';
   readonly commits: string[] = [];
-  /** What `read` gives. */
+  /** The entries that `read` returns. */
   entries: readonly Entry[] = [];
   isHeld = false;
-  /** Ends the call that is under way. */
+  /** Completes the pending call. */
   end: (error?: Error) => void = () => {};
 
   load = async (): Promise<KeptLogs | null> => null;
@@ -90,7 +90,7 @@ function told<T>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   });
 }
 
-/** Lets everything happen that waits for nobody. */
+/** Runs all work that is not blocked. */
 async function settle(): Promise<void> {
   for (let i = 0; i < 5; i++) await nextTurn();
 }

@@ -80,7 +80,7 @@ describe('while the group commits', () => {
     const courtesy = new Courtesy(settingsOf({ busyBytesPerSecond: 1_000 }), 100, TIMING, 0);
     courtesy.received(10, 1_000, 0);
     for (let ms = 1; ms <= 1_000; ms++) courtesy.notice(100 + ms, ms);
-    // A thousand entries of a hundred bytes a second are committed: four times as much is let through.
+    // A thousand entries of a hundred bytes are committed per second, and the throttle allows four times that rate.
     const before = courtesy.waitMs(1_000);
     courtesy.received(4_000, 400_000, 1_000);
     expect(courtesy.waitMs(1_000) - before).toBeGreaterThan(900);

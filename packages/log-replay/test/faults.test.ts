@@ -10,7 +10,7 @@ function bench() {
   return new Bench({ source: makeLog(LENGTH, { 1: 1, 2500: 2, 7500: 4 }), options: { batchEntries: 100 } });
 }
 
-/** What can happen to a provider. Of these only a liar goes on harming. */
+/** The faults of a provider. Only a lying provider keeps causing harm. */
 const FAULTS: Readonly<Record<string, (provider: BenchProvider<LogReplayMessage>) => void>> = {
   killed: (provider) => provider.leave(),
   restarted: (provider) => {
@@ -41,7 +41,7 @@ describe.each(Object.keys(FAULTS))('with a provider that is %s', (fault) => {
     world.run();
     expect(world.joiner.end).toEqual({ done: { index: LENGTH, term: 4 } });
     expect(world.joiner.appended).toHaveLength(LENGTH);
-    // Who leaves loses its runs at once: others do not wait until these would be hedged.
+    // A peer that leaves loses its runs immediately, so other peers need not wait for hedging.
     const left = fault === 'killed' || fault === 'restarted';
     const soon = left && percent === 90 ? 2 * TIMING.heartbeatMs : TIMING.electionMs;
     expect(world.sim.now - since).toBeLessThan(soon);
@@ -184,7 +184,7 @@ describe('a session', () => {
     world.joiner.start();
     world.pass(11);
     a.pause();
-    // The leader has these at hand, and may need this node to commit what comes after them.
+    // The leader has these entries in memory, and may need this node to commit later ones.
     world.joiner.raise(210);
     world.run();
     expect(world.joiner.end).toMatchObject({ done: { index: 200 } });
@@ -197,7 +197,7 @@ describe('a session', () => {
     world.joiner.toldFrom = 100;
     world.joiner.start();
     world.run(1_000);
-    // A leader may tell them yet.
+    // A leader may still provide them.
     expect(world.joiner.end).toBeNull();
     world.joiner.mustInstall = true;
     world.run(3_000);

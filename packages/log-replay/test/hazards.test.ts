@@ -60,7 +60,7 @@ describe('responses', () => {
     bench.run(5_000);
     expect(bench.joiner.end).toMatchObject({ done: { index: 5_000 } });
     expect(bench.joiner.sources()).toEqual({ b: 5_000 });
-    // After three faults at most those that were in flight already.
+    // After three faults, only the requests already in flight are added.
     expect(bench.fetches('a')).toBeLessThanOrEqual(6);
   });
 
@@ -80,7 +80,7 @@ describe('responses', () => {
       bench.joiner.start();
       bench.run(5_000);
       expect(bench.joiner.end).toMatchObject({ done: { index: 1_000 } });
-      // Where the log ends even the longer run is as long as was asked for.
+      // At the end of the log, even the longer run has the requested length.
       expect(bench.joiner.sources().a ?? 0).toBeLessThanOrEqual(shift === 'longer' ? 100 : 0);
     }
   });
@@ -99,7 +99,7 @@ describe('responses', () => {
     bench.run(10_000);
     expect(bench.joiner.end).toMatchObject({ done: { index: 2_000 } });
     expect(bench.joiner.sources()).toEqual({ a: 2_000 });
-    // The other is not blamed for it, and goes on.
+    // The other peer is not blamed, and continues.
     expect(bench.sim.now).toBeLessThan(500);
   });
 
@@ -119,7 +119,7 @@ describe('responses', () => {
     const a = bench.add('a');
     bench.add('b');
     let late = 0;
-    // The first answers of one peer come after they were asked for elsewhere, in other pieces.
+    // One peer's first replies arrive after the entries were requested from another peer, in different ranges.
     a.extraMs = 700;
     bench.joiner.start();
     bench.sim.schedule(600, 'faster', () => {
@@ -137,7 +137,7 @@ describe('responses', () => {
     const a = bench.add('a');
     bench.add('b');
     const c = bench.add('c');
-    // One run comes short by its last 50.
+    // One run lacks its last 50 entries.
     let shortened = false;
     a.lie = (m) => {
       if (m.type !== 'run' || shortened) return m;
@@ -156,7 +156,7 @@ describe('responses', () => {
   });
 
   it('H17: a response to an older session is never accepted', () => {
-    // When the second session begins, answers to questions of the first are on their way, or its requests, or runs.
+    // When the second session begins, the first session's replies, requests or runs are still in flight.
     for (const at of [7, 12, 17]) {
       const bench = new Bench({ source: makeLog(3_000), options: { batchEntries: 100 } });
       bench.add('a');

@@ -51,7 +51,7 @@ it('appends only the entries of the source under random faults, and all of them 
           if (what === 'pause') provider.pause();
           if (what === 'resume') provider.resume();
           if (what === 'leader') bench.leader = provider.id;
-          // The leader keeps its log: there is always somebody who has all.
+          // The leader keeps its log, so one peer always has all entries.
           if (what === 'prune' && who > 0) provider.prune(Math.ceil(length / 2));
           if (what === 'wipe' && who > 0) provider.wipe();
           if (what === 'damage') {
@@ -74,7 +74,7 @@ it('appends only the entries of the source under random faults, and all of them 
         if (provider.paused) provider.resume();
         if (!provider.bonded) provider.restart();
       }
-      // Peers that have sent nonsense are left alone for a while.
+      // Peers that sent invalid data are avoided for a while.
       bench.run(60_000);
       expect(bench.joiner.end).toEqual({ done: { index: length, term: source.at(-1)?.term } });
       expect(bench.joiner.appended.map(({ index }) => index)).toEqual(source.map(({ index }) => index));

@@ -5,7 +5,7 @@ import { logReplay } from '../src/index.ts';
 import type { Fetch, LogReplayMessage } from '../src/messages.ts';
 import { Bench } from './bench.ts';
 
-/** A provider whose guest is the test. */
+/** Returns a provider for which the test plays the joiner. */
 function guest(source: readonly Entry[], options = {}, lane: number | null = null) {
   const bench = new Bench({ source, options, maxMessageBytes: 100_000 });
   const provider = bench.add('a');
@@ -117,7 +117,7 @@ describe('a provider', () => {
     provider.writable();
     const runs = answers().filter(({ type }) => type === 'run');
     expect(runs.map(({ nonce }) => nonce)).toEqual([2]);
-    // Two reads were under way when the new session announced itself, and its own is the third.
+    // Two reads were in flight when the new session announced itself, and its own read is the third.
     expect(provider.reads).toBe(3);
   });
 

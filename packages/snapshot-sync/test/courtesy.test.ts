@@ -9,7 +9,7 @@ const SOURCE = makeLog(1_000);
 const CHECKPOINT = checkpointAt(SOURCE[499], 30_000);
 const YOUNGER = checkpointAt(SOURCE[549], 10);
 
-/** A joiner that has fetched for two seconds, while the leader announces another entry every 20 ms. */
+/** Returns a joiner that has fetched for two seconds, while the leader announces an entry every 20 ms. */
 function fetching(): Bench {
   const options = { busyBytesPerSecond: RATE };
   const bench = new Bench({
@@ -31,7 +31,7 @@ function fetching(): Bench {
   return bench;
 }
 
-/** The bytes of parts that come in the next two seconds, as a share of what the rate allows. */
+/** Returns the chunk bytes received in the next two seconds, as a fraction of the rate limit. */
 function shareOfRate(bench: Bench): number {
   const before = bench.partBytes();
   bench.pass(2_000);

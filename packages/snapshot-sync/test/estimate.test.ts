@@ -7,7 +7,7 @@ import { checkpointAt } from './checkpoint-at.ts';
 const SOURCE = makeLog(1_000);
 const CHECKPOINT = checkpointAt(SOURCE[499], 5_000);
 
-/** What a session says after some time in which it is asked again and again. */
+/** Polls a session's estimate for `ms`, and returns the last result. */
 function estimate(options: Partial<BenchOptions>, ms = 100): { cost: SyncCost | null; bench: Bench } {
   const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT], ...options });
   bench.add('a');

@@ -22,7 +22,7 @@ function damaged(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** What can happen to a provider. Of these only a liar goes on harming. */
+/** The faults of a provider. Only a lying provider keeps causing harm. */
 const FAULTS: Readonly<Record<string, (provider: Provider) => void>> = {
   killed: (provider) => provider.leave(),
   restarted: (provider) => {
@@ -50,7 +50,7 @@ describe.each(Object.keys(FAULTS))('with a provider that is %s', (fault) => {
       bench.run();
       expect(bench.joiner.end).toEqual({ done: { index: 1_000, term: 1 } });
       expect(bench.sim.now - since).toBeLessThan(2 * TIMING.electionMs);
-      // What was in flight at the time, and what a liar has sent.
+      // The excess is the data that was in flight, plus the data from a lying provider.
       expect(bench.partBytes()).toBeLessThan(CHECKPOINT.bytes + 1_600_000);
     },
   );
@@ -82,7 +82,7 @@ describe('a joining node', () => {
       const stored = bench.joiner.storedBytes;
       const before = bench.partBytes();
       bench.joiner.crash();
-      // What is on its way to the old process is lost with its bonds.
+      // Messages in flight to the old process are lost with its bonds.
       for (const provider of bench.providers.values()) {
         provider.leave();
         provider.restart();
@@ -242,7 +242,7 @@ describe('a session', () => {
     }
     bench.runTo(0.4);
     expect([a.lie, b.lie]).toEqual([null, null]);
-    // What has come is not on the disk: nothing is asked for, for much longer than nobody's having a part is put up with.
+    // The received chunks are not durable yet, so no requests are sent for much longer than the timeout for an unavailable chunk.
     bench.joiner.putMs = 20 * TIMING.electionMs;
     bench.pass(15 * TIMING.electionMs);
     expect(bench.joiner.end).toBe(null);

@@ -15,13 +15,13 @@ function bench(options: Partial<BenchOptions> = {}): Bench {
   return new Bench({ source: SOURCE, checkpoints: [CHECKPOINT], ...options });
 }
 
-/** Changes the parts of each answer. */
+/** Changes the chunks in each reply. */
 function parts(change: (parts: readonly Uint8Array[]) => readonly Uint8Array[]) {
   return (m: SnapshotSyncMessage): SnapshotSyncMessage =>
     m.type === 'parts' ? { ...m, parts: change(m.parts) } : m;
 }
 
-/** Everything in the joiner's store is what its name says. */
+/** Checks that every chunk in the joiner's store matches its name. */
 function expectSound({ joiner }: Bench, ...checkpoints: readonly Checkpoint[]): void {
   const known = new Map(checkpoints.flatMap((each) => [...each.parts]));
   for (const [name, bytes] of joiner.store.data.parts) {
@@ -48,7 +48,7 @@ describe('a joining node that crashes', () => {
       most = Math.max(most, sent - world.joiner.storedBytes);
     }
     expect(world.joiner.end).toEqual(DONE);
-    // An answer may be longer by a part, and what fills it up comes together.
+    // A reply may exceed the batch size by one chunk, and the chunks that fill it arrive together.
     const inFlight = 3 * options.requestsPerPeer * (options.batchBytes + 4 * KIB);
     expect(most).toBeLessThanOrEqual(options.windowBytes / 4 + inFlight);
     expect(most).toBeGreaterThan(options.windowBytes / 8);
@@ -58,7 +58,7 @@ describe('a joining node that crashes', () => {
 describe('an older checkpoint', () => {
   it('that shares almost everything leaves almost nothing to be fetched', () => {
     const older = checkpointAt(SOURCE[299], 60_000);
-    // Neighbours have changed: ten places of ten items each.
+    // Adjacent items have changed: ten ranges of ten items each.
     const newer = checkpointAt(SOURCE[499], 60_000, (i) => i % 6_000 < 10);
     const world = bench({ checkpoints: [newer], own: [older], held: SOURCE.slice(0, 300) });
     for (const name of ['a', 'b', 'leader']) world.add(name);
@@ -207,7 +207,7 @@ describe('peers', () => {
     const world = bench({ checkpoints: [checkpointAt(SOURCE[499], 100)] });
     world.add('slow').extraMs = 50;
     world.joiner.start();
-    // It is asked for the root at 110, and answers at 220.
+    // The provider is asked for the root at 110 ms, and replies at 220 ms.
     world.pass(140);
     world.joiner.stop();
     world.add('b').extraMs = 20;
@@ -298,7 +298,7 @@ describe('memory', () => {
     world.joiner.start();
     world.run();
     expect(world.joiner.end).toEqual(DONE);
-    // The joiner of these tests refuses what a host refuses.
+    // The test joiner enforces the same limits as a real host.
     expect(world.joiner.mostPutting).toBeGreaterThan(8 * MIB);
   });
 
@@ -392,7 +392,7 @@ describe('when checkpoints are superseded, a session', () => {
     let index = 500;
     const replace = (): void => {
       index += 50;
-      // Nothing is alike from one to the next.
+      // Consecutive checkpoints share no items.
       const next = checkpointAt(SOURCE[index - 1], 15_000, () => true);
       a.replace(next);
       world.anchor = { at: next.at, root: next.root };

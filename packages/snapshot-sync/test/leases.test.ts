@@ -140,7 +140,7 @@ describe('a checkpoint', () => {
     const third = checkpointAt(SOURCE[799], 2_000, (i) => i < 500);
     lease(NEW, 'j2');
     bench.keep(provider.store, third.parts, third.manifest);
-    // Each was the newest one when it was asked for; who came first is served.
+    // Each checkpoint was the newest when it was requested. The earlier requester is served.
     bench.pass(6_000);
     lease(OLD, 'j1');
     lease(NEW, 'j2');
@@ -157,7 +157,7 @@ describe('a checkpoint', () => {
     const { word, lease, bench } = setup({ leasedBytes: OLD.manifest.bytes + 10 }, [older, OLD, NEW]);
     lease(NEW, 'j0');
     lease(OLD, 'j1');
-    // Two that fetch the same cost no more than one.
+    // Two joiners that fetch the same checkpoint cost no more than one.
     lease(OLD, 'j2');
     lease(older, 'j3');
     expect(bench.warnings).toHaveLength(1);

@@ -62,7 +62,7 @@ const messages = fc.oneof(
   fc.record({ type: fc.constant('entries' as const), message: entries }),
 ) as unknown as fc.Arbitrary<SnapshotSyncMessage>;
 
-/** With byte fields as plain arrays, so that views and buffers compare. */
+/** Converts byte fields to plain arrays, so that views and buffers compare equal. */
 function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return [...value];
   if (Array.isArray(value)) return value.map(plain);

@@ -10,7 +10,7 @@ const OLD = checkpointAt(SOURCE[299], 500);
 const NEW = checkpointAt(SOURCE[499], 500, (i) => i < 100);
 const NAMES = [...NEW.parts.keys()];
 
-/** A provider whose guest is the test. */
+/** Returns a provider for which the test plays the joiner. */
 function guest(options: SnapshotSyncOptions = {}, maxMessageBytes = 100_000) {
   const bench = new Bench({ source: SOURCE, checkpoints: [OLD, NEW], options, maxMessageBytes });
   const provider = bench.add('a');
@@ -92,7 +92,7 @@ describe('a provider', () => {
       ),
     );
     expect(lengths(answers()[1]).length).toBeGreaterThan(1);
-    // 120 are on their way before the first one is there.
+    // 120 chunks are in flight before the first one arrives.
     expect(provider.partsRead).toBeLessThan(300);
   });
 

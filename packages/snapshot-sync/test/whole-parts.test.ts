@@ -11,7 +11,7 @@ import { checkpointAt } from './checkpoint-at.ts';
 const { manifest, root, parts } = checkpointAt(makeLog(10)[9], 500);
 const names = [...parts.keys()];
 
-/** What is found in a store that has the checkpoint, but for one part. */
+/** Returns the complete chunks found in a store that has the whole checkpoint except `missing`. */
 function wholeWithout(missing: PartName | null): WholeParts {
   const bytesOf = (name: PartName): Uint8Array | null =>
     name === missing ? null : (parts.get(name) ?? null);

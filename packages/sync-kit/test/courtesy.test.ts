@@ -6,7 +6,7 @@ import { SETTINGS } from './settings.ts';
 it('batches are small in a busy group, and full-sized in an idle one', () => {
   const settings = { ...SETTINGS, busyBytesPerSecond: 1024 * 1024 };
   const throttle = new Courtesy(settings, 100, { heartbeatMs: 50, electionMs: 500 }, 0);
-  // 8 KiB of them, of which nothing is known.
+  // A batch is 8 KiB of entries whose size is not known yet.
   expect(throttle.batchEntries(0)).toBe(32);
   expect(throttle.batchEntries(50)).toBe(SETTINGS.batchEntries);
   throttle.received(10, 10 * 1024, 0);
@@ -18,7 +18,7 @@ const MIB = 1024 * KIB;
 const TIMING = { heartbeatMs: 100, electionMs: 1_000 };
 const BATCH = 64 * KIB;
 
-/** One who fetches from one peer, a request at a time, while the group commits. */
+/** A joiner that fetches from one peer, one request at a time, while the group commits. */
 class Fetching {
   readonly throttle: Courtesy;
   readonly commitsPerSecond: number;
@@ -29,7 +29,7 @@ class Fetching {
     this.throttle = new Courtesy({ ...SETTINGS, busyBytesPerSecond: 16 * MIB }, 0, TIMING, 0, fetches);
   }
 
-  /** An answer of entries of 4 KiB, and the pause after it. Gives how long both took. */
+  /** Simulates a reply with entries of 4 KiB and the pause after it. Returns the total duration. */
   ask(tookMs: number, bytes = BATCH, peer = 'a'): number {
     const { throttle, now: sentAt } = this;
     this.now += tookMs;
@@ -40,14 +40,14 @@ class Fetching {
     return this.now - sentAt;
   }
 
-  /** MiB a second of three seconds of answers that take so long. */
+  /** Returns the MiB per second over three seconds of replies that each take `tookMs`. */
   rate(tookMs: number, bytes = BATCH, peer = 'a'): number {
     let [ms, all] = [0, 0];
     for (; ms < 3_000; all += bytes) ms += this.ask(tookMs, bytes, peer);
     return (all * 1_000) / ms / MIB;
   }
 
-  /** Until the beginning is over, with answers that take so long. */
+  /** Runs until the warm-up is over, with replies that each take `tookMs`. */
   warm(tookMs = 1, bytes = BATCH): this {
     this.rate(tookMs, bytes);
     return this;
@@ -86,7 +86,7 @@ it('responses requested while the group was idle share one slow-start pause', ()
   const { throttle } = new Fetching('entries');
   throttle.notice(10, 0);
   for (let i = 0; i < 16; i++) throttle.received(16, BATCH, 0);
-  // Beside the pause they take what a MiB takes at the full rate.
+  // In addition to the pause, they take as long as one MiB at the full rate.
   expect(throttle.waitMs(0)).toBeGreaterThan(400);
   expect(throttle.waitMs(0)).toBeLessThan(400 + 1_000 / 16 + 1);
 });

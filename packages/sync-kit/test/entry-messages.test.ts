@@ -37,7 +37,7 @@ describe('entry messages', () => {
   it('round-trip', () => {
     fc.assert(
       fc.property(any, (message) => {
-        // In Node.js no bytes at all are an empty Buffer.
+        // In Node.js, an absent byte field decodes as an empty Buffer.
         const back = read(message);
         const plain = back.type === 'run' ? { ...back, frames: Uint8Array.from(back.frames) } : back;
         expect(plain).toEqual(message);

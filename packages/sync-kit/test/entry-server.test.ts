@@ -14,18 +14,18 @@ import { SETTINGS } from './settings.ts';
 
 const ENTRY_BYTES = 600;
 
-/** A server with room for one entry at a time, and no room on the way to `a`. */
+/** A server with capacity for one entry at a time, whose lane to `a` is full. */
 class Serving {
   bonds = [identity(a), identity(b)];
-  /** Who was sent entries. */
+  /** The peers that were sent entries. */
   readonly served: PeerId[] = [];
-  /** Peers that were told that there are none. */
+  /** The peers that were refused because there are no entries. */
   readonly refused: PeerId[] = [];
-  /** The log was cut since it was looked what there is. */
+  /** True if the log has been pruned since its range was checked. */
   isCut = false;
   /** No more reads are allowed. */
   isRefused = false;
-  /** Reads that a slow disk has not done yet; null if it is quick. */
+  /** The pending reads of a slow disk; null for a fast disk. */
   slow: (() => void)[] | null = null;
   readonly #server: EntryServer;
 
@@ -45,7 +45,7 @@ class Serving {
     this.#server.receive(fetch, peer, this.#cx);
   }
 
-  /** Reads what there is room for, and then sends it. */
+  /** Reads as many entries as fit, and then sends them. */
   poll(): void {
     for (let i = 0; i < 2; i++) this.#server.poll(this.#cx);
   }

@@ -31,7 +31,7 @@ describe('Pace', () => {
         let spent = 0;
         for (const { amount, idle } of all) {
           now += idle + pace.waitMs(now);
-          // What was spent before this helping has been paid off, but for what was saved up before.
+          // Everything spent before this portion has been paid off, apart from the initial burst allowance.
           expect(spent).toBeLessThanOrEqual(((now - began + 20) * perSecond) / 1000 + 1e-6);
           pace.spend(amount, perSecond, now);
           spent += amount;

@@ -87,10 +87,10 @@ describe('requests', () => {
     const hedge = requests.add(ask(b, 1, 100), first.id);
     expect(requests.worthHedging(300)).toEqual([]);
     expect(requests.nextAt(300)).toBe(500);
-    // The other of a pair that is alone may be hedged again.
+    // The remaining request of a hedged pair may be hedged again.
     requests.answered(first, 300);
     expect(requests.worthHedging(10_000)).toEqual([hedge]);
-    // Answers take 300 ms: 1,200 ms is the time now.
+    // Replies take 300 ms, so the hedging delay is now 1,200 ms.
     requests.add(ask(a, 31, 400));
     expect(requests.worthHedging(1_299)).toEqual([]);
   });

@@ -30,7 +30,7 @@ describe('RunAssembler', () => {
           if (each === 'take') {
             const got = runs.take();
             if (got === undefined) continue;
-            // Nothing is taken but what comes next.
+            // Only the next items in order are taken.
             expect(got.run.items).toEqual(items(taken.length + 1, got.run.items.length));
             taken.push(...got.run.items);
             unreleased.push(got.bytes);
@@ -56,7 +56,7 @@ describe('RunAssembler', () => {
           const bytes = spans.flatMap(({ first, last }) => items(first, last - first + 1)).map(sizeOf);
           const all = [...bytes, ...unreleased].reduce((sum, size) => sum + size, 0);
           expect(runs.bytes).toBe(all);
-          // A single item that comes next is let in whatever it weighs.
+          // A single item that is next in order is admitted regardless of its size.
           const alone = all - Math.max(0, ...bytes, ...unreleased) === 0;
           expect(all <= budget || alone).toBe(true);
           expect(runs.mostBytes).toBeGreaterThanOrEqual(all);

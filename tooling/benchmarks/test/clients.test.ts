@@ -32,7 +32,7 @@ function task(port: number, more: Partial<LoadTask> = {}): LoadTask {
   };
 }
 
-/** Sends once what is prepared. Resolves when all is answered. */
+/** Sends the prepared requests once. Resolves when all are answered. */
 async function ask(open: typeof RespClient.open | typeof EtcdClient.open, what: LoadTask): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     void open(what, reject).then((client: Client) => {
@@ -43,7 +43,7 @@ async function ask(open: typeof RespClient.open | typeof EtcdClient.open, what: 
   });
 }
 
-/** Hears all that a Redis client sends, and says these pieces. */
+/** Starts a server that records everything a Redis client sends, and replies with these pieces. */
 async function redis(heard: string[], ...pieces: readonly string[]): Promise<number> {
   return listening(
     createServer((socket) => {
@@ -79,7 +79,7 @@ test('a key that is not there is no answer that counts', async () => {
   await expect(ask(RespClient.open, task(port, reading))).rejects.toThrow('it was answered');
 });
 
-/** An HTTP/2 server that knows nothing of how requests were made. */
+/** Starts an HTTP/2 server that is independent of the client's request encoding. */
 async function etcd(heard: string[], answer: (stream: ServerHttp2Stream) => void): Promise<number> {
   const server = http2Server();
   server.on('stream', (stream, headers) => {

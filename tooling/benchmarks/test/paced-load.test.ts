@@ -6,7 +6,7 @@ import { Prepared } from '../src/load/prepared.ts';
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] }));
 afterEach(() => void vi.useRealTimers());
 
-/** Answers when it is told. */
+/** A client whose replies the test releases. */
 class SlowClient implements Client {
   readonly prepared = new Prepared(Buffer.from('########'), 1);
   readonly keys: number[] = [];

@@ -8,7 +8,7 @@ import { BRIEF } from '../src/plan/schedule.ts';
 import { summary } from '../src/run/chaos-report.ts';
 import { runChaos } from '../src/run/run-chaos.ts';
 
-/** Never skipped: a machine on which this cannot be shown is told what it lacks. */
+/** This test is never skipped. On a machine that cannot run it, it fails and reports what is missing. */
 it('three real nodes: everything bad once, and every answer is right', { timeout: 300_000 }, async () => {
   expect(missingAbilities(NEMESES)).toEqual([]);
   const directory = mkdtempSync(join(tmpdir(), 'smalti-chaos-'));

@@ -18,7 +18,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-/** A segment with batches of so many sectors, as far as their stamps and counts go. */
+/** Writes a segment with batches of the given numbers of sectors. Only their stamps and counts are filled in. */
 function segment(number: number, batches: readonly number[], torn = 0): void {
   const bytes = Buffer.alloc(SECTORS * SECTOR_BYTES);
   let sector = 0;

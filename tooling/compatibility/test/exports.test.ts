@@ -26,7 +26,7 @@ it('every deliberate change of the exports is still a difference from some relea
 const released = readKept(keptFile(findRelease('0.1.0'), 'exports'));
 const surface = Surface.of(released);
 
-/** What is found after changes of what the release exported. Each text has to be there once. */
+/** Returns the differences found after editing the release's exports. Each text must occur exactly once. */
 function after(changes: readonly (readonly [module: string, text: string, other: string])[]): string[] {
   const texts = new Map(released);
   for (const [module, text, other] of changes) {
@@ -39,7 +39,7 @@ function after(changes: readonly (readonly [module: string, text: string, other:
   return breaksBetween(surface, now);
 }
 
-/** The head of an interface, as far as its members. */
+/** Returns an interface's declaration up to its members. */
 function headOf(module: string, name: string): string {
   const text = released.get(module) ?? '';
   return new RegExp(`^interface ${name}\\b.*{$`, 'm').exec(text)?.[0] ?? `interface ${name}`;
@@ -166,7 +166,7 @@ it('a recursive type that was renamed is compared by its structure', () => {
   expect(breaksBetween(module('Tree', 'string'), module('Forest', 'number'))).toHaveLength(1);
 });
 
-/** What authors of plugins and platforms write. */
+/** The interfaces that authors of plugins and platforms implement. */
 const CONTRACTS = [
   'Clock',
   'Codec',

@@ -15,7 +15,7 @@ import { keptFile, RELEASES } from '../src/released.ts';
 const bytesOf = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-// What is new may be in a message besides, as long as a node of the release is sent the same bytes as ever.
+// A message may gain fields, as long as a node of that release still receives the same bytes.
 describe.each(RELEASES)('a message of $version is decoded, and encoded to the same bytes', (release) => {
   const kept = JSON.parse(readFileSync(keptFile(release, 'messages.json'), 'utf8')) as KeptMessages;
 

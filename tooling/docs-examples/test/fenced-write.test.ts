@@ -12,7 +12,7 @@ it('a database takes nothing of an old holder, and does not remember what failed
       if (text === 'bad') throw new Error('a bad report');
     });
   };
-  // As they are: microseconds since 1970, or one more than the last.
+  // Realistic tokens: microseconds since 1970, or the previous token plus one.
   const [old, now] = [1_924_992_000_000_000, 1_924_992_000_000_001];
   write(old, 'one');
   write(old, 'two');

@@ -8,7 +8,7 @@ export class ErrorReply extends Error {
   }
 }
 
-/** Bulk strings are latin1, a character a byte. An integer is a bigint where a number is not exact. */
+/** Bulk strings are latin1, one character per byte. An integer is a bigint if a number cannot represent it exactly. */
 export type Reply = string | number | bigint | null | ErrorReply | readonly Reply[];
 
 interface Waiting {
@@ -18,7 +18,7 @@ interface Waiting {
 
 const CRLF = Buffer.from('\r\n');
 
-/** A client of the Redis protocol that hides nothing: one connection, no retries, every reply or the end of it. */
+/** A minimal Redis client with one connection and no retries. Every call ends with its reply or with the loss of the connection. */
 export class RespClient {
   readonly #socket: Socket;
   readonly #waiting: Waiting[] = [];
@@ -52,10 +52,7 @@ export class RespClient {
     return this.#lost === null;
   }
 
-  /**
-   * Sends words, latin1 strings. Rejects if the connection is lost before the reply: what became of the command is
-   * unknown then.
-   */
+  /** Sends a command of latin1 strings. Rejects if the connection is lost before the reply, in which case the outcome is unknown. */
   call(...words: readonly string[]): Promise<Reply> {
     if (this.#lost !== null) return Promise.reject(this.#lost);
     const parts = words.map((word) => `$${word.length}\r\n${word}\r\n`);
@@ -91,7 +88,7 @@ interface Read {
   readonly end: number;
 }
 
-/** The reply that begins there, or null if it is not whole yet. */
+/** Parses the reply at offset `at`. Returns null if it is incomplete. */
 function readReply(input: Buffer, at: number): Read | null {
   const lineEnd = input.indexOf(CRLF, at);
   if (lineEnd < 0) return null;

@@ -8,7 +8,7 @@ import { freePorts } from './ports.ts';
 
 const PACKAGE = resolve(import.meta.dirname, '../../../packages/smalti');
 
-/** What the README has as programs, in their order. */
+/** Returns the README's example programs, in order. */
 export function programsOfReadme(): readonly string[] {
   const readme = readFileSync(join(PACKAGE, 'README.md'), 'utf8');
   return [...readme.matchAll(/```js\n(.*?)```/gs)].map(([, program = '']) => program);
@@ -16,7 +16,7 @@ export function programsOfReadme(): readonly string[] {
 
 /** A process that runs a program. */
 export class SmaltiProgram {
-  /** Where the others reach it. */
+  /** The address at which peers reach the process. */
   readonly place: string;
   readonly #child: ChildProcess;
   readonly #lines: AsyncIterator<string>;
@@ -29,7 +29,7 @@ export class SmaltiProgram {
     ]();
   }
 
-  /** What it says next; `ended` if that is nothing. */
+  /** Returns the next line of output, or `ended` if there is none. */
   async line(): Promise<string> {
     const { value, done } = await this.#lines.next();
     return done === true ? 'ended' : value;
@@ -43,7 +43,7 @@ export class SmaltiProgram {
     this.#child.kill(name);
   }
 
-  /** Ends its input, and gives what it ends with. */
+  /** Closes the process's input and returns its exit code. */
   async end(): Promise<number | null> {
     this.#child.stdin?.end();
     if (this.#child.exitCode === null) await once(this.#child, 'exit');
@@ -52,8 +52,8 @@ export class SmaltiProgram {
 }
 
 /**
- * Processes that run the same program, with `import … from 'smalti'`, and have `DATA`, `LISTEN`, `PEERS` and `SMALTI_KEY` to form a group.
- * All are killed in the end.
+ * Runs processes of one program that uses `import … from 'smalti'`. They receive `DATA`, `LISTEN`, `PEERS` and `SMALTI_KEY` to form a
+ * group. All are killed afterwards.
  */
 export async function withPrograms(
   program: string,

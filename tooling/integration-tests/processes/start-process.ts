@@ -7,7 +7,7 @@ import { freeBase } from './ports.ts';
 import { type Exit, Program } from './program.ts';
 import { until } from './until.ts';
 
-/** True while there is a process of that number. */
+/** True while a process with this pid exists. */
 export function runs(pid: number): boolean {
   try {
     process.kill(pid, 0);
@@ -17,7 +17,7 @@ export function runs(pid: number): boolean {
   }
 }
 
-/** A place for `smalti start`, and the starts that happen there. Each has a process group, as in a terminal. */
+/** A directory in which to run `smalti start`. Each run has its own process group, as in a terminal. */
 export class StartPlace implements AsyncDisposable {
   readonly directory = mkdtempSync(join(tmpdir(), 'smalti-start-'));
   readonly data = join(this.directory, 'data');
@@ -69,7 +69,7 @@ export class StartPlace implements AsyncDisposable {
     return (await this.statuses()).map(({ pid }) => pid);
   }
 
-  /** What Ctrl-C does: SIGINT to the whole group. Gives what start ended with. */
+  /** Sends SIGINT to the whole process group, as Ctrl-C does. Returns the exit status of `smalti start`. */
   async interrupt(program: Program): Promise<Exit> {
     program.signal('SIGINT');
     return program.ended;

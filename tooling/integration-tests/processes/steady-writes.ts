@@ -4,27 +4,27 @@ import type { ClusterNode } from './cluster-node.ts';
 import { type Connection, rawConnection } from './connection.ts';
 import { KnownWrites, type OwnKey, valueFor } from './known-writes.ts';
 
-/** A client gives up an answer after so long, in milliseconds. */
+/** A client's timeout for one reply, in milliseconds. */
 const DEADLINE_MS = 5_000;
-/** A write that could not be got through for so long has failed, in milliseconds. */
+/** A write that has not succeeded within this many milliseconds counts as failed. */
 const FAILED_MS = 15_000;
 const PAUSE_MS = 2;
 const BACK_OFF_MS = 10;
 
-/** Who can be written to now. */
+/** The nodes that can currently be written to. */
 interface Written {
   readonly nodes: readonly Pick<ClusterNode, 'alive' | 'resp'>[];
 }
 
 /**
- * Clients that write all the time, and send what surely was not applied again, to one node after the other, until it
- * is. What became of a write is known, but for those whose connection or node was lost in the middle.
+ * Clients that write continuously. A write that was definitely not applied is retried on the next node until it succeeds. Every outcome
+ * is known, unless the connection or node was lost during the write.
  */
 export class SteadyWrites implements AsyncDisposable {
   readonly writes = new KnownWrites();
-  /** Writes that could not be got through. */
+  /** Writes that never succeeded. */
   readonly failed: string[] = [];
-  /** What clients were told when a write was not applied, or is not known to be. */
+  /** The errors that clients received for failed writes and for writes with an unknown outcome. */
   readonly told: string[] = [];
   readonly #cluster: Written;
   readonly #runs: Promise<void>[];
@@ -38,10 +38,7 @@ export class SteadyWrites implements AsyncDisposable {
     this.#runs = Array.from({ length: clients }, (_, i) => this.#run(i));
   }
 
-  /**
-   * Since it was asked last, in milliseconds: the longest time without an acknowledged write, and the longest that one
-   * client needed to get one through.
-   */
+  /** Returns the longest gap between acknowledged writes and the longest wait of one client since the last call, in milliseconds. */
   takeLongest(): { readonly gapMs: number; readonly waitMs: number } {
     const longest = { gapMs: Math.round(this.#longestGapMs), waitMs: Math.round(this.#longestWaitMs) };
     this.#longestGapMs = 0;
@@ -49,7 +46,7 @@ export class SteadyWrites implements AsyncDisposable {
     return longest;
   }
 
-  /** Resolves when so many more writes are acknowledged. */
+  /** Resolves when `count` more writes have been acknowledged. */
   async more(count: number): Promise<void> {
     await this.writes.acknowledgedSince(performance.now(), count);
   }
@@ -59,7 +56,7 @@ export class SteadyWrites implements AsyncDisposable {
     await Promise.all(this.#runs);
   }
 
-  /** What is wrong with what that node holds now. */
+  /** Checks the node's current data, and returns the violations. */
   async audit(node: Pick<ClusterNode, 'resp'>): Promise<string[]> {
     return this.writes.audit(await readAll(node, [...this.writes.keys.map(({ name }) => name)]));
   }
@@ -83,10 +80,10 @@ export class SteadyWrites implements AsyncDisposable {
         began = performance.now();
         continue;
       }
-      // Who has been refused, or lost its node, tries another.
+      // A client that was refused or lost its node tries another node.
       connection?.close();
       connection = null;
-      // What is left in doubt may come true later: it must not undo what is written then.
+      // A write with an unknown outcome may still be applied. Switch keys so that it cannot overwrite a later write.
       if (outcome === 'unknown') key = this.writes.key(`s${client}-${++generation}`);
       if (performance.now() - began > FAILED_MS) {
         this.failed.push(`${key.name} could not be written for ${FAILED_MS} ms`);

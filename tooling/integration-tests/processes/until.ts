@@ -1,12 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
 
-/** How long something on real processes may take before a test gives up, in milliseconds. */
+/** The default timeout for operations on real processes, in milliseconds. */
 export const PATIENCE_MS = 20_000;
 const EVERY_MS = 25;
 
 /**
- * Asks again and again until the answer is neither false, null nor undefined, and gives it. What the probe throws
- * counts as "not yet", and is shown if the time is over.
+ * Polls until the result is not false, null or undefined, and returns it. An error from the probe counts as "not yet", and is reported on
+ * timeout.
  */
 export async function until<T>(
   what: string,

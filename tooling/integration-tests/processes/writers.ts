@@ -9,12 +9,12 @@ import {
 } from './connection.ts';
 import { KnownWrites, numberIn, type OwnKey, valueFor } from './known-writes.ts';
 
-/** A client gives a connection up after so long without an answer, in milliseconds. */
+/** A client closes its connection after this many milliseconds without a reply. */
 const DEADLINE_MS = 3_000;
 const BACK_OFF_MS = 20;
 const KEYS_EACH = 3;
 
-/** A client that writes all the time, to one node after the other, and keeps a record. */
+/** A client that writes continuously, to each node in turn, and records the outcomes. */
 class Writer {
   readonly #name: string;
   readonly #nodes: readonly ClusterNode[];
@@ -58,7 +58,7 @@ class Writer {
         return false;
       });
       if (known) continue;
-      // What is left in doubt is never written again, so that what is found at the end has one explanation.
+      // Never write a key again after an unknown outcome, so that its final value has only one explanation.
       this.#keys[this.#keys.indexOf(key)] = this.#newKey();
       connection.close();
       connection = null;
@@ -80,7 +80,7 @@ class Writer {
     return this.#writes.key(`${this.#name}-${this.#generation++}`);
   }
 
-  /** One pipeline. False if the outcome of a part of it is not known. */
+  /** Sends one pipeline. Returns false if the outcome of any command is unknown. */
   async #write(connection: Connection, key: OwnKey): Promise<boolean> {
     const sets = Array.from({ length: this.#depth }, () => ++key.sent);
     const acked = key.acked;
@@ -120,7 +120,7 @@ class Writer {
     else this.#writes.refused++;
   }
 
-  /** A strong read sees at least what was acknowledged to the same client before it. */
+  /** A linearizable read must see every write that was acknowledged to the same client before it. */
   #recordRead(key: OwnKey, atLeast: number, answer: Answer | undefined): void {
     if (answer?.outcome !== 'done') return;
     const seen = typeof answer.reply === 'string' ? numberIn(answer.reply) : null;
@@ -129,7 +129,7 @@ class Writer {
   }
 }
 
-/** Clients under way: half of them ioredis, half of them raw, some with pipelines. */
+/** A set of running clients. Half use ioredis and half are raw, and some use pipelines. */
 export class Load implements AsyncDisposable {
   readonly writes = new KnownWrites();
   readonly #writers: readonly Writer[];
@@ -143,7 +143,7 @@ export class Load implements AsyncDisposable {
     this.#runs = this.#writers.map((writer) => writer.run());
   }
 
-  /** Resolves when no client has anything under way any more. */
+  /** Resolves when no client has a request in flight. */
   async stop(): Promise<KnownWrites> {
     for (const writer of this.#writers) writer.stop();
     await Promise.all(this.#runs);

@@ -2,7 +2,7 @@ import { createServer } from 'node:net';
 import { expect, it } from 'vitest';
 import * as ports from '../processes/ports.ts';
 
-/** As another process has it: loaded anew it knows nothing of what it has given. */
+/** Loads a fresh copy of the module, which, like another process, knows nothing of earlier allocations. */
 function another(name: string): Promise<typeof ports> {
   return import(`${import.meta.resolve('../processes/ports.ts')}?${name}`);
 }

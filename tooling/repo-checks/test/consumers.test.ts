@@ -13,7 +13,7 @@ beforeEach(() => {
 
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
-/** What is found in a package whose declarations are these, by the host whose types are there. */
+/** Returns the findings for a package with these declarations, checked against the host's types. */
 function found(host: Host, declarations: string): string[] {
   const folder = 'packages/one';
   const types = { types: './dist/index.d.ts', default: './dist/index.js' };
@@ -24,7 +24,7 @@ function found(host: Host, declarations: string): string[] {
   return checkConsumer(root, [{ folder, manifest }], host).map(format);
 }
 
-/** What both hosts have. */
+/** Declarations that both hosts support. */
 const SOUND = ['export declare const signal: AbortSignal;', 'export type Bytes = Uint8Array;'];
 
 it.each([

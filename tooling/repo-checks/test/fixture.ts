@@ -54,7 +54,7 @@ const packages: readonly Package[] = [
   { folder: 'tooling/config', manifest: { name: '@smalti/config', private: true } },
 ];
 
-/** A small house that obeys every rule. */
+/** A small repository that obeys every rule. */
 const files: Readonly<Record<string, string>> = {
   'packages/core/src/index.ts': `export { type Clock, term } from './term.ts';`,
   'packages/core/src/term.ts': `
@@ -93,13 +93,13 @@ const files: Readonly<Record<string, string>> = {
 /** Nothing in it can be installed from git. */
 const rest = { root: { name: 'house' }, catalogs: new Map() };
 
-/** The house that obeys every rule, with some files added or replaced. */
+/** Returns the valid repository with some files added or replaced. */
 export function house(changed: Readonly<Record<string, string>> = {}): Repository {
   const all = Object.entries({ ...files, ...changed });
   return { ...rest, packages, files: all.map(([path, text]) => ({ path, text })) };
 }
 
-/** The house with some fields of a package's manifest changed. */
+/** Returns the valid repository with some fields of a package's manifest changed. */
 export function houseWith(folder: string, fields: Partial<Manifest>): Repository {
   const changed = packages.map((each) =>
     each.folder === folder ? { folder, manifest: { ...each.manifest, ...fields } } : each,
@@ -107,7 +107,7 @@ export function houseWith(folder: string, fields: Partial<Manifest>): Repository
   return { ...rest, packages: changed, files: house().files };
 }
 
-/** The house with one more package. */
+/** Returns the valid repository with one more package. */
 export function houseAnd(folder: string): Repository {
   return {
     ...rest,

@@ -96,7 +96,7 @@ describe('packages', () => {
   it.each([
     ['packages/storage-wal/src/wal.ts', `import 'sorted-btree';`],
     ['apps/node-cluster/src/main.ts', `import '@smalti/storage-wal';`],
-    // A dependency for development is not there once the package is installed.
+    // A development dependency is missing once the package is installed.
     ['packages/storage-memory/src/memory.ts', `import 'vitest';`],
   ])('declare what they import: %s, %s', (path, code) => {
     expect(found(house({ [path]: code }))).toEqual([expect.stringContaining(`${declared} | ${path}:1:`)]);

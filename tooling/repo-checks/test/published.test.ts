@@ -8,7 +8,7 @@ import { houseAnd } from './fixture.ts';
 
 const FOLDER = 'packages/one';
 
-/** What is found in a package with these files. */
+/** Returns the findings for a package with these files. */
 async function found(...paths: readonly string[]): Promise<readonly string[]> {
   const one = houseAnd(FOLDER).packages.find(({ folder }) => folder === FOLDER);
   if (one === undefined) throw new Error('there is one');

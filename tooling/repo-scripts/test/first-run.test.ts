@@ -1,4 +1,4 @@
-/** What a machine that has nothing but some Node.js with npm needs of this repository. */
+/** Checks what this repository must provide to a machine that has only some version of Node.js, with npm. */
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -17,7 +17,7 @@ describe('faults that cost a voter what it counts with', () => {
 
   it('leave most of them theirs where a file of a node cannot be read', () => {
     const struck = ids.filter((target) => {
-      // Out of what a node keeps besides its checkpoints.
+      // The fraction refers to the node's files other than its checkpoints.
       const particulars = { target, where: 0.528, after: 0, times: 1, restarts: false };
       return unreadableFile.strike(world, particulars) !== null;
     });

@@ -3,10 +3,10 @@ import { draw } from '../src/run/plan.ts';
 import { Clients } from '../src/workloads/clients.ts';
 import { World } from '../src/world/world.ts';
 
-/** Many times what any test takes. */
+/** Far more steps than any test needs. */
 const MAX_STEPS = 40_000;
 
-/** Five voters to whom nothing happens but writes, and who make a checkpoint every few of them. */
+/** Five voters that receive writes without any faults, and take a checkpoint every few writes. */
 export class BusyWorld {
   readonly world: World;
   readonly #clients: Clients;
@@ -22,7 +22,10 @@ export class BusyWorld {
     this.world.begin();
   }
 
-  /** Goes on until that holds. @throws Error if it does not come about. */
+  /**
+   * Runs until `holds` returns true.
+   * @throws Error if it never does.
+   */
   async until(holds: () => boolean): Promise<void> {
     for (let steps = 0; !holds(); steps++) {
       if (steps > MAX_STEPS) throw new Error(`not within ${this.world.sim.now} ms: ${holds}`);
@@ -32,7 +35,7 @@ export class BusyWorld {
     }
   }
 
-  /** The part of that node's checkpoints that says how the cluster was born. */
+  /** Returns the chunk of the node's checkpoints that holds the genesis entry. */
   birthOf(id: string): PartName {
     const { checkpoints } = this.world.truth;
     const { sections = [] } = checkpoints.headers.get(checkpoints.of(id)[0]?.root as PartName) ?? {};

@@ -8,7 +8,7 @@ import { judge } from '../src/drawn/harmless.ts';
 import { counted, placeOf } from '../src/drawn/places.ts';
 import { TestRunner } from '../src/drawn/test-runner.ts';
 
-/** The source with each of its edits, by what kind of mistake it is. */
+/** Returns the mutated source for each edit, with the kind of mutation. */
 function mistakes(source: string): readonly string[] {
   return editsOf('a.ts', source).map(
     ({ kind, start, end, text }) => `${kind}: ${source.slice(0, start)}${text}${source.slice(end)}`,

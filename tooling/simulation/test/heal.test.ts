@@ -6,7 +6,7 @@ import { World } from '../src/world/world.ts';
 
 const SLOW_MS = 400;
 
-/** A world, how its n1 gets a slow disk, and the longest of many syncs there. */
+/** Returns a world, a function that slows n1's disk, and one that measures the longest of many syncs on it. */
 function worldOf() {
   const world = new World(draw(1).settings, []);
   const { disk } = world.member('n1').sim;

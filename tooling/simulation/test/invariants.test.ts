@@ -33,7 +33,7 @@ import { MEMBERS, rootOf, Scene } from './scene.ts';
 
 const empty = { kind: EntryKind.empty, payload: new Uint8Array(0) };
 
-/** What an invariant says of what happens after all has gone well. */
+/** Returns an invariant's verdict on events that follow a healthy history. */
 function after(invariant: WatchMaker, happens: (scene: Scene, marker: number) => void): string | null {
   const scene = new Scene(invariant);
   const marker = scene.checkpoint();
@@ -321,7 +321,7 @@ describe('group time never goes back', () => {
     const happens =
       (stamp: number) =>
       (scene: Scene): void => {
-        // The second one was written by somebody who has slept.
+        // The second entry was written by a node that had been asleep.
         for (const [at, written] of [
           [1_000, 1_000],
           [30_000, 1_500],
@@ -342,7 +342,7 @@ it('whoever changes the members goes by the clocks of those who were in force', 
     scene.append(empty, ['n1'], 1_000);
     const body = { type: 'heartbeat-reply', clock: told } as never;
     scene.truth.sent({ from: 'n2', to: toPeerId('n1'), lane: 'control', body, bytes: 0, queued: 0 });
-    // The third member leaves, and has told nothing.
+    // The third member leaves without having reported.
     const configuration = { voters: MEMBERS, outgoing: MEMBERS.slice(2), learners: [] };
     const payload = encodeConfiguration(configuration);
     scene.append({ kind: EntryKind.configuration, payload }, ['n1'], 900_000);

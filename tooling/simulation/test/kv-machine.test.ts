@@ -54,7 +54,7 @@ describe('the machine of the seeds', () => {
 
   it('tells states apart that clients cannot: by what led there, and by a bit that turned over', () => {
     expect(items(machine(1, 2))).toBe(items(machine(1, 2)));
-    // What was written before is gone, and the last write the same.
+    // The earlier write is gone, and the last write is the same.
     expect(items(machine(2))).not.toBe(items(machine(1, 2)));
     const flipped = machine(1, 2);
     flipped.flip(4);

@@ -4,7 +4,7 @@ import type { PartsAnswer } from '../src/world/part-lies.ts';
 
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);
 
-/** A provider that says what it is given, through a liar. */
+/** Returns a provider that sends the given messages through a liar. */
 function speaker(liar: Liar): (message: object) => readonly object[] {
   const provider = {
     receive: (message: object, _sender: unknown, cx: { sendTo(peer: string, message: object): boolean }) =>

@@ -6,7 +6,7 @@ import { lostLimits, setLimits } from '../src/limits/adjustable.ts';
 import { LIMITS } from '../src/limits/catalogue.ts';
 import { FIXED } from '../src/limits/fixed.ts';
 import { draw } from '../src/run/plan.ts';
-// All that a run needs is loaded.
+// Load every module that a run needs.
 import '../src/run/run-plan.ts';
 
 const IDLE = 'core/session-limits:SESSION_IDLE_MS';
@@ -66,10 +66,10 @@ function numbersOf(name: string): readonly { readonly file: string; readonly id:
   });
 }
 
-/** As constants are called that bound or delay something, and some others. */
+/** Matches the names of constants that limit or delay something, and some others. */
 const BOUND = /:(MAX_|MOST)|_(MS|BYTES)$/;
 
-/** What is said of numbers, each as `package/file:NAME`, or of all of a file. */
+/** The known constants, each as `package/file:NAME` or as a whole file. */
 const KNOWN = new Set([
   ...Object.entries(LIMITS).flatMap(([file, some]) =>
     some.flatMap(({ name, shares = {} }) =>

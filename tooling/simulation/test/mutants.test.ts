@@ -4,7 +4,7 @@ import { MUTANTS } from '../src/mutants/catalogue.ts';
 import { hunt } from '../src/mutants/hunt.ts';
 import { mutated } from '../src/mutants/plant.ts';
 
-/** A handful of all kinds, with the seed that found each last, from which the hunt begins; `sim:mutants` tries all. */
+/** A few mutants of each kind, with the seed that last found each. The search starts at that seed. `sim:mutants` tries all mutants. */
 const HANDFUL = {
   'votes-twice': 3,
   'ack-before-disk': 1,
@@ -17,7 +17,7 @@ const HANDFUL = {
 
 it('every bug has its place in the source, and a name of its own', () => {
   for (const mutant of MUTANTS) {
-    // What cannot be loaded would be found by anything.
+    // A mutant that cannot be loaded would be detected by any test.
     for (const [file, source] of mutated(mutant))
       expect(parseSync(file, source, { showSemanticErrors: true }).errors, mutant.id).toEqual([]);
   }

@@ -32,7 +32,7 @@ function lenientHost(): object {
   const grant = (): void => {};
   let now = 0;
   return {
-    // Each look is a second later.
+    // Each reading of the clock is a second later.
     clock: { now: () => (now += 1_000) },
     position: cursor(2, 20),
     verified: cursor(2, 10),

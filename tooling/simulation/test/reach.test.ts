@@ -12,7 +12,7 @@ import { reasonsOf } from '../src/reach/reasons.ts';
 import { reportOf } from '../src/reach/report.ts';
 import type { Source } from '../src/reach/sources.ts';
 
-/** A source that marks what it enters, types and all. */
+/** Loads a TypeScript source that is instrumented to record the branches it enters. */
 function load<T>(text: string): { readonly source: Source; readonly module: T } {
   const path = join(mkdtempSync(join(tmpdir(), 'smalti-reach-')), 'fixture.ts');
   const branches = branchesOf(path, text);

@@ -39,7 +39,7 @@ export const MEMBERS: readonly Member[] = ['n1', 'n2', 'n3'].map((id, i) => ({
 const TERM = 2 as Term;
 const HARD: HardState = { ...NO_HARD_STATE, term: TERM };
 
-/** A group of three, of which n1 leads term 2, as far as one invariant is concerned. No node is behind another. */
+/** A three-node group for testing one invariant. n1 leads term 2, and no node lags. */
 export class Scene {
   readonly truth: Truth;
   /** Milliseconds since the beginning. */
@@ -63,12 +63,12 @@ export class Scene {
     this.append({ kind: EntryKind.configuration, payload: encodeConfiguration(configuration) });
   }
 
-  /** What did not hold, or null. */
+  /** The violation, or null. */
   get violated(): string | null {
     return this.truth.violation?.what ?? null;
   }
 
-  /** What every log is, without anything pruned. */
+  /** The current log of every node, with nothing pruned. */
   get now(): LogNow {
     const terms = [{ first: 1 as Index, term: TERM }];
     const configurations = this.#entries.slice(0, 1);
@@ -79,7 +79,7 @@ export class Scene {
     return cursor(TERM, index);
   }
 
-  /** The leader writes that, everybody has it, and it is committed. @returns its index. */
+  /** Appends the entry on the leader, replicates it and commits it. @returns its index. */
   append(draft: EntryDraft, nodes: readonly string[] = this.truth.nodes, stamp = 0): number {
     const index = (this.#entries.length + 1) as Index;
     const entries = this.#framer.seal([draft], index, TERM, stamp);
@@ -93,7 +93,7 @@ export class Scene {
     return index;
   }
 
-  /** The members change by that step. @returns its index. */
+  /** Commits one step of a membership change. @returns its index. */
   change(outgoing: readonly Member[], nodes = this.truth.nodes): number {
     const configuration = { voters: MEMBERS, outgoing, learners: [] };
     const payload = encodeConfiguration(configuration);
@@ -109,7 +109,7 @@ export class Scene {
     return this.append({ kind: EntryKind.outcome, payload: encodeOutcome(outcome) });
   }
 
-  /** All of them have a checkpoint of a marker, and agree on it. @returns the index of the marker. */
+  /** Gives all nodes an agreed checkpoint at a new marker. @returns the index of the marker. */
   checkpoint(root = rootOf(1)): number {
     const marker = this.marker();
     for (const node of this.truth.nodes) this.keeps(node, marker, root);
@@ -124,7 +124,7 @@ export class Scene {
     this.truth.keeps(node, manifest);
   }
 
-  /** The log begins after that entry from now on. @param last where it ends then. */
+  /** Resets the node's log to begin after `index`. @param last the new end of the log. */
   resets(node: string, index: number, last: number): void {
     const base = this.at(index);
     const terms = last > index ? [{ first: (index + 1) as Index, term: TERM }] : [];

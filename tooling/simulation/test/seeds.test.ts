@@ -7,7 +7,7 @@ import { type Outcome, runPlan } from '../src/run/run-plan.ts';
 import { Totals } from '../src/run/totals.ts';
 
 const SEEDS = often(9, 16);
-/** Short runs meet more for their time; `pnpm sim` has the long ones. */
+/** Short runs cover more situations per second. `pnpm sim` does the long ones. */
 const LENGTH_MS = often(12_000, 30_000);
 
 function told(outcome: Outcome): string {
@@ -47,7 +47,7 @@ describe('each fault by itself', () => {
   );
 });
 
-/** The fault, every second. */
+/** Returns a plan that injects the fault every second. */
 function plansWith(name: string): Plan['faults'] {
   const found: Plan['faults'][number][] = [];
   for (let seed = 0; found.length < 10; seed++) {

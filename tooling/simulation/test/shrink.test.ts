@@ -5,7 +5,7 @@ import { draw, type Plan } from '../src/run/plan.ts';
 import { type Outcome, runPlan } from '../src/run/run-plan.ts';
 import { shrinkPlan } from '../src/run/shrink-plan.ts';
 
-/** Does not hold as soon as a process ends for the second time. */
+/** An invariant that fails as soon as a process exits for the second time. */
 const nobodyEndsTwice: WatchMaker = (truth) => {
   const ended = new Map<string, number>();
   return {
@@ -30,7 +30,7 @@ it('leaves of the faults of a failure those without which it passes, and tells h
     const others = shrunk.items.filter((item) => item !== left);
     expect((await run({ ...failed.plan, faults: others })).violation).toBeNull();
   }
-  // A plan is plain data: what is printed gives the same run.
+  // A plan is plain data, so its printed form reproduces the run.
   const again = await run(JSON.parse(JSON.stringify(outcome.plan)) as Plan);
   expect(again.digest).toBe(outcome.digest);
 

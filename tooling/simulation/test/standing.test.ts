@@ -10,14 +10,14 @@ import { statusIsTrue } from '../src/invariants/status-is-true.ts';
 import type { Sound, WatchMaker } from '../src/observe/watch.ts';
 import { MEMBERS, rootOf, Scene } from './scene.ts';
 
-/** What an invariant says of what happens after all has gone well. */
+/** Returns an invariant's verdict on events that follow a healthy history. */
 function after(invariant: WatchMaker, happens: (scene: Scene, marker: number) => void): string | null {
   const scene = new Scene(invariant);
   happens(scene, scene.checkpoint());
   return scene.violated;
 }
 
-/** A node says how it is doing, again and again for so many milliseconds. */
+/** Makes a node report its status repeatedly for the given time. */
 function stands(
   scene: Scene,
   node: string,

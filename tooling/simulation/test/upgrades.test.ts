@@ -6,7 +6,7 @@ import { type Outcome, runPlan } from '../src/run/run-plan.ts';
 
 const IDS = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
-/** A run in which each founder is started again with the new code, besides whatever else happens to it. */
+/** Runs a simulation in which each initial member is restarted with the new code, in addition to its other faults. */
 function upgraded(seed: number, atOnce = false): Promise<Outcome> {
   const { settings, faults, ...plan } = draw(seed, { lengthMs: 12_000 });
   const kills = IDS.map(
@@ -34,7 +34,7 @@ describe('nodes that are upgraded one by one', () => {
     });
   }
 
-  // Not where a member is gone for good: it cannot say what it knows.
+  // A run in which a member is gone for good cannot upgrade, because that member never reports its version.
   it('come to the new version in many runs', () => {
     expect(raised).toBeGreaterThan(seeds.length / 4);
   });

@@ -75,7 +75,7 @@ async function restore(changes: Partial<RestoreSettings> = {}) {
   return { code, out };
 }
 
-/** Looks into a directory as a node would. */
+/** Opens a directory as a node would. */
 async function look() {
   const [group] = groupsOf(toNetworkId(settings.network), KEYS.keys, platform.hasher);
   const wal = await openWal({ ...platform, disk: await openDisk(settings.data), node: toPeerId('n7') });
@@ -184,7 +184,7 @@ describe('smalti restore', () => {
     const { out } = await restore({ json: false, keyFile });
     const [, command = ''] = /\n {2}smalti (node --bootstrap .*)\n/.exec(out) ?? [];
     expect(command).toContain(`--id n7 --listen 127.0.0.1:9007 --data ${settings.data}`);
-    // It is whole: nothing is missing, and nothing is not known.
+    // The printed command is complete, with no missing or unknown flags.
     const run = vi.fn(async (_: NodeSettings) => 0);
     const errors: string[] = [];
     const told = { out: () => {}, error: (text: string) => void errors.push(text) };
@@ -299,7 +299,7 @@ describe('a restore that was not finished', () => {
   it('is so until the very end', async () => {
     await restore();
     const complete = readdirSync(settings.data).toSorted();
-    // What is there right before the last name is in its place.
+    // Recreate the state just before the last rename.
     const staging = join(settings.data, 'restore-unfinished');
     mkdirSync(staging);
     renameSync(join(settings.data, 'identity'), join(staging, 'identity'));

@@ -38,7 +38,7 @@ import { writeMarker } from '../../src/start/marker.ts';
 const GROUP = toGroupId('a1'.repeat(32));
 const SECTOR = 512;
 const platform = nodePlatform({ logger: silentLogger });
-/** What a node of three has: 20 entries, and the agreed checkpoint at entry 12. Tests get copies. */
+/** The directory of one of three nodes, with 20 entries and an agreed checkpoint at entry 12. Tests use copies. */
 let made: string;
 let dir: string;
 let data: string;
@@ -97,7 +97,7 @@ async function doctor(path = data, json = true) {
   return { code, ...said, report: json ? JSON.parse(said.out) : null };
 }
 
-/** All files with what is in them, and when they were changed. */
+/** Returns the contents and modification time of every file. */
 function files(folder = dir): unknown {
   return readdirSync(folder, { recursive: true, withFileTypes: true })
     .map((each) => join(each.parentPath, each.name))
@@ -115,7 +115,7 @@ function flip(file: string, at: number): void {
   writeFileSync(path, bytes);
 }
 
-/** Where what was written last begins. */
+/** Returns the offset of the last sector written. */
 function lastSector(file: string): number {
   const bytes = readFileSync(join(data, file));
   return Math.floor(bytes.findLastIndex((byte) => byte !== 0) / SECTOR) * SECTOR;

@@ -4,10 +4,10 @@ import { LogOutput, type WriteBytes } from '../../src/process/log-output.ts';
 
 type Done = Parameters<WriteBytes>[1];
 
-/** A descriptor that does with each write what the test says. */
+/** A file descriptor whose writes the test controls. */
 class Descriptor {
   written = '';
-  /** Bytes that it takes before it fails; with `EAGAIN` they come later. */
+  /** The number of bytes accepted before writes fail. With `EAGAIN`, the rest is written later. */
   room = Number.POSITIVE_INFINITY;
   error = 'ENOSPC';
   readonly #asked: { readonly bytes: Uint8Array; readonly done: Done }[] = [];
@@ -26,7 +26,7 @@ class Descriptor {
     this.clock,
   );
 
-  /** Answers what is asked, until nothing more is. */
+  /** Completes writes until none is pending. */
   answer(): void {
     for (let each = this.#asked.shift(); each !== undefined; each = this.#asked.shift()) {
       const { bytes, done } = each;
@@ -93,7 +93,7 @@ describe('the output of a log', () => {
     const lines = to.written.split('\n');
     expect(lines[0]).toBe('first');
     const kept = lines.filter((line) => line === long).length;
-    // It is told at once, and not with the next line, which may be long in coming.
+    // The loss is reported immediately, because the next line may not come for a long time.
     expect(lines.slice(-2)).toEqual([`${2_000 - kept} lost: the output is not being read`, '']);
     expect(kept * 1025).toBeLessThan(600_000);
     to.say('last');
@@ -103,7 +103,7 @@ describe('the output of a log', () => {
   it('gives up what waits when the process ends', () => {
     const to = new Descriptor();
     for (const line of ['a\n', 'b\n', 'c\n']) to.output.write(line);
-    // The first is being written by the system already.
+    // The operating system is already writing the first line.
     expect(Buffer.from(to.output.takeWaiting()).toString()).toBe('b\nc\n');
     to.answer();
     expect(to.written).toBe('a\n');

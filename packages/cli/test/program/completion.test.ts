@@ -15,7 +15,7 @@ async function scriptFor(shell: string) {
   return { code: await runProgram(['completion', shell], NOTHING, output), ...said };
 }
 
-/** What bash offers after these words, as it parts them; `files` or `directories` where it is to look for some itself. */
+/** Returns bash's completions after these words, split as bash splits them. `files` or `directories` means that bash completes paths. */
 async function offered(...words: string[]): Promise<string[]> {
   const { out } = await scriptFor('bash');
   const program = `${out}

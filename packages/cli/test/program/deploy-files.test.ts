@@ -18,7 +18,7 @@ beforeAll(() => {
 
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 
-/** What a shell gives the program, whose key and token are in a folder of this test. */
+/** Returns the arguments that a shell passes to the program. The key and token are in a folder of this test. */
 function wordsOf(script: string, env: Readonly<Record<string, string>>): string[] {
   const own = script.replaceAll('/key/', `${place}/`).replace('exec smalti', 'smalti');
   const shell = `smalti() { printf '%s\\n' "$@"; }; ${own}`;
@@ -27,7 +27,7 @@ function wordsOf(script: string, env: Readonly<Record<string, string>>): string[
   return stdout.trim().split('\n');
 }
 
-/** What the program makes of its words. */
+/** Returns the settings that the program parses from these arguments. */
 async function settingsOf(words: readonly string[]): Promise<NodeSettings> {
   let found: NodeSettings | undefined;
   const never = (): never => {

@@ -90,7 +90,7 @@ async function run(...args: string[]): Promise<Ran> {
   return { code, error, node, start, client, keys };
 }
 
-/** Right flags of a node, with one of them changed or (undefined) left out. */
+/** Returns valid node flags, with one of them changed or, if `value` is undefined, omitted. */
 function nodeArgs(name?: string, value?: string): string[] {
   const flags: Record<string, string | undefined> = {
     id: 'n1',

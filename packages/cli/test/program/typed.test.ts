@@ -17,7 +17,7 @@ const utf8 = (text: string): Buffer => Buffer.from(text, 'utf8');
 const utf16le = (text: string): Buffer => Buffer.from(text, 'utf16le');
 const utf16be = (text: string): Buffer => utf16le(text).swap16();
 
-/** How the same text is saved. */
+/** Different ways to save the same text. */
 const SAVED: readonly (readonly [string, (text: string) => Buffer])[] = [
   ['with a byte order mark', (text) => utf8(BOM + text)],
   ['with the line ends of Windows', (text) => utf8(text.replaceAll('\n', '\r\n'))],

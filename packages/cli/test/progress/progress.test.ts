@@ -6,7 +6,7 @@ import { isWatched, LastLine } from '../../src/progress/last-line.ts';
 
 const MIB = 1024 * 1024;
 
-/** What a terminal of that width shows after some bytes: its lines. */
+/** Returns the lines that a terminal shows after this output. */
 function screen(written: string): string[] {
   return written
     .split('\n')

@@ -47,10 +47,10 @@ const [GROUP] = groupsOf(toNetworkId('smalti'), KEYS.keys, platform.hasher) as [
 ];
 let dir: string;
 let settings: RecoverSettings;
-/** What listens at the address of n1, and is nobody's until a test makes it so. */
+/** The transport at n1's address. It belongs to no group until a test adds one. */
 let transport: Transport;
 
-/** What n3 has of a group of three: 20 entries, of which it knows 17 to be committed. */
+/** Create the directory of n3, one of three nodes: 20 entries, of which it knows 17 to be committed. */
 beforeEach(async () => {
   dir = mkdtempSync(join(tmpdir(), 'smalti-recover-'));
   settings = {
@@ -67,7 +67,7 @@ beforeEach(async () => {
   const voters = ['n1', 'n2', 'n3'].map((id, i) => ({
     id: toPeerId(id),
     incarnation: toIncarnation(`${i + 1}`.repeat(32)),
-    // Nobody listens at the first ports.
+    // Nothing listens on the lowest ports.
     address: id === 'n1' ? transport.address : `127.0.0.1:${i}`,
     preference: 'normal' as const,
   }));
@@ -114,7 +114,7 @@ async function recover(changes: Partial<RecoverSettings> = {}, typed: string | n
   return { code, out, questions };
 }
 
-/** Every file of the old directory with what is in it, but for who held the lock. */
+/** Returns the contents of every file in the old directory, except the record of the lock holder. */
 function old(): Record<string, string> {
   const names = readdirSync(settings.data).filter((name) => !name.startsWith('lock'));
   return Object.fromEntries(names.map((name) => [name, readFileSync(join(settings.data, name), 'base64')]));
@@ -281,7 +281,7 @@ describe('smalti recover', () => {
   it('leaves out what was never whole on the disk, and says each time what may be missing', async () => {
     const path = join(settings.data, 'wal-0000000001.log');
     const bytes = readFileSync(path);
-    // The last batch: a bit of what is written last turns over.
+    // Flip a bit in the last batch written.
     let at = bytes.length - 1;
     while (bytes[at] === 0) at -= 1;
     const file = openSync(path, 'r+');

@@ -46,12 +46,12 @@ async function prepare(settings: StartSettings): Promise<Prepared> {
 }
 
 async function settingsOf(changes: Partial<StartSettings> = {}): Promise<StartSettings> {
-  // Ports of this range are not given to others by the system, nor by `freePort`, so that they stay free.
+  // Neither the operating system nor `freePort` allocates ports in this range, so they stay free.
   const basePort = 11_000 + ((await freePort()) % 5_000);
   return { nodes: 3, basePort, data, fresh: false, logLevel: 'info', ...changes };
 }
 
-/** A group as `start` leaves it. */
+/** Creates a group's directories as `start` leaves them. */
 function madeGroup(nodes = 3): void {
   mkdirSync(data);
   writeFileSync(

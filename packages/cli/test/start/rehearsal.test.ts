@@ -3,7 +3,7 @@ import type { ParentMessage } from '../../src/process/index.ts';
 import type { ChildNode } from '../../src/start/child-node.ts';
 import { Rehearsal } from '../../src/start/rehearsal.ts';
 
-/** What is done to a node, instead of a process. */
+/** Records the actions on a node, in place of a process. */
 class FakeNode {
   readonly place: { readonly id: string; readonly http: string };
   readonly done: string[] = [];

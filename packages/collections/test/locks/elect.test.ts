@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Held } from '../../src/index.ts';
 import { LockBench, type Process, untilAborted } from './lock-bench.ts';
 
-/** Has processes lead, and tells who has begun and who has ended. */
+/** Makes the processes campaign, and records when each starts and stops leading. */
 function elections(names: readonly string[]) {
   const bench = new LockBench();
   const events: string[] = [];

@@ -35,7 +35,7 @@ describe('a lock', () => {
     expect(events).toEqual(['a1', 'b1', 'b2', 'b3'].flatMap((name) => [`${name} begins`, `${name} ends`]));
     expect(tokens).toEqual(tokens.toSorted((one, other) => one - other));
     expect(new Set(tokens).size).toBe(4);
-    // Nobody waited longer than a way or two after it was given back.
+    // No process waited more than one or two network trips after the lock was released.
     expect(sim.now).toBeLessThan(4 * 3 * TTL + 60);
     expect(await lockOf(a).holders()).toEqual([]);
   });
@@ -71,7 +71,7 @@ describe('a lock', () => {
     await bench.sim.runFor(10);
     const before = bench.log.length;
     await bench.sim.runFor(10 * TTL);
-    // Three renewals in its time, and one that waits looks when that is over.
+    // The holder renews three times per TTL, and a waiter checks when the TTL has passed.
     expect(bench.log.length - before).toBeLessThan(50);
     await bench.sim.complete(held.release());
     await bench.sim.complete(Promise.race(waiting));
@@ -134,7 +134,7 @@ describe('a holder', () => {
     const { bench, a, held, waiting } = await begun();
     a.node.pause();
     await bench.sim.complete(waiting);
-    // What it was about to do, it does in the first moment.
+    // A resumed process continues its work before its timers fire.
     expect(held.signal.aborted).toBe(false);
     expect(() => held.check()).toThrow(expect.objectContaining({ code: 'LOCK_LOST' }));
     expect(held.signal.aborted).toBe(true);

@@ -42,7 +42,7 @@ describe('work', () => {
     expect([begun.toSorted(), most]).toEqual([values, 3]);
     expect(begun.indexOf('mail 0')).toBeLessThan(3);
     expect(await queueOf(a).size()).toBe(0);
-    // Nobody asks for what is not there: one of the two each time that something comes.
+    // Workers do not poll an empty queue: one of the two asks each time a job arrives.
     const asked = bench.log.length;
     await sim.runFor(3_600_000);
     expect(bench.log.length).toBe(asked);
@@ -101,7 +101,7 @@ describe('work', () => {
     await sim.runFor(LEASE + 50);
     expect(story.slice(1)).toEqual(['b begins long 2']);
     stop.abort();
-    // What is under way is done.
+    // The jobs in progress are finished.
     await sim.complete(working);
     expect(story.slice(2)).toEqual(['b ends long']);
     expect(await queueOf(b).size()).toBe(0);
@@ -130,7 +130,7 @@ describe('a job that was taken', () => {
     const began = sim.now;
     expect(await sim.complete(queueOf(a).take({ timeoutMs: 500 }))).toBeUndefined();
     expect(Math.abs(sim.now - began - 500)).toBeLessThan(10);
-    // Whatever was handed out by the time somebody gives up is there for the next one, with all its attempts.
+    // A job that was handed out as the caller gave up is available to the next caller, with all its attempts.
     for (const after of [0, 1, 2, 3, 4]) {
       const stop = new AbortController();
       await sim.complete(queueOf(b).put('x'));
@@ -202,7 +202,7 @@ describe('a job that was taken', () => {
     expect(await write(first)).toMatchObject({ applied: false });
     expect(await write(second)).toMatchObject({ applied: true });
     expect([await results.size(), results.peek(0), await queueOf(a).size()]).toEqual([1, 'result of 2', 1]);
-    // It is ended, and that can be said again.
+    // The job has ended, and ending it again is allowed.
     await second.done();
   });
 });

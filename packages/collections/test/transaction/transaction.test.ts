@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Collections } from '../../src/index.ts';
 import { bench } from '../typed/support.ts';
 
-/** Looks at values for so many turns. */
+/** Returns a schema whose validation takes `turns` turns. */
 function slowSchema(turns: number) {
   const validate = async (value: unknown) => {
     for (let i = 0; i < turns; i++) await undefined;
@@ -102,7 +102,7 @@ describe('a transaction', () => {
       }),
       { seed: 9, numRuns: 25 },
     );
-    // Many have had to begin anew.
+    // Many transactions had to retry.
     expect(tries).toBeGreaterThan(written + 50);
   });
 
@@ -190,7 +190,7 @@ describe('a transaction', () => {
       return undefined;
     };
     expect(await triesOf(first, () => vec.popFront())).toBe(2);
-    // Nobody else has written, so nothing else is in the log than the transaction.
+    // There was no other writer, so the log contains only the transaction.
     const before = log.length;
     expect(
       await triesOf(

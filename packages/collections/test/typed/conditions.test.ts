@@ -4,7 +4,7 @@ import { bench } from './support.ts';
 
 type Bench = ReturnType<typeof bench>;
 
-/** Of each collection: fills it, looks at it, and changes what was looked at, or something else. */
+/** For each collection: how to fill it, read it, and change either the value that was read or another one. */
 const SIGHTS: Readonly<
   Record<
     string,

@@ -140,7 +140,7 @@ describe('a cell', () => {
     });
     await cell.set({ on: false }, { ttlMs: 60_000 });
     expect(machine.query({ op: 'get', key: 'switch' })).toEqual({ kind: 'value', value: '{"on":false}' });
-    // It holds while the value is the same, and expires at the same time.
+    // The condition holds while the value and its expiry are unchanged.
     expect(await cell.compareExchange({ on: false }, undefined)).toMatchObject({
       exchanged: true,
       current: undefined,

@@ -43,7 +43,7 @@ const sessions = [{ key: textCodec.encode('c1'), value: noise(9000, 4) }];
 function fetchAll(root: PartName, from: Parts, have: Parts, whole: (name: PartName) => boolean): PartPlan {
   const plan = new PartPlan({ root, hasher: nodeHasher, whole });
   while (!plan.done) {
-    // Answers come in another order than they were asked for.
+    // Replies arrive in a different order from the requests.
     for (const name of [...plan.take(7)].reverse()) {
       const bytes = from.get(name) as Uint8Array;
       have.set(name, bytes);
@@ -98,7 +98,7 @@ describe('a walk over split items', () => {
           }
         }
         expect(show(seen)).toEqual(show(given));
-        // A few rounds for each group, and one for as many segments as are asked for together.
+        // Expect a few rounds per group, and one round per batch of segments.
         const bytes = all.reduce((sum, length) => sum + length, 0);
         expect(gets).toBeLessThan(8 + 4 * Math.ceil(bytes / (128 * 1024)) + all.length / 4);
       }),
@@ -143,7 +143,7 @@ describe('a checkpoint', () => {
         cutter.step(10_000).reduce((sum, { bytes }) => sum + bytes.length, 0),
       );
     }
-    // The last of it may be a segment, and then the lists and leaves above it.
+    // The last step may add a segment, and then the lists and leaves above it.
     expect(largest).toBeLessThanOrEqual(10_000 + 4 * FORMAT.maxBytes);
     expect(Math.max(...asked)).toBe(1);
   });
@@ -160,7 +160,7 @@ describe('a checkpoint', () => {
   it('yields children before parents, and the root last', () => {
     const { checkpoint, parts, order } = cutAll({ machine: items, sessions });
     expect(order.at(-1)).toBe(checkpoint.name);
-    // What is missing is named, and not looked into.
+    // A missing chunk is listed, but not traversed.
     expect(reached(checkpoint.name, new Map())).toEqual({ names: [checkpoint.name], read: 1 });
     const { names } = reached(checkpoint.name, parts);
     expect(new Set(names)).toEqual(new Set(parts.keys()));
@@ -209,7 +209,7 @@ describe('a checkpoint', () => {
         /its parent lists/,
       );
     }
-    // The same items, cut with other bounds, under a root that says otherwise.
+    // The same items, chunked with other bounds than their root declares.
     const other = cutAll({ machine: items }, { ...FORMAT, targetBytes: 3000 });
     const lie = encodeRoot({ ...other.checkpoint.root, format: FORMAT });
     const name = toPartName(Buffer.from(nodeHasher.sha256(lie)).toString('hex'));
@@ -299,7 +299,7 @@ describe('a part plan', () => {
         const fetched: Parts = new Map();
         fetchAll(to.checkpoint.name, to.parts, fetched, (name) => from.parts.has(name));
         const missing = [...to.parts.keys()].filter((name) => !from.parts.has(name));
-        // The root is always asked for: what it names may be whole, and it says what that is.
+        // The root is always requested: its children may be complete, but only the root lists them.
         expect(new Set(fetched.keys())).toEqual(new Set([to.checkpoint.name, ...missing]));
       }),
       { numRuns: 50 },

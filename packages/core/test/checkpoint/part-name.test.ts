@@ -3,7 +3,7 @@ import { isNameOf, nameOfPart, type PartName } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
 import { cutTree, item, noise } from './parties.ts';
 
-/** Counts what is hashed. */
+/** Returns a hasher that counts its work. */
 function counted() {
   let hashed = 0;
   const hasher = {
@@ -23,7 +23,7 @@ describe('the name of a part', () => {
     const name = nameOfPart(bytes, nodeHasher);
     for (let i = 0; i < 3; i++) expect(isNameOf(name, bytes, hasher)).toBe(true);
     expect(count()).toBe(1);
-    // What is read from a disk is another array, whatever was put there.
+    // A read from disk returns a different array from the one that was stored.
     const read = bytes.slice();
     expect(isNameOf(name, read, hasher)).toBe(true);
     expect(count()).toBe(2);

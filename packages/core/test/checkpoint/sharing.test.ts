@@ -9,7 +9,7 @@ const base = Array.from({ length: ITEMS }, (_, i) => item(i));
 const before = cutTree(base);
 const total = bytesOf(before.parts);
 
-/** What a change costs, of all bytes. */
+/** Returns the cost of a change as a fraction of all bytes. */
 function cost(items: readonly SnapshotItem[]): number {
   return newBytes(before.parts, cutTree(items).parts) / total;
 }
@@ -31,7 +31,7 @@ describe('the data shared by two states', () => {
   });
 
   it('is everything except one path and a few neighbours when one item changes', () => {
-    // Of each of the three levels the node that holds it, and those up to where the borders fall together again.
+    // On each of the three levels, the node with the change is new, as are the nodes up to where the chunk boundaries realign.
     const bytes = (items: readonly SnapshotItem[]): number => newBytes(before.parts, cutTree(items).parts);
     for (let i = 0; i < ITEMS; i += often(9001, 3001)) {
       expect(bytes(base.with(i, item(i, 1)))).toBeLessThanOrEqual(3 * FORMAT.maxBytes);
@@ -58,7 +58,7 @@ describe('the data shared by two states', () => {
               what === 'update' ? at * 2 : at * 2 + 1,
               item(at, version, what === 'update' ? 100 : 90),
             );
-          // An item that was inserted stands behind the one whose number it shares.
+          // An inserted item follows the item whose number it shares.
           const items = [...state]
             .sort(([a], [b]) => a - b)
             .map(([n, each]) => (n % 2 === 0 ? each : { ...each, key: new Uint8Array([...each.key, 0]) }));
@@ -67,7 +67,7 @@ describe('the data shared by two states', () => {
           all += bytesOf(next.parts);
           last = next;
         }
-        // A change of one of 3000 items renews a few nodes of about 160.
+        // Changing one of 3000 items rewrites a few of about 160 nodes.
         expect(fresh / all).toBeLessThan(0.1);
       }),
       { numRuns: often(4, 15), seed: 1 },

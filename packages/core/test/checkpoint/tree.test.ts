@@ -16,7 +16,7 @@ import {
 import { nodeHasher } from '../node-hasher.ts';
 import { bytesOf, cutTree, FORMAT, item, itemsOf, newBytes, noise, SMALL, show } from './parties.ts';
 
-/** Items of all lengths, those that are split among them, in canonical order. */
+/** Items of all lengths, including ones that are split, in canonical order. */
 const states = fc
   .uniqueArray(
     fc.record({
@@ -31,7 +31,7 @@ const states = fc
       .sort((a, b) => compareBytes(a.key, b.key)),
   );
 
-/** A part as it would be written by what was read of it. */
+/** Decodes a chunk and encodes it again. */
 function rewritten(bytes: Uint8Array): Uint8Array {
   const part = decodePart(bytes);
   const writer = new ByteWriter();
@@ -176,7 +176,7 @@ describe('the tree of a checkpoint', () => {
   });
 
   it('keeps an item in one segment if it fits', () => {
-    // Its key's length is in front of it, and the kind of the part.
+    // The item is preceded by the length of its key and the kind of the chunk.
     const most = SEGMENT_BOUNDS * FORMAT.maxBytes - 5;
     for (const [length, parts] of [
       [most, 2],
@@ -201,7 +201,7 @@ describe('the tree of a checkpoint', () => {
       given += 100;
       lengths.push(given - out);
     }
-    // At most what fits into one open node of each of three levels waits.
+    // At most one open node on each of three levels is buffered.
     expect(Math.max(...lengths)).toBeLessThanOrEqual(3 * FORMAT.maxBytes);
   });
 });

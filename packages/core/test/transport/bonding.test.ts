@@ -3,7 +3,7 @@ import type { Challenge, Open, Prove } from '../../src/index.ts';
 import { Board, type HandLink } from './board.ts';
 import { acceptor, opener, party } from './parties.ts';
 
-/** A member dials, and says all that it has to say. */
+/** A member dials in and completes its side of the handshake. */
 function comes(board: Board, name = 'n2', boot = '1'): HandLink {
   const link = board.accept();
   const member = opener(party(name, { boot }));
@@ -12,20 +12,20 @@ function comes(board: Board, name = 'n2', boot = '1'): HandLink {
   return link;
 }
 
-/** The other side of a link answers each ping that it has not answered yet. */
+/** Answers every unanswered ping on the link. */
 function answersPings(link: HandLink, upTo = Number.POSITIVE_INFINITY): void {
   const count = (kind: number, frames: readonly Uint8Array[]) => frames.filter(([of]) => of === kind).length;
   for (let left = Math.min(count(4, link.sent), upTo); left > 0; left--)
     link.events?.frame('control', Uint8Array.of(5, 0));
 }
 
-/** How a bond on that channel was ended by this side, or null. */
+/** Returns the reason with which this side ended the bond on the channel, or null. */
 function endedWith(link: HandLink): string | null {
   const end = link.sent.find(([kind, channel]) => kind === 2 && channel === 1);
   return end === undefined ? null : new TextDecoder().decode(end);
 }
 
-/** Who is dialled says that it is n2, and proves nothing. */
+/** The dialled peer claims to be n2, without proof. */
 function claims(link: HandLink, channel = 1): void {
   link.say(channel, acceptor(party('n2')).receive(link.heard(channel) as Open).reply as Challenge);
 }
@@ -38,7 +38,7 @@ describe('an impostor at a dialled address that claims the id of a member', () =
     claims(stranger);
     expect(comes(board).heard(1)).toMatchObject({ kind: 'refuse', code: 'ALREADY_BONDED', quiet: true });
     board.clock.pass(1500);
-    // It has tried again meanwhile, as it does when nothing came of either dial.
+    // The peer has retried meanwhile, as it does when both dials fail.
     expect(comes(board).heard(1)).toMatchObject({ kind: 'bonded' });
     expect(board.peers).toEqual(['n2']);
     expect(stranger.heard(1)).toMatchObject({ kind: 'refuse', code: 'ALREADY_BONDED' });
@@ -95,7 +95,7 @@ describe('a second process with the data directory of a bonded member', () => {
     expect(board.group.bonds.map(({ peer }) => peer.boot)).toEqual(['1'.repeat(16)]);
     expect(board.events).toEqual(['bonded 1']);
     expect(board.refusals.map(({ code }) => code)).toEqual(['ALREADY_BONDED', 'ALREADY_BONDED']);
-    // A third one is another matter: the first may have gone since it answered.
+    // A third boot is different: the first may have exited since it answered.
     expect(comes(board, 'n2', '3').heard(1)).toMatchObject({ kind: 'refuse' });
   });
 

@@ -58,10 +58,10 @@ const message: fc.Arbitrary<HandshakeMessage> = fc.oneof(
   }),
 );
 
-/** Whether the bytes are a message; anything but a refusal with a code is a failure. */
+/** Returns whether the bytes decode. Any error other than a coded refusal fails the test. */
 function readable(input: Uint8Array): boolean {
   try {
-    // What can be read is written the same: there is one way to say each thing, so that a transcript is what was said.
+    // Decoded input encodes to the same bytes. The encoding is canonical, so a transcript matches what was sent.
     expect(Buffer.from(encodeHandshake(decodeHandshake(input))).equals(input)).toBe(true);
     return true;
   } catch (error) {

@@ -8,7 +8,7 @@ import { opener, party } from './parties.ts';
 const EVERY = 100;
 const LONG = 1_000_000;
 
-/** The two ends of a link with so many bonds; what they send waits until it is carried. */
+/** Returns both ends of a link with `bonds` bonds. Messages are queued until the test delivers them. */
 function bench(bonds = 3) {
   const clock = new ManualClock();
   const wires = { ab: [] as (() => void)[], ba: [] as (() => void)[] };

@@ -12,7 +12,7 @@ function set(key: string, value: string): KvCommand {
   return { op: 'set', key, value, get: false, ...OTHERS };
 }
 
-/** What is told of the key after that place: index, member and what is there. */
+/** Returns the changes of the key after `place`: index, member and value. */
 function told(changes: Changes, key: string, place: number): unknown {
   const found: unknown[] = [];
   for (let next = changes.next(key, place); next !== null; next = changes.next(key, next.place)) {
@@ -76,7 +76,7 @@ describe('changes', () => {
     machine.apply(set('s', 'v'), { time: 0, at: { index: 5 } });
     machine.installSnapshot(other.createSnapshot());
     expect([told(changes, 's', place), told(changes, 's', changes.place)]).toEqual(['lost', []]);
-    // Nobody knows yet which entry the new state is of.
+    // The index of the new state is not known yet.
     expect(changes.placeAfter(7)).toBe(null);
     machine.apply(set('s', 'w'), { time: 0, at: { index: 100 } });
     expect(changes.placeAfter(98)).toBe(null);

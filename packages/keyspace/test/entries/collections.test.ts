@@ -52,7 +52,7 @@ const text = fc.oneof(
 interface Step {
   readonly system: boolean;
   readonly key: string;
-  /** Mostly it is taken as what it is. */
+  /** Usually the key is accessed as its actual type. */
   readonly other: Type | null;
   readonly sets: readonly (readonly [string, string, number, number])[];
   readonly deletes: readonly string[];
@@ -65,7 +65,7 @@ const step: fc.Arbitrary<Step> = fc.record({
   system: fc.boolean(),
   key,
   other: fc.constantFrom(null, null, null, null, null, ...TYPES),
-  // Enough of them, now and then, that the collection is no small one.
+  // Sometimes add enough members that the collection leaves its small representation.
   sets: fc
     .tuple(
       fc.constantFrom(0, 1, 3, 30, 90),
@@ -84,14 +84,14 @@ const step: fc.Arbitrary<Step> = fc.record({
   after: fc.constantFrom('nothing', 'nothing', 'capture', 'install', 'remove', 'expire'),
 });
 
-/** What a type keeps of a member. */
+/** Returns the item that a type stores for a member. */
 function itemOf(type: Type, value: string, number: number, expiry: number, time: number): KvItem {
   if (type === 'set') return '';
   if (type === 'zset') return scoreText(number) + (value === '' ? '' : `\x01${value}`);
   return type === 'hash' && expiry > 15 ? { value, at: time + expiry - 15 } : value;
 }
 
-/** What should be there: everything is looked at each time. */
+/** The reference model, which scans all data on every operation. */
 class Model {
   readonly all = new Map<string, { type: Type; at: number | null; entries: Map<string, KvItem> }>();
 

@@ -34,7 +34,7 @@ const command: fc.Arbitrary<KvCommand> = fc.oneof(
   }),
 );
 
-/** What a plain map would make of it. The result is a number or a text, null for an error. */
+/** Applies the command to a plain map. Returns a number or a string, or null for an error. */
 function follow(hash: Hash, command: KvCommand, time: number): number | string | null {
   const sizeBefore = hash.size;
   switch (command.op) {

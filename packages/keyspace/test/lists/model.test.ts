@@ -33,7 +33,7 @@ const command: fc.Arbitrary<KvCommand> = fc.oneof(
 
 const ERROR = 'error';
 
-/** Lists as arrays; the result is a number, a text, several, null, or that it went wrong. */
+/** Models lists as arrays. A result is a number, a string, several strings, null or an error. */
 class Model {
   readonly lists: Record<string, string[]> = { l: [], m: [] };
 
@@ -159,7 +159,7 @@ describe('a list', () => {
     machine.apply({ op: 'push', key: 'l', side: 'right', when: 'always', values: array }, { time: 0 });
     for (let at = 0; at < 5_000; at++) {
       const values = [String(at)];
-      // Towards the same place from both sides, and now and then several at once.
+      // Insert towards the same position from both sides, sometimes several elements at once.
       const index = at % 3 === 0 ? 1 : 2;
       if (at % 100 === 0) values.push('more', 'and more');
       machine.apply({ op: 'splice', key: 'l', index, remove: 0, values }, { time: 0 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { OpenCollection } from '../../src/entries/open-collection.ts';
 import { insertAt, push } from '../../src/lists/places.ts';
 
-/** The first and the last place that there are. */
+/** The first and last possible positions. */
 const ENDS = { first: '\0\0\0\0\0\0\0', last: '\x1f\xff\xff\xff\xff\xff\xff' };
 
 function listOf(...places: readonly string[]): OpenCollection {

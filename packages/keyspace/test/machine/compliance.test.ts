@@ -23,7 +23,7 @@ function value(random: Random): string {
     : Buffer.from(random.bytes(5)).toString('latin1');
 }
 
-/** One that version 1 has. */
+/** Returns a command that machine version 1 supports. */
 function oldCommand(random: Random): KvPlainCommand {
   const key = random.pick(KEYS);
   switch (random.below(8)) {
@@ -56,7 +56,7 @@ function oldCommand(random: Random): KvPlainCommand {
   }
 }
 
-/** Large enough, now and then, that the hash is no small one. */
+/** Returns fields, sometimes enough that the hash leaves its small representation. */
 function fields(random: Random): [string, string][] {
   return Array.from({ length: random.below(random.chance(0.1) ? 90 : 4) }, () => {
     return [`${random.pick(KEYS)}${random.below(99)}`, value(random)];
@@ -80,7 +80,7 @@ function plainCommand(random: Random): KvPlainCommand {
   return oldCommand(random);
 }
 
-/** Holders come, stay and go. */
+/** Returns a command that acquires, renews or releases a lock. */
 function lockCommand(random: Random): KvCommand {
   const [name, holder] = [random.pick(KEYS), random.pick(KEYS)];
   if (random.chance(0.3)) return { op: 'release', name, holder };
@@ -95,7 +95,7 @@ function lockCommand(random: Random): KvCommand {
   };
 }
 
-/** Jobs come, are taken, and end. */
+/** Returns a command that adds, takes or finishes jobs. */
 function jobCommand(random: Random): KvCommand {
   const name = random.pick(KEYS);
   if (random.chance(0.4)) return { op: 'put', name, delay: random.below(500), payloads: keys(random) };
@@ -144,7 +144,7 @@ function step(random: Random): Exclude<KvQuery, { op: 'scan' }> {
 const cases = stateMachineSuite({
   abilities: ['rejects', 'time', 'snapshot', 'versions'],
   create: () => new KvMachine(),
-  // What the code of version 1 wrote is compared by a sample of its bytes.
+  // The output of the real version 1 code is checked separately, against a sample of its bytes.
   older: { create: () => Object.assign(new KvMachine(), { version: 1 }), command: oldCommand },
   command,
   query,

@@ -12,10 +12,10 @@ it('many steps that ask for much are answered with little, and soon', () => {
   });
   const result = machine.apply({ op: 'transaction', conditions: [], steps }, { time: 0 });
   const results = result.kind === 'results' ? result.results : [];
-  // A value counts for 16 bytes besides its own: 64 MiB are 66 times a thousand.
+  // Each value counts 16 extra bytes, so 64 MiB hold 66 times a thousand values.
   expect(results.map((each) => each === TOO_MUCH).indexOf(true)).toBe(66);
   expect(results.slice(66).every((each) => each === TOO_MUCH)).toBe(true);
-  // Each query by itself, and each entry, has all of it again.
+  // Each query and each entry gets the full allowance again.
   expect(machine.query({ op: 'hget', key: 'h', fields: ['1'] })).toHaveProperty('values');
 });
 

@@ -93,7 +93,7 @@ const command: fc.Arbitrary<KvCommand> = fc.oneof(
   { weight: 1, arbitrary: transaction },
 );
 
-/** Time passes between commands, sometimes. */
+/** Time sometimes passes between commands. */
 const step = fc.record({ command, passed: fc.oneof(fc.constant(0), fc.nat({ max: 40 })) });
 
 function set(key: string, value: string, more: Partial<Extract<KvCommand, { op: 'set' }>> = {}): KvCommand {
@@ -196,7 +196,7 @@ describe('KvMachine', () => {
     for (const write of [set('k', 'w', { when: 'nx' }), set('k', 'w', { expiry: 'keep' })]) {
       const machine = new KvMachine();
       machine.apply(set('k', 'v', { expiry: 100 }), AT_0);
-      // More expire than one command removes, and this key is the last of them.
+      // More keys expire than one command removes, and this key is the last of them.
       for (let i = 0; i < 100; i++) machine.apply(set(`a${i}`, 'v', { expiry: 100 }), AT_0);
       expect(machine.apply(write, { time: 100 })).toEqual({ kind: 'ok' });
       expect(machine.query({ op: 'expiry', key: 'k' })).toEqual({ kind: 'expiry', at: null, time: 100 });

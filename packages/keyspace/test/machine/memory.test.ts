@@ -35,7 +35,7 @@ it('what the state takes is what its items take, however it came about', () => {
       commands.forEach((each, i) => {
         machine.apply(each, { time: 1_000 + 3 * i });
       });
-      // A state that was made of the items alone has no history.
+      // A state restored from the items alone is independent of its history.
       const [snapshot, other] = [machine.createSnapshot(), new KvMachine()];
       const copy = other.emptySnapshot(1);
       copy.append(snapshot.items(0, snapshot.length));

@@ -106,7 +106,7 @@ describe('a snapshot of the key-value machine', () => {
       const empty = machine.emptySnapshot(1);
       for (let at = 0, piece = 1; at < captured.length; at += piece, piece = 1 + ((piece * 7) % 500)) {
         empty.append(captured.items(at, Math.min(captured.length, at + piece)));
-        // Whoever looks in between changes nothing.
+        // Reading in between changes nothing.
         if (piece % 5 === 0) expect(empty.length).toBe(Math.min(captured.length, at + piece));
       }
       const other = new KvMachine();
@@ -126,7 +126,7 @@ describe('a snapshot of the key-value machine', () => {
     const machine = new KvMachine();
     const set = { op: 'set', key: 'k', value: 'v', when: 'always', get: false } as const;
     machine.apply({ ...set, expiry: 10 }, { time: 1000 });
-    // More expire than one command removes.
+    // More keys expire than one command removes.
     for (let i = 0; i < 40; i++) machine.apply({ ...set, key: `k${i}`, expiry: 10 }, { time: 1000 });
     machine.apply({ ...set, key: 'z', expiry: 'never' }, { time: 5000 });
     const other = new KvMachine();

@@ -46,7 +46,7 @@ describe('a transaction', () => {
     );
     const round = fc.record({
       watched: fc.uniqueArray(key),
-      /** What others do after the look, and how much time passes. */
+      /** The steps of other clients after the read, and the time that passes. */
       between: fc.oneof(fc.constant([]), fc.array(step, { maxLength: 2 })),
       passed: fc.nat({ max: 20 }),
       steps: fc.array(step, { maxLength: 6 }),
@@ -90,7 +90,7 @@ describe('a transaction', () => {
     machine.apply(set('absent', ''), { time: 11 });
     machine.apply({ op: 'expire', key: 'lasts', in: 100, when: 'always' }, { time: 11 });
     expect(tried(12)).toEqual([UNMET, UNMET, UNMET]);
-    // What is there again as it was is the same.
+    // A key that returns to its earlier state counts as unchanged.
     machine.apply({ op: 'persist', key: 'lasts' }, { time: 13 });
     machine.apply({ op: 'del', keys: ['absent'] }, { time: 13 });
     expect(tried(14)).toEqual([done(6), UNMET, done(7)]);
@@ -130,7 +130,7 @@ describe('a transaction', () => {
       fc.record({ op: fc.constant('del' as const), keys: fc.array(key, { maxLength: 2 }) }),
     );
     const seen = { applied: 0, undone: 0 };
-    /** Watchers are told what a plain transaction tells, and nothing of what was undone. */
+    /** Watchers receive the same changes as for a plain transaction, and none that were rolled back. */
     const toldBy = (machine: KvMachine) => ['a', 'b', 'c'].map((each) => toldOf(machine, each));
     const bytesOf = (machine: KvMachine): unknown => {
       const snapshot = machine.createSnapshot();

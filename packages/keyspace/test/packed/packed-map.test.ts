@@ -5,7 +5,7 @@ import { expiryOf, type KvItem, LONG_TEXT } from '../../src/machine/item.ts';
 import { Block } from '../../src/packed/block.ts';
 import { PackedMap } from '../../src/packed/index.ts';
 
-/** A map beside a plain one, on which everything is done in the slowest way. */
+/** A packed map paired with a naive reference model. */
 class Pair {
   readonly packed: PackedMap;
   readonly plain: Map<string, KvItem>;
@@ -43,7 +43,7 @@ class Pair {
     expect([...packed.entries()]).toEqual(sorted);
     expect([...packed.keys(from)]).toEqual(sorted.map(([key]) => key).filter((key) => key >= from));
     expect(packed.size).toBe(sorted.length);
-    // What was made of the items alone is the same.
+    // A map restored from the items alone is equal.
     const copy = new PackedMap();
     const items = itemsFrom(packed, 0);
     for (const item of items) expect(copy.append(item)).toBe(true);
@@ -59,7 +59,7 @@ class Pair {
   }
 }
 
-/** Read in pieces of ten. */
+/** Reads the items in batches of ten. */
 function itemsFrom(map: PackedMap, first: number): SnapshotItem[] {
   const reader = map.reader(first);
   const items: SnapshotItem[] = [];
@@ -71,7 +71,7 @@ function shown(items: readonly SnapshotItem[]): string {
   return items.map(({ key, value }) => `${key.join()} ${value.join()}`).join('\n');
 }
 
-/** Keys that share much or nothing, have zeros and high bytes, and begin each other. */
+/** Returns keys with long or no common prefixes, with zero and high bytes, and that are prefixes of each other. */
 function keyOf(random: SimRandom, most: number): string {
   const number = random.below(most);
   const kinds = [
@@ -96,7 +96,7 @@ it.each([100, 1_000])('holds what a plain map holds, and so do its copies, of up
   for (let step = 0; step < 1_500; step++) {
     const pair = pairs[random.below(pairs.length)] as Pair;
     const key = keyOf(random, most);
-    // It grows and shrinks in turns.
+    // The map alternately grows and shrinks.
     if (random.below(10) < (step % 750 < 450 ? 7 : 2)) pair.set(key, itemOf(random));
     else pair.delete(key);
     pair.ask(keyOf(random, most));
@@ -112,7 +112,7 @@ it('gives the same items, whether strings came before it was copied or afterward
   for (let round = 0; round < 25; round++) {
     const pair = (pairs[random.below(pairs.length)] as Pair).clone();
     const keys = [...pair.plain.keys()];
-    // Mostly strings at keys that are there: a few in each block, or many in one.
+    // Mostly write strings to existing keys: a few in each block, or many in one.
     const most = random.below(2) === 0 ? keys.length : 20;
     for (let left = random.below(80); left > 0; left--) {
       const key = keys[random.below(most)] as string;
@@ -134,7 +134,7 @@ it('holds what a plain map holds, whichever of its copies are released', () => {
   const random = new SimRandom('released');
   const pairs = [new Pair()];
   for (let i = 0; i < 200; i++) pairs[0]?.set(keyOf(random, 400), itemOf(random));
-  /** Items that were read, and what they were then. */
+  /** Items that were read, with their contents at that time. */
   const read: [SnapshotItem[], string][] = [];
   for (let round = 0; round < 120; round++) {
     const pair = pairs[random.below(pairs.length)] as Pair;
@@ -157,7 +157,7 @@ it('holds what a plain map holds, whichever of its copies are released', () => {
     expect([...packed.entries()]).toEqual(sorted);
     const items = itemsFrom(packed, 0);
     read.push([items, shown(items)]);
-    // Twice is once.
+    // Releasing twice is the same as releasing once.
     packed.release();
     packed.release();
   }
@@ -169,14 +169,14 @@ it('gives the items of a copy as they were, when a block gets bytes of its own i
   const keys = Array.from({ length: 84 }, (_, i) => `key ${String(i).padStart(3, '0')}`);
   const pair = new Pair();
   for (const key of keys) pair.set(key, 'first');
-  // Strings come beside the bytes of the second block, which the copy has, too.
+  // Strings are added beside the bytes of the second block, which the copy shares.
   pair.clone();
   for (const key of keys.slice(64).filter((_, i) => i % 5 === 1)) pair.set(key, 'a longer one', 1e6);
   const { packed } = pair.clone();
   const expected = shown(itemsFrom(packed, 0));
   const [reader, items] = [packed.reader(), [] as SnapshotItem[]];
   reader.read(70, items);
-  // The first block becomes so small that it is joined with the second.
+  // The first block shrinks until it is merged with the second.
   for (const key of keys.slice(0, 60)) pair.delete(key);
   reader.read(14, items);
   expect(shown(items)).toBe(expected);
@@ -245,7 +245,7 @@ it('takes no item whose key is not after all others', () => {
 it('has nothing at a key that is no latin1, however much it is like another', () => {
   const map = new PackedMap();
   for (const key of ['ka', 'kb', 'kc', 'k1aaaaaa']) map.set(key, 'v');
-  // As bytes, each would be one of those.
+  // If truncated to bytes, each of these would equal an existing key.
   const others = ['k\u0161', 'k\u0162', 'k1aaaaa\u0161', '\u016ba'];
   expect(others.map((key) => map.get(key))).toEqual(others.map(() => undefined));
 });

@@ -60,7 +60,7 @@ interface Scored {
   readonly value: string | null;
 }
 
-/** A sorted set as an array, sorted whenever it is looked at. */
+/** Models a sorted set as an array that is sorted on every read. */
 class Model {
   #all: Scored[] = [];
 
@@ -152,7 +152,7 @@ function plain(result: KvResult): unknown {
   return result.kind === 'error' ? 'error' : 'value' in result ? result.value : result.kind;
 }
 
-/** With 0 for -0, wherever it is. */
+/** Replaces -0 with 0, recursively. */
 function unsigned(value: unknown): unknown {
   if (typeof value === 'number') return value + 0;
   if (Array.isArray(value)) return value.map(unsigned);
@@ -176,7 +176,7 @@ describe('a sorted set', () => {
           for (const each of commands) {
             const result = machine.apply(kvCommands.decode(kvCommands.encode(each)), { time: 0 });
             const expected = model.apply(each);
-            // Equal numbers, 0 and -0 among them, are one.
+            // 0 and -0 count as equal.
             expect(unsigned(plain(result))).toEqual(unsigned(expected));
           }
           const found = model.select(range, direction === 'down');

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine, kvCommands } from '../../src/index.ts';
 
-/** Applies what comes out of the log. */
+/** Returns a machine that has applied the commands, decoded as from the log. */
 function machineWith(...commands: readonly KvCommand[]): KvMachine {
   const machine = new KvMachine();
   for (const each of commands) machine.apply(kvCommands.decode(kvCommands.encode(each)), { time: 1_000 });
@@ -29,7 +29,7 @@ describe('a copy of a key', () => {
     expect(sizes).toMatchObject([{ value: 1 }, { value: count - 1 }, { value: count + 1 }]);
     const first = machine.query({ op: 'zrange', key: 'c', range, direction: 'up', offset: 0, count: 1 });
     expect(first).toMatchObject({ members: [{ member: 'new', score: -1 }] });
-    // As a checkpoint has it, which knows nothing of what was shared.
+    // Restore from a checkpoint, which does not preserve sharing.
     const loaded = new KvMachine();
     loaded.installSnapshot(machine.createSnapshot());
     expect(loaded.memory).toBe(machine.memory);

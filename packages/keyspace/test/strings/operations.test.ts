@@ -28,7 +28,7 @@ function toCommand(step: Step): KvCommand {
   return { op: 'set', key, value, when: 'always', expiry: 'never', get: false };
 }
 
-/** What a plain map of strings would make of it. */
+/** Applies the step to a plain map of strings. */
 function follow(model: Map<string, string>, step: Step): void {
   const before = model.get(step.key);
   if (step.does === 'rename') {
@@ -56,7 +56,7 @@ describe('parts and names of strings', () => {
         }
         expect([...machine.capture().entries()]).toEqual([...model].sort());
         const value = model.get('a') ?? '';
-        // Redis takes an end before the value for its first byte.
+        // Redis clamps an end before the start of the value to its first byte.
         const end = to < 0 ? Math.max(0, to + value.length) : to;
         const expected = from < 0 && to < 0 && from > to ? '' : value.slice(from, end + 1);
         const found = machine.query({ op: 'getrange', key: 'a', from, to });

@@ -13,16 +13,16 @@ import { deadIn, idOf, jobId, shownId } from '../../src/system/kept-job.ts';
 
 type Settle = Extract<KvCommand, { op: 'settle' }>;
 
-/** A job, as a plain program would keep it. */
+/** A job in the reference model. */
 interface ModelJob {
-  /** Counts all jobs. */
+  /** A sequence number across all jobs. */
   readonly number: number;
   due: number;
   token: number;
   attempt: number;
 }
 
-/** A queue, as a plain program would keep it. */
+/** A queue in the reference model. */
 class ModelQueue {
   readonly open: ModelJob[] = [];
   readonly dead: ModelJob[] = [];
@@ -56,7 +56,7 @@ class ModelQueue {
   }
 }
 
-/** What the machine has of a queue, in the same words. */
+/** Returns the machine's state of a queue in the model's form. */
 function stateOf(machine: KvMachine, name: string): unknown {
   const result = machine.query({ op: 'jobs', name, after: null, dead: 1_000 });
   if (result.kind !== 'results') return result;
@@ -187,7 +187,7 @@ describe('a queue of work', () => {
       return result.kind === 'jobs' ? result.jobs.length : result;
     });
     const next = (at: number | null) => ({ kind: 'expiry', at, time: 2 });
-    // Those that were taken once are given up, as many at a time.
+    // Jobs that were taken once are given up, in batches of the same size.
     expect(sizes).toEqual([1_000, 1_000, 500, next(2), next(2), next(null), next(null)]);
     expect(stateOf(machine, 'x')).toMatchObject({ open: 0, dead: 2_500 });
   });
@@ -207,7 +207,7 @@ describe('a queue of work', () => {
     expect(kvCommands.decode(Uint8Array.from(bytes))).toEqual(put);
     for (const wrong of [{ lease: 0 }, { attempts: 0 }])
       expect(() => kvCommands.encode({ ...take, ...wrong })).toThrow(RangeError);
-    // It would stop every node that comes upon it in the log.
+    // The command would stop every node that reaches it in the log.
     const within: KvCommand = { op: 'transaction', conditions: [], steps: [take] };
     expect(() => kvCommands.encode(within)).toThrow('take is not allowed in a transaction');
     expect(machine.apply({ ...put, name: 'n'.repeat(1_024) }, { time: 0 })).toMatchObject({

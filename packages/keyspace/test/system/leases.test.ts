@@ -33,7 +33,7 @@ describe('a lock', () => {
     expect(first).toBe(1_000_000);
     expect(at(1_000, acquire('b'))).toEqual({ kind: 'expiry', at: 1_100, time: 1_000 });
     expect(holders(machine)).toEqual([['a', 'host 1']]);
-    // Asked again it is the same one, for as long from then on.
+    // Acquiring again returns the same lease, extended from now.
     expect(at(1_050, acquire('a', { when: 'held', note: 'another' }))).toBe(first);
     expect(at(1_149, acquire('b'))).toEqual({ kind: 'expiry', at: 1_150, time: 1_149 });
     expect(holders(machine)).toEqual([['a', 'host 1']]);
@@ -63,7 +63,7 @@ describe('a lock', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const machine = new KvMachine();
-        /** When each ends, by lock and holder, with its token. */
+        /** The expiry and token of each lease, by lock and holder. */
         const held = new Map<string, { readonly until: number; readonly token: unknown }>();
         let [time, last] = [0, 0];
         for (const [each, passed] of steps) {
@@ -116,7 +116,7 @@ describe('a lock', () => {
     expect(machine.prepareScan(1_000)).toBe(true);
     expect([machine.size, machine.scan(0, 100).keys, [...machine.capture().keys()]]).toEqual([0, [], []]);
     expect(machine.query({ op: 'exists', keys: ['x', 'lx', 't'] })).toEqual({ kind: 'integer', value: 0 });
-    // A head and one entry each: the lock, and the last token.
+    // The lock and the last token each have a header and one entry.
     expect([...machine.capture().collectionItems()]).toHaveLength(4);
     const other = new KvMachine();
     const [snapshot, copy] = [machine.createSnapshot(), other.emptySnapshot(3)];

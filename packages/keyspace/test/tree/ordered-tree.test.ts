@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { Generation, OrderedTree, orderBy, textOrder } from '../../src/tree/index.ts';
 import { checkTree } from './check-tree.ts';
 
-/** A tree beside a plain map, on which everything is done in the slowest way. */
+/** A tree paired with a naive reference model. */
 class Pair {
   readonly tree: OrderedTree<string, number>;
   readonly map: Map<string, number>;
@@ -43,7 +43,7 @@ class Pair {
     expect([...this.tree.entries()]).toEqual(this.sorted);
   }
 
-  /** Everything that can be asked about a key or an index. */
+  /** Checks every query for a key and an index. */
   ask(key: string, index: number): void {
     const { tree, sorted } = this;
     const rank = sorted.filter(([each]) => each < key).length;
@@ -66,7 +66,7 @@ describe('an ordered tree', () => {
     const pairs = [new Pair()];
     for (let round = 0; round < 50; round++) {
       const pair = random.pick(pairs);
-      // Trees grow in one round and shrink in another, here and there or all in one place.
+      // The tree grows in some rounds and shrinks in others, at scattered keys or in one place.
       const grows = random.chance(0.55);
       const most = random.pick([300, 3_000]);
       const from = random.below(most);

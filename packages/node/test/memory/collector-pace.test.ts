@@ -3,7 +3,7 @@ import { paceCollector } from '../../src/memory/collector-pace.ts';
 
 const MIB = 1024 * 1024;
 
-/** The percents of growth that V8 is given: at the start, and after collections that leave so many MiB. */
+/** Returns the growth percentages given to V8: at the start, and after collections that leave the given numbers of MiB. */
 function told(limitMiB: number, [first = 0, ...left]: readonly number[], options: readonly string[] = []) {
   const percents: number[] = [];
   let look = () => {};

@@ -46,7 +46,7 @@ function make(limit: number | null): NodeMemory {
   return new NodeMemory({ heap, state, clock, logger, limit });
 }
 
-/** As raft has it for a group of one. */
+/** Returns a group that behaves like a one-node Raft group. */
 function group(): KvGroup {
   const full = (): string[] => {
     const last = told.at(-1);
@@ -92,7 +92,7 @@ describe('the memory of a node', () => {
     expect(memory.use).toEqual({ used: 700, limit: LIMIT });
     expect(memory.full).toEqual([]);
     state.memory = 900;
-    // Told at once, and not with the next look.
+    // The change is reported immediately, without waiting for the next check.
     expect(memory.full).toEqual(['n1']);
     expect(told.at(-1)).toEqual({ used: 1_000, limit: LIMIT });
     state.memory = 899;

@@ -6,14 +6,14 @@ import { prometheusName } from '../../src/metrics/metric.ts';
 import { dashboard, expressions } from './dashboard.ts';
 
 const names = allMetrics.map(prometheusName);
-/** What there is to ask for: of a histogram its parts. */
+/** The series that can be queried. A histogram has several. */
 const series = allMetrics.flatMap((metric) => {
   const name = prometheusName(metric);
   return metric.kind === 'histogram' ? ['_bucket', '_sum', '_count'].map((part) => name + part) : [name];
 });
 
 describe('of the description of all metrics', () => {
-  // `pnpm generate` writes it anew.
+  // `pnpm generate` rewrites the file.
   it('the dashboard is made', async () => {
     await expect(dashboard()).toMatchFileSnapshot('../../src/metrics/generated/grafana-dashboard.json');
   });

@@ -7,7 +7,7 @@ import { refuseItself } from '../../src/node/refuse-itself.ts';
 import { refuseUnreachable } from '../../src/node/refuse-unreachable.ts';
 import type { NodeSettings } from '../../src/settings/index.ts';
 
-/** A node on no machine: the address is reserved for documents. */
+/** No machine has this address, which is reserved for documentation. */
 const ELSEWHERE = '203.0.113.9:9001';
 let data: string;
 
@@ -17,7 +17,7 @@ beforeEach(() => {
 
 afterEach(() => rmSync(data, { recursive: true }));
 
-/** What it warns of. */
+/** Runs the check and returns its warnings. */
 async function check(changes: Partial<NodeSettings>, refuse = refuseUnreachable): Promise<readonly string[]> {
   const said: string[] = [];
   const settings = {

@@ -24,7 +24,7 @@ describe('leases on checkpoints', () => {
       { root: ROOT, leftMs: 1_000 },
     ]);
     cut.renew(1_700);
-    // It never ends earlier than it would.
+    // Renewing never shortens the lease.
     read.renew(1_010);
     time += 600;
     expect(store.leases).toEqual([

@@ -110,7 +110,7 @@ describe('the retry hint', () => {
     const { sim, admission, take, refusal } = bench({ maxHandlePending: 80 });
     const order = new HandleCalls();
     for (let i = 0; i < 80; i++) take(order, 1);
-    // One each 10 ms, for two seconds: an eighth of the bound is 10 calls.
+    // One call every 10 ms for two seconds. An eighth of the limit is 10 calls.
     for (let i = 0; i < 200; i++) {
       sim.runSync(sim.now + 10);
       admission.give(order.share, 1);

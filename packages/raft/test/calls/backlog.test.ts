@@ -43,7 +43,7 @@ describe('a leader’s uncommitted backlog', () => {
       await sim.runFor(10);
       look(commit);
     }
-    // 100 a second.
+    // The rate is 100 per second.
     expect(backlog.room.entries).toBeLessThan(550 - 9_600);
     expect(backlog.room.entries).toBeGreaterThan(450 - 9_600);
     look(9_900);
@@ -79,7 +79,7 @@ describe('a leader’s uncommitted backlog', () => {
 });
 
 describe('a full backlog at the leader', () => {
-  /** A follower whose leader takes 100 calls a second, and has refused others for so long. */
+  /** Returns a follower whose leader accepts 100 calls per second, and has refused the rest for `ms`. */
   async function jammed(ms: number) {
     const sim = new Simulation();
     const backlog = new Backlog(sim.node('n').ports.clock, limitsOf());

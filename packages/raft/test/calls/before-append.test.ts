@@ -18,7 +18,7 @@ it('H31: a forwarded command that cannot be decoded is not appended', () => {
   const follower = 'n2@1' as MemberKey;
   expect(look(good, follower)).toBe(good);
   expect(() => look(bad, follower)).toThrow('poison');
-  // It was read when it was sent.
+  // The command was decoded when it was sent.
   expect(look(bad, null)).toBe(bad);
 });
 

@@ -6,7 +6,7 @@ import { Admission } from '../../src/calls/admission.ts';
 import { HandleCalls } from '../../src/calls/handle-calls.ts';
 import { Reads } from '../../src/calls/reads.ts';
 
-/** Reads of one handle, and what their callers are told. */
+/** Returns the reads of one handle, and the results that their callers receive. */
 function oneHandle() {
   const { clock } = new Simulation().node('n').ports;
   const asked: number[] = [];

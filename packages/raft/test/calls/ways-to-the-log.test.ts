@@ -29,7 +29,7 @@ import { BLANK } from '../../src/group/context.ts';
 const TERM = 5 as Term;
 const LEADER = 'leader@1' as MemberKey;
 const FOLLOWER = 'follower@1' as MemberKey;
-/** What is drawn wherever chance has a part. */
+/** The fixed bytes used wherever randomness is needed. */
 const DRAWN = new Uint8Array(16).fill(7);
 const SESSION = sessionKeyAt(DRAWN, 0);
 
@@ -91,7 +91,7 @@ function bench(given: Partial<Limits> = {}, beforeAppend: BeforeAppend = (envelo
   const own = new Commands('11'.repeat(8), leader, new Admission(clock, limits, idle));
   const proposals = new Proposals(leader, own, backlog, beforeAppend);
   const calls = new HandleCalls();
-  /** The leader gets the next forward, with room for so many bytes. */
+  /** Delivers the next forward to the leader, which has capacity for `bytes`. */
   const arrive = (bytes = 1_000_000): void => {
     const forward = forwards.shift();
     room.maxPendingBytes = bytes;
@@ -124,7 +124,7 @@ function bench(given: Partial<Limits> = {}, beforeAppend: BeforeAppend = (envelo
     },
     arrive,
     answer,
-    /** So many times: the follower gets every reply, sends again what was refused, and the leader takes all of it. */
+    /** In each round, the follower receives all replies and resends refused commands, and the leader accepts them all. */
     goOn: (rounds = 1): void => {
       for (let round = 0; round < rounds; round++) {
         answer();
@@ -139,7 +139,7 @@ function bench(given: Partial<Limits> = {}, beforeAppend: BeforeAppend = (envelo
 
 describe('a forwarded command', () => {
   it('H6: is accepted only in the term that it names, however late the leader handles it', () => {
-    // The follower may have told its caller that the command is lost, since an entry of a later term was applied.
+    // The follower may have reported the command as lost, because an entry of a later term was applied.
     for (const when of ['before it came', 'while it waited'] as const) {
       const { send, arrive, proposals, replies, log, terms } = bench();
       const later = (TERM + 2) as Term;
@@ -190,7 +190,7 @@ describe('a forwarded command', () => {
     await sim.runFor(1.1 * DEFAULT_TIMEOUT_MS);
     for (const value of [1, 2])
       expect(ends[value]).toMatchObject({ code: 'OVERLOADED', outcome: 'not-applied', retryable: true });
-    // Their numbers are used up, and then nothing waits any more.
+    // Their sequence numbers are consumed, and then nothing is pending.
     goOn(2);
     ask(3);
     forwarding.leaderLost();
@@ -265,7 +265,7 @@ describe('a forwarded command', () => {
     send(1);
     arrive();
     proposals.turn(false);
-    // The transfer comes to nothing: it leads on, before the follower knows what was refused.
+    // The transfer fails, and the leader continues before the follower learns of the refusals.
     handing.over = false;
     send(2);
     arrive();
@@ -445,7 +445,7 @@ describe('a refusal for lack of capacity', () => {
 
 describe('the hook before the append', () => {
   const refusal = new SmaltiError('ENCODING', 'not this one', { outcome: 'not-applied' });
-  /** Sevens become eights, and nines are refused as long as that is wanted. */
+  /** Returns a hook that turns sevens into eights, and refuses nines while `refuses.nines` is true. */
   const looks = (refuses: { nines: boolean }): BeforeAppend => {
     return (envelope) => {
       const opened = decodeEnvelope(envelope);

@@ -265,7 +265,7 @@ describe('a session without progress', () => {
     sync.cx.append(entriesOf(3, [1]), () => {});
     await world.run(400);
     expect(world.host.status().session).not.toBeNull();
-    // Neither the same again nor what is there already is progress.
+    // Neither a repeated report nor existing data counts as progress.
     sync.cx.report(report(10));
     sync.cx.append(entriesOf(3, [1]), () => {});
     sync.cx.append(entriesOf(5, [1]), () => {});
@@ -296,7 +296,7 @@ describe('a session without progress', () => {
     const world = new World([sync], {
       stallMs: 500,
       tune: (port) => {
-        // Turns take time here, as they do.
+        // Here turns take time, as they do in production.
         const { clock, scheduler } = port.platform;
         const late = { ...scheduler, nextTurn: (work: () => void) => void clock.setTimer(1, work) };
         port.platform = { ...port.platform, scheduler: late };

@@ -158,7 +158,7 @@ describe('a provider', () => {
       world.host.fed(encodeFed('bad', new Uint8Array(1)), cursor(1, 2));
       await world.run();
       expect(world.host.safeToPrune()).toBe(method === 'safeToPrunePrefix' ? 0 : 2);
-      // A receive that throws has taken the message.
+      // A `receive` that throws has consumed the message.
       expect(handed).toEqual(method === 'receive' ? [] : ['hello']);
       expect(good.count('provider committed')).toBe(1);
       expect(world.host.status().session?.strategy).toBe('bad');

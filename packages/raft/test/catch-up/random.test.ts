@@ -8,7 +8,7 @@ import { codeOf, peer, World } from './support/world.ts';
 
 const TERMS = [1, 1, 1, 2, 2, 2];
 
-/** What happens to a host, or what its sessions do when they are called next. */
+/** An event at the host, or an action that its sessions take on their next call. */
 const step = fc.oneof(
   fc.record({
     event: fc.constantFrom('bond', 'unbond', 'writable', 'open', 'moved', 'over', 'written', 'turn'),
@@ -33,7 +33,7 @@ const step = fc.oneof(
   }),
 );
 
-/** A strategy whose next call of a method does what it was told. */
+/** A strategy whose next call of a method performs an action set by the test. */
 class Driven {
   readonly plans = new Map<string, string[]>();
   readonly scripted: Scripted;
@@ -95,7 +95,7 @@ class Driven {
   }
 }
 
-/** What has to hold of the calls of one strategy, whatever happened. */
+/** Checks the invariants of one strategy's calls. */
 function check({ calls, overlaps, contexts }: Scripted, live: boolean): void {
   expect(overlaps).toEqual([]);
   expect(calls.filter((call) => call === 'createProvider')).toHaveLength(1);

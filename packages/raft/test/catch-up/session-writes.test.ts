@@ -4,7 +4,7 @@ import { entriesOf, type FakeEngineSession, foreignFramer } from './support/engi
 import { Scripted } from './support/strategy.ts';
 import { codeOf, textOf, World } from './support/world.ts';
 
-/** What is committed; the node has the first two. */
+/** The terms of the committed entries. The node has the first two. */
 const TERMS = [1, 1, 1, 2, 2, 2];
 
 async function session(): Promise<{
@@ -20,7 +20,7 @@ async function session(): Promise<{
   return { world, sync, engineSession, answers: new Answers(sync) };
 }
 
-/** What appends were answered, in order. */
+/** Records the results of appends, in order. */
 class Answers {
   readonly got: string[] = [];
   readonly errors: (SmaltiError | null)[] = [];
@@ -179,7 +179,7 @@ describe('a session’s append', () => {
   it('needs no second term check after verify, even in parts', async () => {
     const { world, sync, engineSession, answers } = await session();
     const entries = sync.cx.verify(frames(3, [1, 2, 2]));
-    // A new leader tells less.
+    // A new leader provides less information.
     Object.assign(engineSession, { termAt: () => undefined });
     answers.append(entries.slice(0, 2));
     answers.append(entries.slice(2));

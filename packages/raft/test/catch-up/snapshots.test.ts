@@ -37,7 +37,7 @@ function snapshots({ cx }: Setup) {
   return cx.snapshots;
 }
 
-/** What a callback was told. */
+/** Records the result of a callback. */
 function told() {
   const answers: (SmaltiError | null)[] = [];
   return { answers, done: (error: SmaltiError | null) => void answers.push(error) };
@@ -317,7 +317,7 @@ describe('parts', () => {
       let bytes = 0;
       for (let i = 0; i < 60; i++) {
         if (all.sync.count('session 1 close') > 0) break;
-        // What it says of itself grows in both cases.
+        // The reported progress grows in both cases.
         all.cx.report(report(++bytes));
         if (fresh) all.store.parts.clear();
         all.cx.snapshots?.put(new Map([[part(1), new Uint8Array(1)]]), () => {});

@@ -323,7 +323,7 @@ describe('calls into strategies', () => {
       world.host.offered(peer('n2'), [], true);
       world.host.turn();
     };
-    // Each event causes several more: an end has to be set.
+    // Each event causes several more, so a limit is needed.
     let left = 300;
     const upset = (): void => {
       left -= 1;
@@ -351,7 +351,7 @@ describe('calls into strategies', () => {
     world.bond('n2');
     const engineSession = world.open();
     Object.assign(engineSession, {
-      // An engine that says a lot within a call.
+      // An engine that emits many events within one call.
       setCommitted: () => {
         events();
         return null;
@@ -391,7 +391,8 @@ describe('calls into strategies', () => {
       session: {
         poll: (cx) => {
           polls += 1;
-          // Entries that are there already are answered at once. A hundred polls are the end, for a host that does not wait for the next turn.
+          // Appends of existing entries complete immediately. Stop after a hundred polls, in case the host does not wait for the next
+          // turn.
           if (polls < 100) cx.append(entriesOf(2, [1]), () => {});
           return 'pending';
         },

@@ -14,7 +14,7 @@ import { configuration } from '../engine/support/members.ts';
 import { CheckpointerWorld, REPEAT_MS } from './support/checkpointer-world.ts';
 
 const MINUTE = 60_000;
-/** Bytes a second, where cutting is to take a while: so few that their hashes do not. */
+/** Bytes per second, for tests in which chunking must be slow. The rate is low so that hashing stays fast. */
 const PACE = 128 * 1024;
 
 async function grown(size = 3, options = {}): Promise<CheckpointerWorld> {
@@ -213,7 +213,7 @@ describe('the checkpoints of a group', () => {
     await world.sim.runFor(100);
     ask();
     await world.sim.runUntil(() => world.markers().length === 1, MINUTE);
-    // The state goes on while the first one is made.
+    // The state changes while the first checkpoint is being written.
     world.command();
     await world.sim.runFor(2);
     ask();
@@ -299,7 +299,7 @@ describe('the checkpoints of a group', () => {
   it('H43: use a format that both old and new nodes can write', async () => {
     const world = new CheckpointerWorld(3, { everyEntries: 10 });
     world.at(1).format = CHECKPOINT_VERSION + 1;
-    // Older than the first version: none is known here yet.
+    // Use a version below the first, because no real older version exists yet.
     world.at(2).format = CHECKPOINT_VERSION - 0.5;
     await world.sim.runFor(100);
     for (let i = 0; i < 10; i++) world.command();
@@ -473,7 +473,7 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toHaveLength(1);
     expect(world.outcomes()).toEqual([]);
     expect(world.at(0).checkpointer.status().reports).toHaveLength(4);
-    // Who has become a voter since does not count, nor does it help that another has gone.
+    // A voter added since then does not count, and removing another does not help.
     world.change(configuration(['a', 'b', 'c']));
     await world.sim.runFor(10_000);
     expect(world.outcomes()).toEqual([]);
@@ -507,7 +507,7 @@ describe('a restart', () => {
     await world.sim.runFor(10_000);
     const [marker] = world.markers();
     const node = world.at(2);
-    // What the node has is not agreed on yet: it begins with the first entry, and cuts what comes out.
+    // The node's checkpoint is not agreed yet, so it replays from the first entry and chunks the resulting state.
     node.connected = false;
     node.checkpointer.close(new Error('restarted') as never);
     node.begin({ everyEntries: 10 });
@@ -517,7 +517,7 @@ describe('a restart', () => {
     await world.sim.runFor(10_000);
     expect([node.captures, node.alive]).toEqual([2, 0]);
     expect(world.outcomes()).toEqual([`agreed ${marker}`]);
-    // Now it is.
+    // Now the checkpoint is agreed.
     const [manifest] = node.store.manifests();
     if (manifest === undefined) throw new Error('nothing was kept');
     node.checkpointer.close(new Error('restarted') as never);
@@ -568,7 +568,7 @@ describe('a requested checkpoint', () => {
       expect(at.index).toBe(marker);
       expect(world.at(i).store.manifests()).toMatchObject([{ root, agreed: true }]);
     }
-    // Nothing has changed since: the same one will do.
+    // Nothing has changed, so the same checkpoint is returned.
     expect(await world.sim.complete(world.at(1).checkpointer.take())).toEqual(taken[1]);
     expect(world.markers()).toHaveLength(1);
   });

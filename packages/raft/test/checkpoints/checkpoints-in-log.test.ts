@@ -9,7 +9,7 @@ function at(index: number) {
   return { index: index as Index, term: 1 as Term };
 }
 
-/** What the log says after its birth, and commands up to that index. */
+/** Returns the checkpoint state of a log with the genesis entry and commands up to `index`. */
 function checkpointsAt(index: number): CheckpointsInLog {
   const checkpoints = new CheckpointsInLog(null);
   checkpoints.passed(genesis(configuration(['a', 'b', 'c'])));
@@ -29,7 +29,7 @@ describe('the checkpoint state in the log', () => {
     expect(checkpoints.outcome({ verdict: 'agreed', marker: 10 as Index, root: ROOT })?.at).toEqual(at(10));
     expect(checkpoints.open).toBeNull();
     expect(checkpoints.agreed).toEqual({ at: at(10), root: ROOT });
-    // Two leaders may have written one each: the first counts.
+    // Two leaders may each have written an outcome. The first one counts.
     expect(checkpoints.outcome({ verdict: 'abandoned', marker: 10 as Index })).toBeNull();
   });
 

@@ -24,7 +24,7 @@ function at(index: number): Cursor {
 function bench({ bytesPerSecond = 64 * MIB, capacity = Number.POSITIVE_INFINITY } = {}) {
   const sim = new Simulation();
   const { ports } = sim.node('n');
-  /** Time that passes within an event: what reading items costs. */
+  /** The time spent within one event, which is the cost of reading items. */
   const spent = { ms: 0, most: 0 };
   const clock: Clock = {
     now: () => ports.clock.now() + spent.ms,
@@ -119,7 +119,7 @@ describe('cutting', () => {
     expect(under.most).toBe(1);
     expect(under.bytes).toBeLessThanOrEqual(MIB);
     expect(under.bytes).toBeGreaterThan(MIB / 2);
-    // All batches are in the same memory, but for the root.
+    // All batches share one buffer, except the root.
     const memory = [...under.memory].reduce((sum, { byteLength }) => sum + byteLength, 0);
     expect(memory).toBeLessThan(1.5 * MIB);
   });
@@ -140,7 +140,7 @@ describe('cutting', () => {
 
   it('never blocks for ten milliseconds, however expensive the machine’s items are', async () => {
     const { sim, captured, take, seen, spent } = bench();
-    // They may become dearer at any time.
+    // Items may become more expensive at any time.
     take(captured(5, 2 * MIB, (i) => (i < 1024 ? 0.001 : 1)));
     let most = 0;
     let before = spent.ms;

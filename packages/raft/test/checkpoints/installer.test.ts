@@ -19,7 +19,7 @@ import { PartStore } from '../group/support/part-store.ts';
 
 const EPOCH = 3;
 
-/** The engine's part of installs: it refuses as told, and its write completes when the test says so. */
+/** Plays the engine's role in installs. The test controls its refusals and when its write completes. */
 class Shell {
   syncSession: { readonly epoch: number } | null = { epoch: EPOCH };
   refusal: string | null = null;
@@ -39,7 +39,7 @@ class Shell {
   }
 }
 
-/** A replica that has applied little, and a checkpoint far ahead of it, whose parts are all in its store. */
+/** A lagging replica, and a much newer checkpoint whose chunks are all in its store. */
 class World {
   readonly sim = new Simulation();
   readonly script = new Script(simHasher);
@@ -63,7 +63,7 @@ class World {
     },
     fault: (error) => this.faults.push(error.code),
   });
-  /** What was applied when the rest of the replica was told of the checkpoint. */
+  /** The applied index when the rest of the replica was notified of the checkpoint. */
   appliedThen = 0;
   anchor!: Anchor;
 
@@ -92,7 +92,7 @@ class World {
     await this.sim.runFor(1_000);
   }
 
-  /** A request that was sent, and how it ended. */
+  /** Sends a request and records how it ends. */
   ask(kind: RequestKind): { readonly request: Request; ended: string | null } {
     const { commands } = this.behind;
     const asked: { request: Request; ended: string | null } = { request: null as never, ended: null };
@@ -138,7 +138,7 @@ describe('an install', () => {
     }
     expect([...new Set(seen)]).toEqual(['0 0 10', '1 1 10']);
     await sim.runFor(1_000);
-    // Committed meanwhile, as far as the engine knows: applied to neither the old state nor the new one.
+    // The engine considers these entries committed, but they are applied to neither the old state nor the new one.
     behind.applier.advance(world.script.last);
     await sim.runFor(1_000);
     expect(behind.machine.words).toEqual(words);
@@ -267,7 +267,7 @@ describe('an install', () => {
 });
 
 describe('a checkpoint that is expected', () => {
-  /** Its parts, none of which is in the store yet, and what has them come, a few at a time. */
+  /** Returns the checkpoint's chunks, none of which is stored yet, and a function that delivers a few at a time. */
   async function expected() {
     const world = await World.make();
     const { store, installer, sim } = world;
@@ -360,7 +360,7 @@ describe('an entry that an install skips', () => {
     expect(opened.ended).toBe('undefined');
     expect(fed.ended).toBe('UNKNOWN_OUTCOME unknown');
     expect(own.ended).toBeNull();
-    // Its session may have begun and been forgotten among what was passed over.
+    // The command's session may have opened and expired within the skipped entries.
     const { commands } = world.behind;
     commands.unknown({ session: keyNumber(1_000), sequence: 1, through: 0, opening: 1 });
     expect(own.ended).toBe('SESSION_UNKNOWN unknown');
@@ -394,7 +394,7 @@ describe('an entry that an install skips', () => {
     await world.durable();
     await sim.runUntil(() => behind.applier.at.index === last.index, sim.now + 1_000);
     expect(behind.applier.at).toEqual(last);
-    // Whoever keeps account of the entries begins anew at the anchor, and none after it may be lost to that.
+    // Code that tracks entries restarts at the anchor, and must not miss any entry after it.
     expect(world.appliedThen).toBe(world.anchor.at.index);
     expect(behind.machine.said).toEqual(world.ahead.machine.said);
   });

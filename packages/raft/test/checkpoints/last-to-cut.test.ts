@@ -7,7 +7,7 @@ import { configuration, key } from '../engine/support/members.ts';
 const ABANDON_MS = 80_000;
 const MARKER = { at: { index: 9, term: 1 }, configuration: configuration(['a', 'b', 'c']) } as OpenMarker;
 
-/** How long the leader `a` waits, so many milliseconds after the marker. */
+/** Returns how long the leader `a` waits, at a given time after the marker. */
 function waitMs(bonded: readonly string[], reported: readonly string[], afterMs = 0): number {
   const roots = new Map(reported.map((name) => [key(name), 'root' as PartName]));
   const reports = { get: () => null, of: (_: Index) => roots } as never;

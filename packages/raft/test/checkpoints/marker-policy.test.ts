@@ -45,7 +45,7 @@ describe('a marker', () => {
 
   it('H26: is shared by concurrent requests, and keeps a minimum gap to the previous one', () => {
     expect(markerIn(RULES, view({ wanted: 11 }))).toBe(0);
-    // What was written after the request is what was asked for.
+    // A marker written after the request satisfies it.
     expect(markerIn(RULES, view({ wanted: 10 }))).toBe(40_000);
     expect(markerIn(RULES, view({ wanted: 11, wroteAt: 4_900 }))).toBe(REQUEST_GAP_MS - 100);
     expect(markerIn(RULES, view({ wanted: 11, wroteAt: 1_000 }))).toBe(0);

@@ -26,13 +26,13 @@ describe('the span in which a node may not diverge twice', () => {
     for (const index of [10, 20, 30]) quarantine.agreed(cursor(1, index));
     diverge(cursor(1, 30));
     quarantine.replaced();
-    // What was installed is older, and the outcomes after it are applied again.
+    // The installed checkpoint is older, so the later outcomes are applied again.
     for (const index of [10, 20, 30]) quarantine.agreed(cursor(1, index));
     for (const index of [40, 50]) quarantine.agreed(cursor(1, index));
     diverge(cursor(1, 50));
     expect(stops).toHaveLength(1);
     expect(stops[0]?.message).toContain('2 checkpoints after');
-    // Who stops repairs nothing.
+    // A node that is stopping does not repair.
     expect(entered).toEqual([cursor(1, 30)]);
   });
 

@@ -8,7 +8,7 @@ import { key } from '../engine/support/members.ts';
 const REPEAT_MS = 200;
 const NOTHING_CUT: CheckpointReport = { cut: null, format: 0, machine: 3, wanted: 0 as Index, failed: null };
 
-/** What a member that follows n2 tells, and what its reports know. */
+/** The reports of a member that follows n2, and the messages that it sends. */
 class World {
   term = 2 as Term;
   leader: MemberKey | null = key('n2');
@@ -48,7 +48,7 @@ describe('a report', () => {
     world.reports.bonded(key('n2'));
     tell();
     expect(world.sent).toHaveLength(2);
-    // The same leader, elected again: it has forgotten.
+    // The same leader is re-elected, and has forgotten the reports.
     world.term = 3 as Term;
     tell();
     world.leader = key('n3');

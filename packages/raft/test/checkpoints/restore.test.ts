@@ -36,7 +36,7 @@ class World {
   readonly store = new PartStore(this.ports.scheduler);
   readonly machine = new ListMachine();
   readonly notes: string[] = [];
-  /** Entry 1 of groups, from the record of the node. */
+  /** The genesis entries in the node record. */
   births: readonly Uint8Array[] = [];
   log: GroupLog = memoryLog(this.ports.scheduler);
   /** The state as it was at each marker. */
@@ -135,7 +135,7 @@ describe('a checkpoint that is loaded', () => {
         found += 1;
       }
     }
-    // Parts of the first checkpoint alone are not looked at.
+    // Chunks that belong only to the first checkpoint are not read.
     expect(found).toBeGreaterThan(20);
   });
 
@@ -263,7 +263,7 @@ describe('a restart', () => {
     world.damage(1);
     expect(world.restore()).toMatchObject({ loaded: { anchor: { at: { index: 302 } } } });
     expect(world.notes).toEqual([expect.stringContaining('is damaged')]);
-    // Nobody takes it for whole any more.
+    // The checkpoint no longer counts as complete.
     expect(world.store.list.map(({ anchor }) => anchor.index)).toEqual([302]);
     world.damage(0);
     expect(world.restore()).toEqual({ type: 'log' });
@@ -291,7 +291,7 @@ describe('a restart', () => {
     world.write(world.script.entries);
     world.sim.call<void>((done) => world.log.prunePrefix(changed.index, done));
     expect(world.log.configurations.map(({ index }) => index)).toEqual([changed.index]);
-    // The newest one is older than the base: it does not join, though it can be read.
+    // The newest checkpoint is readable, but is older than the log's base and so leaves a gap.
     const restored = world.restore();
     expect(restored).toMatchObject({ type: 'needs-state', born: { genesis: world.script.born.genesis } });
     world.damage(1);
@@ -386,7 +386,7 @@ describe('a restart', () => {
   });
 });
 
-/** The birth of another cluster, and a change of its members. */
+/** Returns the genesis entry of another cluster and a change of its members. */
 function entriesOfAnother({ script }: World): readonly Entry[] {
   const { genesis } = script.born;
   const cluster = 'd'.repeat(32) as ClusterId;

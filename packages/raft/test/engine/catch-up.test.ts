@@ -8,12 +8,12 @@ import { command, configuration, logOf, shapeOf } from './support/members.ts';
 
 const voters = configuration(['a', 'b', 'c']);
 
-/** What is committed: terms of entries from 2 on. */
+/** Returns committed entries. `terms` starts at entry 2. */
 function entriesOf(terms: readonly number[], first: number, last: number): Entry[] {
   return logOf(voters, terms).slice(first - 1, last);
 }
 
-/** A follower that lacks 2 to 9, of the terms 1, 1, 1, 1, 2, 2, 2, 2; the leader of term 3 has 10 to 12 at hand. */
+/** The follower lacks entries 2 to 9, of terms 1, 1, 1, 1, 2, 2, 2, 2. The leader of term 3 has 10 to 12 in memory. */
 const LOG = [1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3];
 
 function inSession(log: readonly number[] = []): Bench {
@@ -27,7 +27,7 @@ function ask(bench: Bench, entries: readonly Entry[], epoch = 1): string | null 
 }
 
 describe('the catch-up gate, at a leader', () => {
-  /** Leads with a log that nobody has but its disk: nothing of it is in memory. */
+  /** Returns a leader whose log is only on its own disk, and not in memory. */
   function leads(commit: number): Bench {
     const bench = new Bench({ log: [1, 1, 2, 2, 2], commit: 1, tune: { windowBytes: 600 } });
     bench.lead();
@@ -67,7 +67,7 @@ describe('the catch-up gate, at a leader', () => {
     bench.hear('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index });
     const sent = to(bench.step({ type: 'propose', drafts: [command('x')] }), 'b');
     expect(sent).toMatchObject([{ type: 'append', prev: at(7, 3), entries: [{ index: 8 }] }]);
-    // What it refuses meanwhile is what it could not keep.
+    // Meanwhile the follower rejects only the entries that it could not buffer.
     expect(to(bench.hear('b', { ...refusal(3, 7, at(3, 1)), session: 1 }), 'b')).toEqual([]);
     expect(to(bench.hear('b', { ...ack(3, 4), session: 1 } as Message), 'b')).toEqual([]);
     bench.hear('b', { ...ack(3, 8), session: 0 } as Message);
@@ -138,7 +138,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(messages(bench.sync())).toMatchObject([{ type: 'append-reply', match: 9, session: 7 }]);
     const done = bench.step({ type: 'session-finish', epoch: 1, at: at(9, 2) });
     expect(refusalOf(done)).toBeNull();
-    // What the leader sent meanwhile follows, and is acknowledged when it is on disk.
+    // The entries that the leader sent meanwhile follow, and are acknowledged once durable.
     expect(persists(done)).toMatchObject([{ truncateFrom: null, entries: [{ index: 10 }, { index: 11 }] }]);
     expect(messages(bench.sync())).toMatchObject([{ type: 'append-reply', match: 11, session: 0 }]);
   });
@@ -225,7 +225,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(bench.engine.session?.termAt(12 as Index)).toBe(3);
     bench.hear('b', told(3, 8));
     expect(bench.engine.session?.ceiling).toBe(12);
-    // Another leader has another table: until it comes, what was announced stays all there is.
+    // A new leader has its own term table. Until it arrives, only the earlier announcement is known.
     bench.hear('c', told(4, 25));
     expect(bench.engine.session?.ceiling).toBe(12);
     expect(bench.engine.session?.termAt(13 as Index)).toBeUndefined();
@@ -321,7 +321,7 @@ describe('the catch-up gate, at a follower', () => {
     }
     expect(kept).toBeGreaterThan(1);
     expect(kept).toBeLessThan(8);
-    // It is refused when it no longer follows, so that the leader knows.
+    // An append that no longer follows is rejected, so that the leader knows.
     const late = { ...append(3, at(25, 3), []), entries: all.slice(25, 26) };
     expect(messages(bench.hear('b', late))).toMatchObject([
       { refused: { prev: 25, hint: at(1, 1) }, session: 7 },
@@ -393,7 +393,7 @@ describe('engines together', () => {
     const c = cluster.node('c');
     c.disk.full = true;
     cluster.run(2000);
-    // One finds out that the disk is full, and that is known from there on.
+    // One session discovers that the disk is full, and the node remembers it.
     expect(c.fetchers.length).toBeLessThanOrEqual(1);
     cluster.spaceBack('c');
     cluster.run(400);

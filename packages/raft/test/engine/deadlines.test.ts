@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { Bench, heartbeat } from './support/bench.ts';
 import { key, TIMING } from './support/members.ts';
 
-/** Lets every deadline come, exactly when it is due, and expects that it is then over. */
+/** Fires each deadline exactly when it is due, and checks that it has then passed. */
 function runsOnDeadlines(bench: Bench, ticks: number): void {
   for (let i = 0; i < ticks; i++) {
     bench.tick();
@@ -13,7 +13,7 @@ function runsOnDeadlines(bench: Bench, ticks: number): void {
 describe('deadlines', () => {
   it('expire when they are due, despite floating-point rounding', () => {
     for (let i = 0; i < 300; i++) {
-      // Any fraction of a millisecond: what is added and subtracted again is seldom what it was.
+      // Try fractional milliseconds, because floating-point addition and subtraction rarely round-trip.
       const follower = new Bench();
       follower.now = i * 1.000_71 + i / 7;
       follower.step({ type: 'tick' });

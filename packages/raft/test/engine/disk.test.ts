@@ -20,7 +20,7 @@ describe('disks', () => {
     expect(cluster.node('a').engine.role).toBe('follower');
     cluster.runUntil(() => cluster.leader !== undefined);
     expect(cluster.leader?.name).not.toBe('a');
-    // It does not campaign either, as long as that lasts.
+    // The node does not campaign in the meantime either.
     cluster.crash('b');
     cluster.run(10 * TIMING.electionMaxMs);
     expect(cluster.node('a').engine.role).toBe('follower');
@@ -97,7 +97,7 @@ describe('disks', () => {
     expect(bench.step({ type: 'disk-full', seq: second, shape })).toEqual([]);
     expect(bench.step({ type: 'persisted', seq: second })).toEqual([]);
     expect(bench.engine.view.durable).toBe(2);
-    // A later write is tried anew, and when it succeeds there is room.
+    // A later write is attempted again, and its success shows that there is free space.
     bench.hear('b', append(2, at(2, 2), [2, 2]), 'slow');
     expect(messages(bench.step({ type: 'persisted', seq: bench.writes.at(-1) ?? 0 }))).toEqual([ack(2, 4)]);
     expect(bench.engine.view.full).toBe(false);
@@ -112,7 +112,7 @@ describe('disks', () => {
     const back = bench.step({ type: 'space-back' });
     expect(messages(back)).toEqual([]);
     expect(persists(back)[0]?.hardState).toMatchObject({ term: 2, vote: expect.stringContaining('b@') });
-    // Nobody else gets the vote of that term.
+    // No other candidate gets the vote of that term.
     bench.hear('c', vote, 'slow');
     expect(messages(bench.step({ type: 'persisted', seq: bench.writes.at(-1) ?? 0 }))).toMatchObject([
       { type: 'vote-reply', granted: false },
@@ -135,7 +135,7 @@ describe('disks', () => {
     const bench = new Bench();
     bench.hear('b', append(2, at(1, 1), [2, 2, 2]), 'slow');
     bench.hear('c', append(3, at(2, 2), [3, 3]), 'slow');
-    // The first write had 2 to 4; the second has cut from 3.
+    // The first write had entries 2 to 4, and the second truncated from 3.
     expect(messages(bench.complete())).not.toContainEqual(expect.objectContaining({ match: 4 }));
     expect(bench.engine.view.durable).toBe(2);
     bench.sync();

@@ -8,7 +8,7 @@ import { engineWith } from './support/engine-with.ts';
 import { configuration, key, TIMING } from './support/members.ts';
 import type { EngineMaker } from './support/test-node.ts';
 
-/** `x`, index 3, is on the disks of a and b alone, and a told its client so. */
+/** `x`, index 3, is only on the disks of a and b, and a has acknowledged it to its client. */
 function acknowledgedByTwo(): Cluster {
   const cluster = new Cluster();
   cluster.elect('a');
@@ -22,7 +22,7 @@ function acknowledgedByTwo(): Cluster {
   return cluster;
 }
 
-/** The disk of that node loses what it wrote last, and recovery says so. */
+/** The node's disk loses its last write, and recovery reports the possible loss. */
 function rot(cluster: Cluster, name: string, entries = 1): void {
   cluster.crash(name);
   cluster.node(name).disk.rot(entries);
@@ -65,7 +65,7 @@ describe('doubt after a damaged tail', () => {
       cluster.run(100);
       const names = [...cluster.nodes.keys()];
       for (const name of names) rot(cluster, name);
-      // What all have lost is beyond what any rule can save: the test forgets it too.
+      // No rule can save an entry that all nodes have lost, so the checker forgets it too.
       cluster.checker.committed.length = 2;
       for (const name of names) cluster.restart(name);
       cluster.runUntil(() => cluster.leader !== undefined, 10 * TIMING.electionMaxMs);
@@ -105,7 +105,7 @@ describe('doubt after a damaged tail', () => {
     cluster.crash('c');
     rot(cluster, 'b');
     cluster.restart('b');
-    // The leader goes on with the node in doubt, which is counted for commits.
+    // The leader continues with the recovering node, which counts towards commits.
     cluster.propose('a', 'y');
     cluster.run(50);
     expect(cluster.node('a').engine.commit).toBe(4);
@@ -134,7 +134,7 @@ describe('doubt after a damaged tail', () => {
     }
     cluster.crash('e');
     cluster.elect('a');
-    // But a majority with one in doubt is not.
+    // A majority that includes a recovering node is not enough.
     const other = new Cluster({ size: 5 });
     rot(other, 'd', 0);
     other.restart('d');
@@ -148,7 +148,7 @@ describe('doubt after a damaged tail', () => {
     bench.hear('b', heartbeat(2, 1, 1, 4));
     bench.hear('b', append(2, at(1, 1), [2, 2], 2));
     expect(bench.engine.view).toMatchObject({ commit: 2, doubt: true });
-    // Its log grows meanwhile; what counts is what it had.
+    // The node's log grows meanwhile, but only its earlier log counts.
     bench.hear('b', { ...append(2, at(3, 2), [2], 3), logEnd: 9 as never });
     expect(bench.engine.view).toMatchObject({ commit: 3, doubt: true });
     const ended = bench.hear('b', heartbeat(2, 4, 2, 9), 'slow');

@@ -187,7 +187,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     cluster.propose('a', 'x');
     cluster.run(50);
     expect(cluster.node('c').engine.commit).toBe(cluster.node('a').engine.commit);
-    // And a node that lags behind is not kept from voting by that.
+    // This does not prevent a lagging node from voting.
     cluster.crash('a');
     cluster.heal();
     cluster.runUntil(() => cluster.leader?.name === 'c');

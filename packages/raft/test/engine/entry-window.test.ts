@@ -21,7 +21,7 @@ it.each([1, 3_000, 20_000])('a window of %i bytes has what a list of the last en
   const random = new SimRandom(`window ${limit}`);
   const window = new EntryWindow(limit);
   const plain: Entry[] = [];
-  /** Slices that it gave, each with its content at that time. */
+  /** The slices that the window returned, each with its contents at that time. */
   const given: [Entry[], unknown][] = [];
   let [next, commit] = [1, 0];
   for (let step = 1; step <= 600; step++) {

@@ -123,7 +123,7 @@ describe('the flow of the log to followers', () => {
     for (const other of ['b', 'c']) cluster.bond('a', other);
     const since = cluster.now;
     cluster.run(60);
-    // None of it was committed, so nobody else can have it.
+    // None of these entries was committed, so they cannot be fetched from another node.
     expect(cluster.sent.some(({ message }) => message.type === 'catch-up')).toBe(false);
     expect(cluster.node('c').engine.commit).toBe(62);
     expect(entriesIn(appendsTo(cluster, 'c', since))).toBeLessThan(75);
@@ -146,7 +146,7 @@ describe('the flow of the log to followers', () => {
     for (let i = 0; i < 3; i++) bench.step({ type: 'propose', drafts: [command(`${i}`)] });
     bench.step({ type: 'persisted', seq: bench.writes.at(-1) ?? 0 });
     expect(bench.engine.commit).toBe(5);
-    // And what it stood for says nothing new.
+    // Completing the writes that it covered has no further effect.
     for (const seq of bench.writes) expect(bench.step({ type: 'persisted', seq })).toEqual([]);
   });
 

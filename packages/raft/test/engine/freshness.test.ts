@@ -5,7 +5,7 @@ import { Chaos } from './support/chaos.ts';
 import { Cluster } from './support/cluster.ts';
 import { TIMING } from './support/members.ts';
 
-/** A cluster of three that a leads, with something committed. */
+/** Returns a cluster led by a, with a committed entry. */
 function led(size = 3): Cluster {
   const cluster = new Cluster({ size });
   cluster.elect('a');
@@ -14,7 +14,7 @@ function led(size = 3): Cluster {
   return cluster;
 }
 
-/** How old what that node knows to be committed is, by its clock. */
+/** Returns the age of the node's commit index, by its own clock. */
 function ageAt(cluster: Cluster, name: string): number {
   const node = cluster.node(name);
   return cluster.clockOf(node) - (node.engine.fresh?.at ?? Number.NEGATIVE_INFINITY);

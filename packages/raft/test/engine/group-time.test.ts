@@ -5,34 +5,34 @@ import type { Message } from '../../src/engine/messages.ts';
 import { jumpIn } from '../../src/engine/time-jumps.ts';
 import { ack, Bench, type BenchOptions, heartbeat, messages, persists, to } from './support/bench.ts';
 
-/** What every clock shows that is right, when the monotonic one shows 0. */
+/** The correct wall time when the monotonic clock shows 0. */
 const RIGHT = 1_700_000_000_000;
 const HOUR_MS = 3_600_000;
 const DRAFT = { kind: EntryKind.command, payload: new Uint8Array(1) };
 const FIVE = { voters: ['a', 'b', 'c', 'd', 'e'] } as const;
 
-/** An answer to `a`, which campaigns; with the sender's clock, unless that is of an older release. */
+/** Delivers a vote reply to the candidate `a`. It includes the sender's clock, unless the sender runs an older release. */
 function vote(bench: Bench, type: 'vote-reply' | 'pre-vote-reply', ahead: number | null): Message {
   const term = 2 as Term;
   const clock = ahead === null ? {} : { clock: RIGHT + bench.now + ahead };
   return { type, term, granted: true, doubtful: false, ...clock };
 }
 
-/** `a` wins an election: so much its clock is ahead, and so much those are that vote for it. */
+/** Makes `a` win an election. `own` is how far its clock is ahead, and `others` the same for its voters. */
 function elected(own: number, others: readonly (number | null)[], options: BenchOptions = {}): Bench {
   const bench = new Bench(options);
   bench.wallAhead = RIGHT + own;
   bench.tick();
   const names = ['b', 'c', 'd', 'e'].slice(0, others.length);
   for (const name of names) bench.hear(name, vote(bench, 'pre-vote-reply', null));
-  // One that comes late says nothing of the clock that the vote will tell.
+  // A late pre-vote reply does not affect the clock that the vote reports.
   bench.hear('c', vote(bench, 'pre-vote-reply', null));
   for (const [i, name] of names.entries()) bench.hear(name, vote(bench, 'vote-reply', others[i] ?? null));
   expect(bench.engine.role).toBe('leader');
   return bench;
 }
 
-/** By how much group time is ahead of the right time. */
+/** Returns how far group time is ahead of the correct time. */
 function aheadOf(bench: Bench): number {
   return bench.engine.groupTime(bench.now, bench.now + bench.wallAhead) - RIGHT - Math.floor(bench.now);
 }
@@ -55,7 +55,7 @@ describe('H18: group time', () => {
   it('follows the leader among peers of a release that sends no clock', () => {
     const bench = elected(HOUR_MS, [null]);
     expect(aheadOf(bench)).toBe(HOUR_MS);
-    // Only entries keep an error of one clock for ever.
+    // Only entries make the error of a single clock permanent.
     expect(bench.engine.agreesOnTime).toBe(false);
     bench.wallAhead = RIGHT;
     bench.tick();

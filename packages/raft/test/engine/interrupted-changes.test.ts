@@ -4,8 +4,8 @@ import { type Crash, InterruptedChange } from './support/interrupted-change.ts';
 import { type MemberCase, memberCases, titleOf } from './support/member-cases.ts';
 
 /**
- * The whole of it takes the better part of an hour: `pnpm --filter @smalti/raft members:exhaustive`, with so many nodes
- * as SMALTI_MEMBERS says. The test command tries every change, and one crash in so many.
+ * The exhaustive run takes most of an hour: `pnpm --filter @smalti/raft members:exhaustive`, with SMALTI_MEMBERS as the number of nodes.
+ * The default run tries every change, but only a sample of the crashes.
  */
 const isExhaustive = process.env.npm_lifecycle_event === 'members:exhaustive';
 const members = process.env.SMALTI_MEMBERS ?? (isExhaustive ? '4' : undefined);
@@ -13,7 +13,7 @@ const whole = members === undefined ? null : Number(members);
 const NODES = whole ?? 3;
 const ONE_IN = whole === null ? often(23, 7) : 1;
 
-/** Every crash of every node at every step of a change that takes so many, its writes lost or landed. */
+/** Yields a crash of every node at each of the `steps` steps, with its writes either lost or durable. */
 function* crashes(of: MemberCase, steps: number): Generator<Crash> {
   for (let after = 0; after < steps; after++) {
     for (const { name } of of) for (const landed of [false, true]) yield { after, node: name, landed };
@@ -45,7 +45,7 @@ describe('H4: every change of the members, interrupted by a crash of any node at
         tried += 1;
       }
     }
-    // That nothing went wrong means little if nothing happened.
+    // Check that the run exercised enough cases to be meaningful.
     expect(tried).toBeGreaterThan(whole === null ? 6_000 / ONE_IN : 800);
     if (whole !== null) console.log(`${memberCases(NODES).length} changes, ${tried} crashes`);
   });

@@ -73,7 +73,7 @@ describe('leases (Thesis §6.4.1)', () => {
   it.each(['vote', 'pre-vote'] as const)('keep a voter that restarted from giving a %s', (type) => {
     for (const [tune, granted] of [
       [{ leaseMs: 90 }, false],
-      // Its own would be short: the leader's need not be.
+      // The node's own lease would be short, but the leader's may be longer.
       [{ leaseMs: 1 }, false],
       [{ leaseMs: 0 }, true],
     ] as const) {

@@ -46,7 +46,7 @@ it('H33: a node counts as removed even if it has the entry that removed it', () 
 });
 
 describe('a leader that dies when one node alone has the entry that ends a change', () => {
-  /** Of a, b and c, d is to take the place of c. The entry that says so reaches c, and nobody else; then a dies. */
+  /** Node d replaces c in the group a, b, c. The configuration entry reaches only c, and then a crashes. */
   function interrupted(): Cluster {
     const cluster = new Cluster({ size: 4, genesis: configuration(['a', 'b', 'c'], ['d']) });
     cluster.elect('a');
@@ -119,7 +119,7 @@ describe('a bond that comes in the step in which a transfer expires', () => {
     bench.step({ type: 'change', changes: [{ type: 'promote', node: toPeerId('d') }], force: false });
     bench.sync();
     bench.step({ type: 'transfer', to: toPeerId('b') });
-    // The joint configuration is committed, and is left when the transfer has come to nothing: b says nothing any more.
+    // The joint configuration is committed, and ends once the transfer has failed because b no longer responds.
     for (const peer of ['c', 'd']) bench.hear(peer, ack(2, 3));
     const heard = (): void => {
       const sent = messages(bench.step({ type: 'tick' })).filter(({ type }) => type === 'heartbeat');

@@ -8,7 +8,7 @@ type ChangeOf = Extract<Input, { type: 'change' }>['changes'][number];
 
 const SERVED_MS = TIMING.heartbeatMs / 4;
 
-/** a leads b and c; d and e only read, and have all that there is. */
+/** Node a leads b and c. The observers d and e have the whole log. */
 function led(): Bench {
   const bench = new Bench({ observers: ['d', 'e'] });
   for (const reader of ['d', 'e']) bench.step({ type: 'bonded', peer: key(reader), boot: '1' });
@@ -53,7 +53,7 @@ describe('observers', () => {
     const [told, ...more] = to(bench.tick(), 'd');
     expect(more).toEqual([]);
     expect(told).toMatchObject({ type: 'heartbeat', commit: 3 });
-    // Until the next heartbeat there is nothing more to tell.
+    // There is nothing more to send until the next heartbeat.
     expect(bench.engine.nextDeadline()).toBe(bench.now + SERVED_MS);
     expect(to(bench.after(SERVED_MS - 1), 'd')).toEqual([]);
   });

@@ -90,7 +90,7 @@ it('a leader re-adds a node for an operator, but not for a node that is unaware 
 });
 
 describe('two nodes of one id', () => {
-  /** Who asks knows of the members as of there. */
+  /** The index of the configuration that the requester knows. */
   const ASK = 1 as Index;
   /** Another incarnation than that of the voter b. */
   const other = member('b', 2);
@@ -127,7 +127,7 @@ describe('two nodes of one id', () => {
     ];
     const effects = bench.step({ type: 'change', changes, force: false, asOf: ASK });
     expect(effects).toContainEqual({ type: 'change-answer', answer: expect.objectContaining(refusal) });
-    // Who is a member may move.
+    // An existing member may change its address.
     expect(change(bench, { type: 'add', member: member('b') }, { asOf: ASK })).toEqual(expect.any(Number));
   });
 

@@ -5,7 +5,7 @@ import { Chaos } from './support/chaos.ts';
 import { engineWith } from './support/engine-with.ts';
 import type { EngineMaker } from './support/test-node.ts';
 
-/** What random histories with checkpoints say to such an engine. */
+/** Returns the verdict of random histories with checkpoints on this engine. */
 function verdict(engine: EngineMaker): string {
   for (let seed = 1; seed <= 150; seed++) {
     for (const size of [3, 5]) {

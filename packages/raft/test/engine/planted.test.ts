@@ -31,7 +31,7 @@ function verdict(engine: EngineMaker, known = 1, histories: Partial<ChaosOptions
   return 'nothing was found';
 }
 
-/** What a story comes to with such an engine. */
+/** Returns the outcome of a scripted scenario with this engine. */
 function told(story: (engine: EngineMaker, seed: number) => void, engine: EngineMaker): string {
   for (let seed = 1; seed <= 50; seed++) {
     try {
@@ -100,7 +100,7 @@ describe('the tests find', () => {
         core.termStart = termStart;
       },
     }));
-    // Chance hardly ever plays this out: it has a story of its own.
+    // Random histories rarely reach this case, so it has a scripted scenario.
     expect(() => figure8(engine)).toThrow(/leads term \d+ without 2\.2/);
   });
 

@@ -133,7 +133,7 @@ function outcomeOf(of: Configuration, votes: ReadonlyMap<MemberKey, boolean>): V
   return won ? 'won' : lost ? 'lost' : 'pending';
 }
 
-/** Compares by hand: there are too many cases for an assertion each. */
+/** Compares without `expect`, because there are too many cases for one assertion each. */
 function mustAgree(
   said: unknown,
   right: unknown,
@@ -165,7 +165,7 @@ describe('quorums compared with their definition (Raft §5.3, §5.2, §6)', () =
         cases += 1;
       }
     }
-    // Each name is nowhere, or in one list or both with one of 4 values; less those without voters.
+    // Each name is absent, or in one or both lists with one of 4 values. Subtract the configurations without voters.
     expect(cases).toBe((1 + 3 * 4) ** 4 - (1 + 4) ** 4);
   });
 

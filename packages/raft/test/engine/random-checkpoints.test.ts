@@ -2,7 +2,7 @@ import { often } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { Chaos } from './support/chaos.ts';
 
-/** More seeds, or others, when somebody wants to look harder: SMALTI_SEEDS=from-to. */
+/** Set SMALTI_SEEDS=from-to to run more or different seeds. */
 const [from = 1, to = often(20, 60)] = (process.env.SMALTI_SEEDS ?? '')
   .split('-')
   .filter(Boolean)

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { happening, happeningWithCheckpoints, MemberHistory } from './support/member-history.ts';
 
-/** More runs when somebody wants to look harder: SMALTI_RUNS. */
+/** Set SMALTI_RUNS to run more histories. */
 const RUNS = Number(process.env.SMALTI_RUNS ?? often(100, 400));
 
 it('H4: random membership changes with crashes, partitions and transfers keep all of Raft’s guarantees', {
@@ -19,7 +19,7 @@ it('H4: random membership changes with crashes, partitions and transfers keep al
     }),
     { numRuns: RUNS, seed: 7 },
   );
-  // That nothing went wrong means little if nothing happened.
+  // Check that the histories did enough to be meaningful.
   expect(changes).toBeGreaterThan(RUNS);
   expect(transfers).toBeGreaterThan(RUNS / 4);
 });

@@ -2,7 +2,7 @@ import { often } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { Chaos } from './support/chaos.ts';
 
-/** More seeds, or others, when somebody wants to look harder: SMALTI_SEEDS=from-to. */
+/** Set SMALTI_SEEDS=from-to to run more or different seeds. */
 const [from = 1, to = often(20, 60)] = (process.env.SMALTI_SEEDS ?? '')
   .split('-')
   .filter(Boolean)
@@ -28,7 +28,7 @@ describe('random histories', () => {
           throw new Error(`seed ${seed}: ${(error as Error).message}`, { cause: error });
         }
       }
-      // That nothing went wrong means little if nothing happened.
+      // Check that the histories did enough to be meaningful.
       expect(committed).toBeGreaterThan((to - from + 1) * 20);
       expect(reads).toBeGreaterThan(to - from + 1);
       expect(sessions).toBeGreaterThan(to - from + 1);

@@ -3,7 +3,7 @@ import { ack, Bench, beat, messages, to } from './support/bench.ts';
 import { Cluster } from './support/cluster.ts';
 import { command, key, TIMING } from './support/members.ts';
 
-/** A cluster of three that a leads, with something committed. */
+/** Returns a three-node cluster led by a, with a committed entry. */
 function led(): Cluster {
   const cluster = new Cluster();
   cluster.elect('a');
@@ -30,7 +30,7 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     bench.sync();
     bench.step({ type: 'read', id: 1 });
     expect(readyIds(bench.step({ type: 'turn-end' }))).toEqual([]);
-    // What an earlier leader wrote is at the majority: that says nothing about what it had committed.
+    // An earlier leader's entries are on a majority, but that does not show which of them it had committed.
     bench.hear('b', ack(2, 3));
     expect(bench.engine.commit).toBe(1);
     const [early] = to(bench.step({ type: 'turn-end' }), 'b');
@@ -126,12 +126,12 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     cluster.fate = (_from, _to, { type }) => (type === 'heartbeat-reply' ? [] : [1]);
     cluster.read('b');
     cluster.run(5);
-    // The leader has begun a round for it at commit 3, and nobody answers the round yet.
+    // The leader has begun a round for the read at commit 3, and no follower answers it yet.
     cluster.restart('b');
     cluster.propose('a', 'y');
     cluster.run(25);
     expect(cluster.node('a').engine.commit).toBe(4);
-    // Ids begin anew with the process.
+    // Read ids restart with the process.
     const again = cluster.read('b');
     cluster.fate = () => [1];
     cluster.run(60);
@@ -165,7 +165,7 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
   it('count voters alone', () => {
     const bench = new Bench({ learners: ['d', 'e'] });
     for (const peer of ['d', 'e']) bench.step({ type: 'bonded', peer: key(peer), boot: '1' });
-    // A node that lost its disk is somebody else.
+    // A node that lost its disk is a different member.
     bench.step({ type: 'bonded', peer: key('c', 1), boot: '1' });
     bench.lead();
     bench.sync();

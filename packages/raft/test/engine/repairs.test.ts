@@ -13,7 +13,7 @@ function entriesOf(first: number, last: number): Entry[] {
   return logOf(voters, LOG).slice(first - 1, last);
 }
 
-/** It holds 1 to 9, of which 8 are committed, and its state is damaged; its newest checkpoint is at 6. */
+/** The node has entries 1 to 9, of which 8 are committed, and its state is corrupt. Its newest checkpoint is at 6. */
 function damaged(): Bench {
   const bench = new Bench({ log: LOG.slice(0, 8), commit: 8, base: 4 });
   bench.hear('b', heartbeat(3, 0, 1, 12));
@@ -51,7 +51,7 @@ describe('a repair', () => {
     expect(over(effects)).toEqual([]);
     expect(messages(effects).at(-1)).toMatchObject({ match: 11, refused: null, session: 0 });
     expect(bench.engine.session).toMatchObject({ mustInstall: true, end: at(10, 3), ceiling: 10 });
-    // What does not join is answered as ever.
+    // An append that does not match the log gets the usual reply.
     const question = { ...append(3, at(12, 3), []), logEnd: 14 as Index };
     expect(messages(bench.hear('b', question))).toMatchObject([{ refused: { prev: 12, hint: at(11, 3) } }]);
   });
@@ -95,7 +95,7 @@ describe('a repair', () => {
     expect(
       refusalOf(bench.step({ type: 'session-append', epoch: 1, entries: entriesOf(10, 10) })),
     ).toBeNull();
-    // The leader has at hand what is missing.
+    // The leader has the missing entries in memory.
     const effects = bench.hear('b', { ...append(3, at(10, 3), [], 11), entries: entriesOf(11, 12) });
     expect(over(effects)).toEqual([]);
     expect(bench.engine.session).toMatchObject({ epoch: 1, lacks: false, mustInstall: true });
@@ -158,7 +158,7 @@ describe('engines with checkpoints', () => {
     const c = cluster.node('c');
     expect(c.engine.base.index).toBe(25);
     expect(c.fetchers.map(({ installs }) => installs)).toEqual([1]);
-    // It holds what any joiner needs, and can lead.
+    // The node has everything that a joiner needs, and can lead.
     cluster.crash('a');
     cluster.elect('c');
     cluster.propose('c', 'on');

@@ -176,7 +176,7 @@ describe('replication (Raft §5.3)', () => {
     const bench = new Bench({ log: [1, 1, 1], commit: 0 });
     expect(messages(bench.hear('b', heartbeat(2, 0, 1, 4)))).toMatchObject([{ match: 0, received: 0 }]);
     expect(bench.engine.view.last.index).toBe(4);
-    // Agreement is then found by asking, and the tail, which was acknowledged, is all still there.
+    // Probing then finds the match point, and the acknowledged tail is intact.
     expect(messages(bench.hear('b', append(2, at(4, 1), [])))).toMatchObject([{ match: 4 }]);
   });
 

@@ -11,7 +11,7 @@ function kinds(effects: readonly Effect[], type: Effect['type']): Effect[] {
   return effects.filter((effect) => effect.type === type);
 }
 
-/** A leader whose followers have all that there is; bonds can pulse. */
+/** Returns a leader whose followers are up to date, and whose bonds support keepalives. */
 function leader(pulses = true): Bench {
   const bench = new Bench();
   for (const peer of ['b', 'c']) bench.step({ type: 'bonded', peer: key(peer), boot: '1', pulses });
@@ -22,7 +22,7 @@ function leader(pulses = true): Bench {
   return bench;
 }
 
-/** The next heartbeats, answered; who is in `agree` rests from now on. */
+/** Sends and answers the next heartbeats. The followers in `agree` become quiescent. */
 function beats(bench: Bench, agree: readonly string[]): readonly Effect[] {
   const effects = bench.tick();
   for (const peer of ['b', 'c']) {
@@ -51,7 +51,7 @@ describe('the leader of an idle group', () => {
     }
     expect(bench.engine.role).toBe('leader');
     expect(messages(done)).toEqual([]);
-    // It looks seldom, and lets pulses go on each time.
+    // The leader checks rarely, and renews the keepalives each time.
     const looks = kinds(done, 'beat').length / 2;
     expect(looks).toBeGreaterThan(10);
     expect(looks).toBeLessThan(1_000 / TIMING.heartbeatMs / 2);
@@ -147,7 +147,7 @@ describe('a follower in an idle group', () => {
     expect(messages(effects)).toMatchObject([{ type: 'heartbeat-reply', rest: true }]);
     for (let i = 0; i < 30; i++) {
       bench.now = bench.engine.nextDeadline();
-      // It came some time ago, and is told only now.
+      // The keepalive arrived some time ago, and is only reported now.
       bench.step({ type: 'heard', peer: key('b'), at: bench.now - TIMING.heartbeatMs });
       expect(messages(bench.step({ type: 'tick' }))).toEqual([]);
     }

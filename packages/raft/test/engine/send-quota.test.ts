@@ -12,7 +12,7 @@ const BEHIND = 300;
 const appendsOf = (effects: readonly Effect[]) =>
   to(effects, 'd').flatMap((message) => (message.type === 'append' ? [message.entries] : []));
 
-/** a leads, and commits with b. d comes when there are many entries, and answers all at once. */
+/** Node a leads, and commits with b. Node d joins when the log is long, and replies immediately. */
 class Group {
   readonly bench: Bench;
   last = 2;
@@ -43,7 +43,7 @@ class Group {
     expect(this.bench.engine.commit).toBe(this.last);
   }
 
-  /** The time between two heartbeats passes. Gives how many entries d got in it. */
+  /** Advances one heartbeat interval, and returns the number of entries that d received in it. */
   beat(): number {
     const before = this.got;
     const effects = this.bench.after(TIMING.heartbeatMs);

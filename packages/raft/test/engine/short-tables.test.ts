@@ -2,13 +2,13 @@ import { often } from '@smalti/config/thorough';
 import { describe, expect, it, vi } from 'vitest';
 import { Chaos } from './support/chaos.ts';
 
-// Tables of terms are so short that nearly every one is cut, and old ones are kept beyond the end of new ones.
+// Make term tables so short that nearly all are truncated, and old ones are kept beyond the end of new ones.
 vi.mock('../../src/engine/term-table.ts', async (original) => ({
   ...(await original<object>()),
   MAX_TERM_ROWS: 2,
 }));
 
-/** More seeds, or others, when somebody wants to look harder: SMALTI_SEEDS=from-to. */
+/** Set SMALTI_SEEDS=from-to to run more or different seeds. */
 const [from = 1, to = often(10, 40)] = (process.env.SMALTI_SEEDS ?? '')
   .split('-')
   .filter(Boolean)

@@ -17,7 +17,7 @@ import { StoredClusters } from '../../src/founding/stored-clusters.ts';
 const GROUP = toGroupId('ab'.repeat(32));
 const LISTEN_MS = 5_000;
 
-/** A node with an empty directory that is to found a cluster of its own. */
+/** Returns a node with an empty directory that will bootstrap its own cluster. */
 function blank(id: string, address = '', transport: Pick<Transport, 'isPlace'> = {}) {
   const sim = new Simulation({ seed: id });
   const born: Born[] = [];

@@ -10,7 +10,7 @@ function founder(id: string, peers: string, changes: Partial<Founder> = {}): Fou
   return { id: toPeerId(id), incarnation: incarnationOf(id), ...common, named, ...changes };
 }
 
-/** @param founders null for a peer of an older release, which does not say. */
+/** @param founders null for a peer of an older release, which does not report them. */
 function met(id: string, founders: string | null, changes: Partial<Met['peer']> = {}): Met {
   const peer = {
     id: toPeerId(id),
@@ -45,7 +45,7 @@ describe('the node that bootstraps', () => {
     const me = founder('127.0.0.1-1', '127.0.0.1-1 localhost-2');
     const waits = 'waiting for localhost-2 to bootstrap the cluster';
     expect(foundingOf(me, [])).toMatchObject({ type: 'waits', why: waits });
-    // Who is to join finds no cluster with them.
+    // Nodes that are waiting to join do not take part in the bootstrap.
     expect(foundingOf(me, [met('n4', '')])).toMatchObject({ why: waits });
     expect(foundingOf(me, [met('127.0.0.1-2', '127.0.0.1-2 localhost-1')])).toMatchObject({
       why: `${waits}; connected to 127.0.0.1-2, which is not in its peers: list each node under its own id`,

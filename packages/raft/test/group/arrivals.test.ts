@@ -29,7 +29,7 @@ it('replies to a disconnected follower are dropped, since it may never return', 
   const [old, bond] = [bondOf('1'), bondOf('2')];
   for (const each of [old, bond]) bonds.add(each);
   const lost = { code: 'LINK_LOST', detail: 'gone', address: '', claimed: null } as Refusal;
-  // Another bond has taken its place, and what is owed is owed over that one.
+  // A new bond has replaced the old one, and pending replies now use it.
   arrivals.unbonded(old, lost);
   expect(forgotten).toEqual([]);
   arrivals.unbonded(bond, lost);

@@ -29,7 +29,7 @@ const GROUP = toGroupId('d'.repeat(64));
 const voters = configuration(['a', 'b', 'c']);
 const LOG = [1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3];
 
-/** A driver over a log in memory, and what it told, in order. */
+/** A driver over an in-memory log, with an ordered record of its notifications. */
 class Shelf {
   readonly simulation = new Simulation();
   readonly store: MemoryStore;
@@ -76,7 +76,7 @@ class Shelf {
     };
   }
 
-  /** Lets writes complete, and no more. */
+  /** Completes the writes, and does nothing else. */
   settle(): readonly string[] {
     this.simulation.runSync(this.simulation.now + 5);
     return this.told.splice(0);
@@ -87,7 +87,7 @@ class Shelf {
   }
 }
 
-/** It lacks 6 to 9, and more; its leader's log begins after 9. */
+/** The node lacks entries 6 to 9 and later ones. Its leader's log begins after 9. */
 function behind(): Shelf {
   const shelf = new Shelf([1, 1, 1, 1], 5);
   const since = at(9, 2);
@@ -139,7 +139,7 @@ describe('the driver of an engine', () => {
   it('H32: reports a full disk during an install, and leaves the log unchanged', () => {
     const shelf = new Shelf([1, 1, 1, 1], 5);
     shelf.store.capacity = 0;
-    // The write before it finds no room, so that nothing after it is done.
+    // The previous write fails on a full disk, so no later operation is carried out.
     shelf.hear({ ...append(3, at(5, 1), []), entries: logOf(voters, LOG).slice(5, 6), logEnd: 12 as Index });
     const since = at(9, 2);
     shelf.hear(catchUp({ term: 3, log: LOG, since, position: 9, commit: 12, anchor: anchorAt(9, 2) }));

@@ -142,7 +142,7 @@ it('reports its stored commit index while it is still reading its log', async ()
   store.openGroup = (id, done) =>
     openGroup(id, (error, log) => {
       const read = log.read.bind(log);
-      // To search it takes for ever.
+      // A search of the log never finishes.
       log.read = (first, last, maxBytes, tell) => {
         if (first === last) read(first, last, maxBytes, tell);
       };

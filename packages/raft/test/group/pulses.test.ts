@@ -4,7 +4,7 @@ import { Pulses } from '../../src/group/pulses.ts';
 
 const EVERY_MS = 1000 / 6;
 
-/** A group that rests, at time 0. */
+/** Returns a quiescent group at time 0. */
 function resting(): Pulses {
   const pulse = { beat() {}, still() {}, confirm() {}, object() {}, heardAt: 0, answeredAt: 0 };
   const clock = { now: () => 0 } as unknown as Clock;

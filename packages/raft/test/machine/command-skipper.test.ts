@@ -23,7 +23,7 @@ import { SkipsInLog } from '../../src/machine/skips-in-log.ts';
 import { configuration, key } from '../engine/support/members.ts';
 import { Script } from '../group/support/applying.ts';
 
-/** What n1 sees of its group. */
+/** Returns n1's view of its group. */
 function consensusOf(world: World): Consensus {
   return {
     ...BLANK,
@@ -50,7 +50,7 @@ function consensusOf(world: World): Consensus {
   };
 }
 
-/** The skipper of n1, which leads, and whose machine has failed at the command of the log. */
+/** The skipper of the leader n1, whose machine has failed on the command in the log. */
 class World {
   readonly sim = new Simulation();
   readonly ports = this.sim.node('n1').ports;
@@ -100,7 +100,7 @@ class World {
     for (const name of names) this.failed(name, this.name);
   }
 
-  /** That member tells where its machine has failed. */
+  /** The member reports the entry on which its machine has failed. */
   failed(name: string, failed: EntryName | null): void {
     this.reports.received(key(name), { cut: null, format: 0, machine: 1, wanted: 0 as Index, failed });
   }
@@ -113,7 +113,7 @@ class World {
     );
   }
 
-  /** What became of asking, at once. */
+  /** Requests a skip and returns the immediate outcome. */
   async asked(options: Partial<SkipOptions> = {}, index?: number): Promise<unknown> {
     this.ask(options, index);
     await this.sim.runFor(1);
@@ -148,7 +148,7 @@ describe('a leader is asked to skip a command', () => {
     expect(world.skipper.holdsReads).toBe(false);
     world.commitTo(4);
     expect(world.told.length).toBe(1);
-    // Whoever leads by then: it is done.
+    // The skip completes regardless of which node leads by then.
     world.leads = false;
     world.ends.length = 0;
     expect(await world.asked()).toEqual(skipped);

@@ -18,7 +18,7 @@ interface Told {
   readonly results: Settlement['results'] | undefined;
 }
 
-/** A replica whose machine gives that, and what its callers are told who send number 1 of a session there. */
+/** Returns a replica whose machine uses `apply`, and the results that callers receive for command 1 of a session. */
 function replica(apply: () => unknown, results: Codec<unknown> = jsonCodec()) {
   const sim = new Simulation();
   const script = new Script(simHasher);
@@ -38,7 +38,7 @@ function replica(apply: () => unknown, results: Codec<unknown> = jsonCodec()) {
       },
     );
     one.commands.take(1, 1);
-    // However often it is in the log.
+    // This holds however often the command is in the log.
     if (one.applier.at.index > 1) script.again(entry);
     await one.run(sim);
     if (told === null) throw new Error('nobody was told');

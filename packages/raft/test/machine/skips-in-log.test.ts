@@ -18,12 +18,12 @@ import { describe, expect, it } from 'vitest';
 import { SkipsInLog } from '../../src/machine/skips-in-log.ts';
 import { Script } from '../group/support/applying.ts';
 
-/** A log, and what is known of its skips. */
+/** A log and the record of its skips. */
 class World {
   readonly sim = new Simulation();
   readonly ports = this.sim.node('n1').ports;
   readonly script = new Script(this.ports.hasher);
-  /** Of entries that are in the log no more, or are others by now. */
+  /** The terms of entries that have been removed from the log or replaced. */
   readonly terms = new Map<number, Term | undefined>();
   commit = 1;
   readonly skipsInLog = new SkipsInLog(this as never);
@@ -64,7 +64,7 @@ describe('a skip in the log', () => {
     expect(world.skipsInLog.isOpen).toBe(true);
     expect(world.skipsInLog.committed).toEqual([]);
     expect(world.skipsInLog.of(entry.index)).toMatchObject({ at: cursorOf(added) });
-    // Another leader has written something else there, or nothing so far.
+    // Another leader has written a different entry at that index, or none yet.
     for (const term of [3 as Term, undefined]) {
       world.terms.set(added.index, term);
       expect(world.skipsInLog.look(entry)).toBeNull();

@@ -19,7 +19,7 @@ import { configuration, key } from '../engine/support/members.ts';
 
 const REPEAT_MS = 200;
 
-/** The raiser of n1, and what it may see of its group. */
+/** The version raiser of n1, and its view of the group. */
 class World {
   readonly sim = new Simulation();
   leads = true;

@@ -23,7 +23,7 @@ async function applied(script: Script, versions: { version?: number; oldestVersi
       return apply(command, context);
     },
   });
-  // Its versions are read once, when the group begins.
+  // The machine's versions are read once, when the group starts.
   const again = new Applying(script, { sim, machine });
   await again.run(sim);
   return { again, seen };

@@ -30,7 +30,7 @@ const N3 = `n3@${'1e'.repeat(16)}` as MemberKey;
 const GROUPS = ['a1', 'b2'].map((byte) => byte.repeat(32) as GroupId);
 const OTHER: DirectoryMark = { number: 7, nonce: '0123456789abcdef' };
 
-/** Bytes that outlive the node, written when the test says so. */
+/** A node record that survives restarts. The test decides when writes complete. */
 class Paper implements NodeRecord {
   bytes: Uint8Array = new Uint8Array(0);
   full = false;
@@ -93,7 +93,7 @@ function start(paper: Paper | undefined, ...groups: readonly FakeGroup[]) {
   return { sim, marks, faults, begun: () => begun };
 }
 
-/** A group as it is on this node, with what its engine is told. */
+/** One group on this node, with a record of its engine's inputs. */
 class OneGroup {
   readonly told: unknown[] = [];
   /** This node takes part. */
@@ -225,7 +225,7 @@ describe('the marks of a directory', () => {
     first.lacks = 'nothing';
     marks.caughtUp(first.id);
     paper.settle();
-    // After a crash the same peers say the same again.
+    // After a crash, the same peers report the same marks again.
     expect(marks.newest).toBeNull();
     expect(start(paper).marks.lacks(OTHER)).toBe(true);
     second.lacks = 'nothing';
@@ -327,7 +327,7 @@ it('a record keeps the newest genesis entries that fit', () => {
   expect(kept.map(([first]) => first)).toEqual([2, 3, 4]);
   const record = { own: [], known: new Map(), sure: null, births: kept };
   expect(decodeMarks(encodeMarks(record))).toEqual(record);
-  // As records were before they kept any.
+  // This is the record format from before genesis entries were stored.
   const older = encodeMarks({ ...record, births: [] }).slice(0, -1);
   expect(decodeMarks(older)).toEqual({ ...record, births: [] });
   expect(withBirth(kept, new Uint8Array(100_000))).toHaveLength(1);

@@ -14,12 +14,12 @@ interface Refusal {
   readonly asOf?: number;
 }
 
-/** Node d, whose log does not name it. `known`: another of its id is a member there. */
+/** Node d, which its own log does not list. With `known`, the log lists another incarnation of d. */
 class World {
   readonly sim = new Simulation();
-  /** What d has said to know, each time that it asked. */
+  /** The configuration index that d sent with each request. */
   readonly asked: (number | undefined)[] = [];
-  /** Where it wants to be listed. */
+  /** The addresses that d asked to be listed with. */
   readonly places: string[] = [];
   readonly removed: number[] = [];
   readonly notes: string[] = [];
@@ -28,7 +28,7 @@ class World {
   readonly #joiner: Joiner;
   readonly #view: EngineView;
 
-  /** @param answers of leaders, one after the other: the entry that names d, or why not. */
+  /** @param answers the leaders' replies in order: the entry that adds d, or a refusal. */
   constructor(
     answers: readonly (number | Refusal)[],
     { joins = true, known = false, removed = false, address = 'd:1' } = {},
@@ -73,7 +73,7 @@ class World {
     const [change] = request.type === 'change' ? request.changes : [];
     if (change?.type === 'add') this.places.push(change.member.address);
     const answer = this.#answers.shift();
-    // Nobody answers any more.
+    // There are no more replies.
     if (answer === undefined) return new Promise(() => {});
     if (typeof answer === 'number') return Promise.resolve(answer as Index);
     return Promise.reject(new SmaltiError('MEMBERSHIP_REFUSED', answer.reason, { details: { ...answer } }));
@@ -83,7 +83,7 @@ class World {
     return this.#joiner.refusal;
   }
 
-  /** The log of d gets as far as that entry, which lists d there. */
+  /** Advances d's log to the entry at `index`, which lists d at `address`. */
   lists(address: string, index: number): void {
     const learners = [{ ...member('d'), address }];
     const configured = { ...configuration(['a', 'b']), learners };

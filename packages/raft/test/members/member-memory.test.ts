@@ -29,7 +29,7 @@ const configuration: Configuration = {
   learners: [member('n4')],
 };
 
-/** Four nodes, n4 a learner; messages arrive at once, unless a link is cut or a lane has no room. */
+/** Four nodes, of which n4 is a learner. Messages arrive immediately, unless a link is cut or a lane is full. */
 class Nodes {
   now = 0;
   readonly sent: string[] = [];
@@ -75,7 +75,7 @@ class Nodes {
     return this.#memories.get(name) as MemberMemory;
   }
 
-  /** What each node believes. */
+  /** The members that each node believes to be full. */
   get full(): Record<string, readonly string[]> {
     return Object.fromEntries(NAMES.map((name) => [name, this.of(name).full]));
   }
@@ -156,7 +156,7 @@ it('a disconnected member counts for ten minutes, including the growth since', (
   expect(nodes.of('n1').full).toEqual([]);
   nodes.of('n1').report({ used: 600, limit: 1_000 });
   expect(nodes.of('n1').full).toEqual(['n3']);
-  // It is back, and may have another limit.
+  // The node is back, and may have a different limit.
   nodes.of('n3').report({ used: 600, limit: 1_000 });
   nodes.join('n1', 'n3');
   expect(nodes.of('n1').full).toEqual([]);

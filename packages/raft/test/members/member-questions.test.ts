@@ -10,14 +10,14 @@ type Said = Extract<GroupMessage, { type: 'question' | 'question-reply' }>;
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (answer: Uint8Array | null): string | null => answer && new TextDecoder().decode(answer);
 
-/** Two nodes: what n1 asks, n2 hears as soon as it is let through. */
+/** Two nodes. A question from n1 reaches n2 as soon as the test delivers it. */
 class Pair {
   readonly notes: string[] = [];
   readonly timers = new Set<() => void>();
   readonly #way: (() => void)[] = [];
   hasRoom = true;
   protocol = 2;
-  /** Another node has the name of the other one, and was bonded after it. */
+  /** If true, a third node has the peer's name and bonded after it. */
   hasNamesake = false;
   readonly bonds = { n1: this.#bondTo('n2'), n2: this.#bondTo('n1') };
   readonly n1 = this.#questions('n1');
@@ -104,7 +104,7 @@ it('waits no longer than its timeout, or than the bond lasts', async () => {
   const lost = ask();
   pair.n1.left(pair.bonds.n1);
   expect(await lost).toBeNull();
-  // Answers that come after that are for nobody.
+  // Later answers are ignored.
   pair.n2.answerBy(() => bytes('late'));
   pair.deliver();
   pair.deliver();

@@ -9,14 +9,14 @@ import { configuration, key, member } from '../engine/support/members.ts';
 
 const EVERY_MS = 100;
 
-/** Messages of node a to the others. */
+/** The messages that node a sent. */
 let said: (readonly [MemberKey, GroupMessage])[];
 let bonded: MemberKey[];
 let leader: MemberKey | null;
-/** Whom the log of node a names. */
+/** The members in the log of node a. */
 let named: readonly string[];
 let sim: Simulation;
-/** Why a leader does not hand over. */
+/** The reason why a leader refuses a transfer. */
 let refused: string | null;
 
 beforeEach(() => {
@@ -65,7 +65,7 @@ describe('a request about the members', () => {
       const before = said.length;
       bonded = [key('c')];
       requests.rebonded(key('c'));
-      // A leader that is known is not asked for more than its turn.
+      // If the leader is known, a new bond does not trigger an extra request.
       const now = first === null ? [[key('c'), expect.objectContaining({ type: 'member-request' })]] : [];
       expect(said.slice(before)).toEqual(now);
       requests.close(() => new SmaltiError('GROUP_CLOSED', 'closed'));

@@ -10,7 +10,7 @@ import { PolicyRunner } from '../../src/members/policy-runner.ts';
 import { Presences } from '../../src/members/presences.ts';
 import { configuration, key, member, TIMING } from '../engine/support/members.ts';
 
-/** Node a, which b leads, as the log says. */
+/** Node a, which follows b. */
 class World {
   readonly sim = new Simulation();
   readonly said: (readonly [MemberKey, string])[] = [];

@@ -49,7 +49,7 @@ it('the leader audits a node’s own request once, but not an operation from ano
     ...BLANK,
     leads: true,
     view: view as Partial<EngineView> as EngineView,
-    // What is so already is no new entry.
+    // A change that is already in effect adds no entry.
     change: (): Index => {
       view.configurationIndex = 8 as Index;
       return 8 as Index;
@@ -86,7 +86,7 @@ it('the leader audits a node’s own request once, but not an operation from ano
   view.configurationIndex = 7 as Index;
   request(3, false);
   expect(told).toHaveLength(1);
-  // 0.0.0.0 leads whoever dials it to itself.
+  // A node that dials 0.0.0.0 reaches itself.
   view.configurationIndex = 7 as Index;
   request(4, true, { ...member('d'), address: '0.0.0.0:1' });
   expect(told[1]?.by).toBe('d itself');

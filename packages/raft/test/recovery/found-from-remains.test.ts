@@ -81,12 +81,12 @@ function itemsOf(table: SessionTable): unknown {
   return capture.items(0, capture.length);
 }
 
-/** What a node has of a group of three: 300 commands, or as many after each of so many checkpoints. */
+/** One node's data from a group of three: 300 commands, or 300 after each of several checkpoints. */
 class Old {
   readonly sim = new Simulation();
   readonly script = new Script(simHasher);
   readonly store = new PartStore(scheduler);
-  /** The whole of it, applied. */
+  /** The state after applying the whole log. */
   whole!: Applying;
 
   static async make(checkpoints = 0): Promise<Old> {
@@ -105,7 +105,7 @@ class Old {
   }
 }
 
-/** Makes the new cluster, and applies all that it begins with. */
+/** Creates the new cluster and applies its initial log. */
 async function recover(old: Old, log: GroupLog, remains?: Remains) {
   const from = { log, checkpoints: old.store };
   const to = { log: memoryLog(scheduler), checkpoints: new PartStore(scheduler) };
@@ -115,7 +115,7 @@ async function recover(old: Old, log: GroupLog, remains?: Remains) {
   const [birth] = to.log.configurations;
   if (birth === undefined) throw new Error('there is a birth');
   const entries = await entriesOf(to.log);
-  // As a script has them: the entry of each index in its place. What the checkpoint stands for is not looked at.
+  // Place each entry at its index, as a script does. The entries that the checkpoint covers are never read.
   const placed: Entry[] = new Array(to.log.last.index).fill(birth);
   for (const entry of entries) placed[entry.index - 1] = entry;
   const born = openBirth(birth.frame, simHasher);
@@ -178,7 +178,7 @@ describe('a cluster created from one surviving replica', () => {
     expect(to.log.configurations).toEqual([birth]);
     expect(applying.machine.words).toEqual(old.whole.machine.words);
     expect(itemsOf(applying.applier.sessions)).toEqual(itemsOf(old.whole.applier.sessions));
-    // The outcome of the old checkpoint names a root that nobody has here.
+    // The outcome of the old checkpoint names a root that the new cluster does not have.
     expect(entries[0]?.kind).toBe(EntryKind.empty);
     expect(to.checkpoints.leased).toEqual([]);
     expect(to.checkpoints.has(newest?.root as never)).toBe(false);
@@ -200,7 +200,7 @@ describe('a cluster created from one surviving replica', () => {
     const old = await Old.make(1);
     const [{ anchor }] = old.store.list as [PartStore['list'][number]];
     const state = (await new Applying(old.script, old).run(old.sim, anchor.index)).machine.words;
-    // It was being installed when the node ended.
+    // The checkpoint was being installed when the node stopped.
     const { remains, applying, to } = await recover(old, logOf(old.script.entries.slice(0, 40)));
     const { configuration } = decodeGenesis(payloadOf(old.script.born.entry));
     expect(remains).toMatchObject({ last: anchor, committed: anchor.index, configuration });
@@ -273,7 +273,7 @@ describe('the data of a surviving replica', () => {
     expect(found).toMatchObject({ last: cursor(2, last), committed: 400, term: 7, doubt: true });
     expect(found.time).toBe(script.entries.at(-1)?.stamp);
     expect(found.configuration).toEqual(OTHERS);
-    // What a checkpoint was agreed on for is committed, whatever the log knows.
+    // Entries covered by an agreed checkpoint are committed, regardless of the log's commit index.
     const [{ anchor }] = old.store.list as [PartStore['list'][number]];
     expect((await remainsOf(old, logOf(script.entries))).committed).toBe(anchor.index);
   });
@@ -291,7 +291,7 @@ describe('the data of a surviving replica', () => {
     const [first, second] = old.store.list;
     if (first === undefined || second === undefined) throw new Error('there are two');
     old.store.parts.delete(second.root);
-    // The second one was being installed when the node ended.
+    // The second checkpoint was being installed when the node stopped.
     const found = await remainsOf(old, logOf(old.script.entries.slice(0, first.anchor.index + 5)));
     expect(found).toMatchObject({ checkpoint: first, committed: second.anchor.index });
     expect(found.last.index).toBe(first.anchor.index + 5);

@@ -27,10 +27,10 @@ const configuration: Configuration = {
   learners: [],
 };
 
-/** Who belongs to which cluster at an address, or why there is no bond; nothing is heard from other addresses. */
+/** The cluster of the node at each address, or the reason why it refuses a bond. Other addresses do not respond. */
 type Answers = Readonly<Record<string, ClusterId | null | Refusal['code']>>;
 
-/** Who is found, after how many milliseconds. */
+/** Returns the members found and the elapsed milliseconds. */
 async function call(answers: Answers) {
   const sim = new Simulation();
   const { clock, random } = sim.node('n3').ports;

@@ -13,7 +13,7 @@ describe('scenarios', () => {
   for (const name of scripts) {
     const path = join(folder, name);
     it(`${name} goes as it says`, async () => {
-      // The script is its own snapshot: what differs is shown, and `scenarios:update` rewrites it.
+      // The script is its own snapshot. A failure shows the diff, and `scenarios:update` rewrites the file.
       await expect(replay(readFileSync(path, 'utf8'), runner())).toMatchFileSnapshot(path);
     });
   }

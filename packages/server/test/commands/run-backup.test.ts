@@ -65,7 +65,7 @@ async function verify(json = false) {
   return { code, out };
 }
 
-/** Says the beginning of a backup, and hangs up. */
+/** Starts a server that sends the beginning of a backup and disconnects. */
 async function broken(): Promise<string> {
   const head =
     'HTTP/1.1 200 OK\r\ncontent-type: application/vnd.smalti.backup\r\ntransfer-encoding: chunked\r\n\r\n';

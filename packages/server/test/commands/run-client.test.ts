@@ -39,7 +39,7 @@ afterEach(async () => {
   other = null;
 });
 
-/** A server that says this to everybody, or hangs up. */
+/** Starts a server that sends `answer` to every client, or disconnects. */
 async function foreign(answer: string): Promise<string> {
   other = createServer((socket) => {
     socket.on('error', () => {});

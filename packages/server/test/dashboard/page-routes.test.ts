@@ -35,7 +35,7 @@ interface Reply {
   readonly json: Record<string, never>;
 }
 
-/** `fetch` sends no `host` but the right one. */
+/** Avoids `fetch`, which cannot send a wrong `host` header. */
 function call(path: string, headers: Record<string, string> = {}, method = 'GET'): Promise<Reply> {
   return new Promise((resolve, reject) => {
     const asked = request({ port, host: '127.0.0.1', path, method, headers }, (answer) => {

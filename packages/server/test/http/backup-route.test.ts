@@ -39,7 +39,7 @@ async function verified(response: Response) {
   return await verifyArchive({ name: 'answer', length: bytes.length, read }, { hasher: nodeHasher });
 }
 
-/** A client that reads nothing until it is told to. */
+/** Opens a response that is not read until the test resumes it. */
 function openIdly(): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const headers = { authorization: `Bearer ${token}` };
@@ -130,7 +130,7 @@ describe('GET /admin/backup', () => {
   });
 
   it('reads no faster than its reader, and lets go of the parts when the reader goes', async () => {
-    // More than sockets hold on the way.
+    // The backup is larger than the socket buffers.
     const { bytes } = await checkpoints.keep(machineOf(150_000), 10);
     expect(bytes).toBeGreaterThan(12 * 1024 * 1024);
     const all = checkpoints.inner.data.parts.size;

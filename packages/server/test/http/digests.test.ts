@@ -6,7 +6,7 @@ const LONG_MS = 10_000;
 
 let group: FakeGroup;
 let digests: Digests;
-/** Captures that were taken, and what lets each be worked out. */
+/** One function for each capture taken, which lets its digest be computed. */
 let captures: (() => void)[];
 
 beforeEach(() => {
@@ -58,7 +58,7 @@ describe('a digest that several wait for', () => {
     await write();
     await expect(digests.at(group, 1, 1)).rejects.toMatchObject({ code: 'TIMEOUT' });
     await ends;
-    // All have given up, and one is still worked out.
+    // All callers have given up, and one digest is still being computed.
     const others = Array.from({ length: 255 }, (_, i) => digests.at(group, i + 2, 5));
     await expect(digests.at(group, 300, 1)).rejects.toMatchObject({ code: 'OVERLOADED' });
     await Promise.allSettled(others);

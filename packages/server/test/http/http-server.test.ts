@@ -338,7 +338,7 @@ describe('/kv/{key}', () => {
     client.send(
       `PUT /kv/a HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n${`64\r\n${'y'.repeat(100)}\r\n`.repeat(20)}0\r\n\r\n`,
     );
-    // Whoever is refused can go on over the same connection.
+    // A client that was refused can keep using the connection.
     client.send('GET /kv/a HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');
     expect(await client.rest()).toMatch(/^HTTP\/1.1 413 .*"BODY_TOO_LARGE".*HTTP\/1.1 200 .*x{1000}$/s);
     expect(group.machine.query({ op: 'get', key: 'a' })).toEqual({ kind: 'value', value: 'x'.repeat(1_000) });

@@ -14,7 +14,7 @@ beforeAll(async () => {
 
 afterAll(() => server.close(10));
 
-/** The status of the answer. `PORT` in a header is that of the server. */
+/** Returns the response status. `PORT` in a header is replaced with the server's port. */
 function ask(method: string, path: string, headers: Record<string, string>): Promise<number | undefined> {
   const sent = Object.entries(headers).map(([name, value]) => [name, value.replace('PORT', String(port))]);
   return new Promise((resolve, reject) => {
@@ -33,9 +33,9 @@ describe('a page in a browser', () => {
     ['PUT', '/kv/a', { host: 'evil.example:PORT', origin: 'http://evil.example:PORT' }, 403],
     ['DELETE', '/kv/a', { host: 'Evil.example:PORT', origin: 'http://evil.example:PORT' }, 403],
     ['POST', '/sessions', { host: 'evil.example:PORT', origin: 'http://evil.example:PORT' }, 403],
-    // A browser asks so before a page of another origin may do more than the simplest, and goes no further.
+    // A browser sends this CORS preflight before any non-simple cross-origin request, and stops if it is refused.
     ['OPTIONS', '/kv/a', { host: '127.0.0.1:PORT', origin: 'http://evil.example' }, 405],
-    // Programs, and pages behind a proxy that has pages.
+    // Non-browser clients, and pages behind a proxy that serves pages.
     ['PUT', '/kv/a', { host: 'node1.example:PORT' }, 204],
     ['PUT', '/kv/a', { host: '127.0.0.1:PORT', origin: 'https://app.example' }, 204],
     ['PUT', '/kv/a', { host: 'app.example', origin: 'http://app.example' }, 204],

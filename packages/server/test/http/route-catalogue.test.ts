@@ -6,7 +6,7 @@ import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 it('every path that is served is in the catalogue, and no other', () => {
   const { routes } = routesOf(fakeService(new FakeGroup()), silentLogger, DEFAULT_HTTP_LIMITS);
-  // What all methods have are checks before a path, and answers to those that it does not have.
+  // Routes for all methods are only middleware and fallbacks for unsupported methods.
   const served = routes
     .filter(({ method, path }) => method !== 'ALL' && method !== 'OPTIONS' && !path.startsWith('/page/'))
     .map(({ method, path }) => `${method} ${path}`);

@@ -22,7 +22,7 @@ beforeEach(() => {
   metrics = new NodeMetrics(service, () => now);
 });
 
-/** The lines of one metric, without what each has. */
+/** Returns the lines of one metric, without the parts common to all. */
 async function lines(name: string): Promise<string[]> {
   const text = await metrics.text();
   return text

@@ -16,7 +16,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { HttpServer } from '../../src/http/index.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
-/** A `Meter` that shows what it is told. */
+/** A `Meter` that records its measurements. */
 class ShownMeter {
   readonly options = new Map<string, MetricOptions | undefined>();
   readonly records: [name: string, value: number, attributes: unknown][] = [];
@@ -38,7 +38,7 @@ class ShownMeter {
     return { name } as unknown as Observable;
   }
 
-  /** What a reader would be given now. */
+  /** Returns what a metric reader would collect now. */
   collect(): string[] {
     const seen: string[] = [];
     this.records.length = 0;
@@ -144,7 +144,7 @@ interface ShownSpan {
   ended: boolean;
 }
 
-/** A `Tracer` that shows its spans. */
+/** Returns a `Tracer` that records its spans. */
 function shownTracer(spans: ShownSpan[]): Tracer {
   const startSpan = (name: string, options?: SpanOptions, context?: Context): Span => {
     const above = context === undefined ? undefined : api.trace.getSpanContext(context);

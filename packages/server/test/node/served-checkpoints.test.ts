@@ -6,7 +6,7 @@ import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { FakeGroup } from '../support/fake-group.ts';
 
-/** A group of which checkpoints are asked for, in the order of what is asked and answered. */
+/** A group that records checkpoint requests and their replies, in order. */
 class AskedGroup extends FakeGroup {
   readonly said: string[] = [];
 

@@ -29,7 +29,7 @@ function connect(): RawClient {
 
 const POPPED = '*2\r\n$1\r\nl\r\n$1\r\n';
 
-/** A client that waits for an element of `l`: it has asked the group, and found nothing. */
+/** Returns a client that is blocked on `l`, after it has queried the group and found nothing. */
 async function waiting(...words: string[]): Promise<RawClient> {
   const client = connect();
   const { applied } = group;
@@ -94,7 +94,7 @@ describe('who waits for an element', () => {
       { op: 'push', key: 'l', side: 'right', when: 'always', values: ['a', 'b'] },
       { time: group.time },
     );
-    // It is woken, and asks; the answer finds it gone.
+    // The client is woken and queries again, but disconnects before the reply.
     group.held = true;
     await turn();
     await turn();

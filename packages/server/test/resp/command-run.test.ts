@@ -25,7 +25,7 @@ describe('commands that are read together', () => {
   it('are sent as one, each with a reply of its own', async () => {
     const sent = lines('SET a x', 'APPEND a yz', 'INCR a', 'HSET h f 1', 'GETSET a 1', 'INCR a');
     const failure = '-ERR value is not an integer or out of range';
-    // GETSET answers with what may be long: it is sent by itself.
+    // GETSET's reply may be long, so it is sent separately.
     const replies = lines('+OK', ':3', failure, ':1', '$3', 'xyz', ':2');
     expect(await client.ask(sent, replies)).toBe(replies);
     expect(group.applied).toBe(3);

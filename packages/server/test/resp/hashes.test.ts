@@ -21,7 +21,7 @@ afterEach(async () => {
   await server.close(10);
 });
 
-/** All that is answered to these lines, sent at once; `QUIT` comes last, and its answer is left out. */
+/** Sends these lines at once, followed by `QUIT`, and returns all replies except the last. */
 async function answers(...lines: readonly string[]): Promise<string> {
   client.send(`${lines.join('\r\n')}\r\nQUIT\r\n`);
   return (await client.rest()).replace(/\+OK\r\n$/, '');

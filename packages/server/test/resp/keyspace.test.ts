@@ -21,7 +21,7 @@ afterEach(async () => {
   await server.close(10);
 });
 
-/** All that is answered to these lines, and no more. */
+/** Returns exactly the replies to these lines. */
 async function answers(...lines: readonly string[]): Promise<string> {
   const other = new RawClient(port);
   other.send(`${lines.join('\r\n')}\r\nQUIT\r\n`);
@@ -73,7 +73,7 @@ describe('SCAN', () => {
     do {
       const [next = '', ...page] = bulks(await answers(`SCAN ${cursor} COUNT 7`));
       for (const key of page) seen.add(key);
-      // The key that the cursor stands for goes, too.
+      // Also delete the key that the cursor refers to.
       const last = page.at(-1) ?? '';
       const other = { op: 'append', key: `other:${round++}`, value: 'v' } as const;
       group.machine.apply({ op: 'del', keys: [last] }, { time: 0 });
@@ -91,7 +91,7 @@ describe('SCAN', () => {
     expect(once).toHaveLength(10);
     expect(bulks(await answers(`SCAN ${cursor}`)).slice(1)).toEqual(once);
     const here = group;
-    // Another node has the same keys, and has been asked for none.
+    // Another node has the same keys, but has not served a scan yet.
     group = new FakeGroup();
     fill(30);
     const other = new RespServer(fakeService(group), silentLogger);

@@ -10,7 +10,7 @@ function encode(words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
 }
 
-/** Feeds the bytes in pieces that end at these places. */
+/** Feeds the bytes in pieces that end at these offsets. */
 function parse(bytes: string, cuts: readonly number[] = [], parser = new RespParser(limits)): string[][] {
   const requests: string[][] = [];
   let from = 0;

@@ -180,7 +180,7 @@ describe('RespServer', () => {
     'GET / HTTP/1.1\r\nHOST: a\r\n\r\nFLUSHALL\r\n',
     'post\r\nFLUSHALL\r\n',
     request('Post', 'x') + request('FLUSHALL'),
-    // What a stranger's server gave the client to remember it by.
+    // A TLS session ticket, whose contents another server chose.
     '\x16\x03\x01\x02\x00\x01\r\nFLUSHALL\r\n',
   ])('carries out nothing that a page in a browser sends: %j', async (text) => {
     client.send(`SET a 1\r\n${text}`);
@@ -352,7 +352,7 @@ describe('RespServer', () => {
     while (server.totalCommands < 50) await new Promise(setImmediate);
     group.release();
     await new Promise((resolve) => setTimeout(resolve, 100));
-    // One of them is on its way, and 2.5 GB were asked for.
+    // Only one reply is in flight, although 2.5 GB were requested.
     expect(process.memoryUsage().heapUsed - before).toBeLessThan(500_000_000);
   });
 

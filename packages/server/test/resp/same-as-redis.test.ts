@@ -37,7 +37,7 @@ afterAll(async () => {
   await redis?.stop();
 });
 
-/** Replies without an order, which RESP2 does not tell from others, and how many items belong together. */
+/** Unordered replies, which RESP2 does not mark, and the number of items that belong together. */
 const UNORDERED: Readonly<Record<string, 1 | 2>> = {
   HGETALL: 2,
   HKEYS: 1,
@@ -56,7 +56,7 @@ function withoutTimes(line: string, reply: string): string {
   return reply.replace(/:\d{13}/g, ':time').replace(/(idle|radix-tree-\w+)(\W+)\d+/g, '$1$2');
 }
 
-/** What is answered to each line on an empty server. A word `''` is empty, and `_` in one is a blank. */
+/** Returns the reply to each line on an empty server. `''` is an empty argument, and `_` stands for a space. */
 async function answers(at: number, protocol: 2 | 3, lines: readonly string[]): Promise<readonly string[]> {
   const client = new RawClient(at);
   const words = lines.map((line) =>

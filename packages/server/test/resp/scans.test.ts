@@ -16,14 +16,14 @@ afterEach(async () => {
   await Promise.all(servers.map((server) => server.close(10)));
 });
 
-/** Another server of the same state, as another node has it. */
+/** Starts another server with the same state, as on another node. */
 async function serve(): Promise<number> {
   const server = new RespServer(fakeService(group), silentLogger);
   servers.push(server);
   return await server.listen('127.0.0.1:0');
 }
 
-/** Texts of a reply that is a page. */
+/** Sends a scan command, and returns the cursor and strings of the page. */
 async function page(port: number, ...words: string[]): Promise<{ next: string; items: string[] }> {
   const client = new RawClient(port);
   client.send(request(...words) + request('QUIT'));
@@ -52,7 +52,7 @@ describe('the members of a large collection', () => {
         { op: 'sadd', key: 's', members: [`new${calls}`] },
         { op: 'srem', key: 's', members: [`m${calls}`] },
       );
-      // Another scan that begins makes the order anew; this one goes on in that.
+      // A new scan rebuilds the order, and the first scan continues in it.
       await page(ports[0] ?? 0, 'SSCAN', 's', '0');
     } while (cursor !== '0');
     expect(calls).toBeGreaterThan(5);

@@ -20,7 +20,7 @@ afterEach(async () => {
   await server.close(10);
 });
 
-/** All that is answered to these lines, and no more. */
+/** Returns exactly the replies to these lines. */
 async function answers(...lines: readonly string[]): Promise<string> {
   const client = new RawClient(port);
   client.send(`${lines.join('\r\n')}\r\nQUIT\r\n`);

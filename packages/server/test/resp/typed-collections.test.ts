@@ -7,10 +7,7 @@ import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 import { readReplies } from '../support/replies.ts';
 
-/*
- * What a program writes to its collections a client of the Redis protocol reads, and the other way round: both are compared with plain
- * JavaScript.
- */
+/* A Redis client can read what the typed collections write, and vice versa. Both are compared with a plain JavaScript model. */
 
 const group = new FakeGroup();
 let server: RespServer;
@@ -42,7 +39,7 @@ beforeEach(async () => {
   await group.execute({ op: 'flushall' });
 });
 
-/** What is answered to the calls: texts as they are, and arrays as their items. */
+/** Returns the replies to the calls: strings unchanged, and arrays as their items. */
 async function redis(...calls: readonly (readonly string[])[]): Promise<string[][]> {
   const client = new RawClient(port);
   client.send([...calls, ['QUIT']].map((call) => request(...call)).join(''));
@@ -67,9 +64,9 @@ function below(end: number): number {
   return (state >>> 8) % end;
 }
 const name = (): string => 'abcdef'.charAt(below(6));
-/** Numbers are written alike by both. */
+/** Both APIs encode numbers identically. */
 const value = (): number => below(10);
-/** So many steps, each done by one door, or by the other. */
+/** Runs `count` steps, each through either the typed API or the Redis protocol. */
 async function steps(typed: readonly (() => Promise<unknown>)[], count = 60): Promise<void> {
   for (let i = 0; i < count; i++) await typed[below(typed.length)]?.();
 }
@@ -156,7 +153,7 @@ describe('written by either, and read by both', () => {
         model.set(key, { priority, value: each });
         await queue.set(key, priority, each);
       },
-      // A client of the Redis protocol knows nothing of the value, and leaves it as it is.
+      // A Redis client does not interpret the value, and leaves it unchanged.
       async () => {
         const [key, priority] = [name(), value()];
         model.set(key, { priority, value: model.get(key)?.value });

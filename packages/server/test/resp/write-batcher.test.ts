@@ -7,16 +7,16 @@ import { WriteBatcher } from '../../src/resp/write-batcher.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
 
-/** So often a client waits for its replies before it shares. */
+/** How often a client must wait for its replies before its writes are batched with others. */
 const WAITS = 16;
 
 describe('what clients send in one turn', () => {
   let group: FakeGroup;
   let endOfTurn: (() => void)[];
   let replies: string[];
-  /** What went by itself. */
+  /** Counts the unbatched sends. */
   let alone: number;
-  /** What a timer does when it has run out, and after how long. */
+  /** The pending timers, with their delays and callbacks. */
   let timers: { ms: number; fire: () => void }[];
   let now: number;
 
@@ -60,7 +60,7 @@ describe('what clients send in one turn', () => {
     return runs;
   }
 
-  /** Appends to a key, or adds to it what is a number. */
+  /** Appends to a key, or increments it if the value is a number. */
   function say(run: CommandRun, value: string, isAll = true): void {
     const command =
       value === '+1'

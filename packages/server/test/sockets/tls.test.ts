@@ -36,7 +36,7 @@ function plainClient(port: number): RawClient {
   return client;
 }
 
-/** Who is shown to a client that connects now. */
+/** Returns the identity in the certificate that a new client receives. */
 async function shown(port: number): Promise<string> {
   const socket = connect({ port, host: '127.0.0.1', rejectUnauthorized: false });
   await new Promise((resolve) => socket.once('secureConnect', resolve));
@@ -45,7 +45,7 @@ async function shown(port: number): Promise<string> {
   return String(subject.CN);
 }
 
-/** Of a request over TLS: its status, and what came with it. */
+/** Sends a request over TLS, and returns the status and the response. */
 function ask(port: number, method: string, path: string, body = '', headers = {}): Promise<[number, string]> {
   return new Promise((resolve, reject) => {
     const trust = { ca: FIRST.cert, servername: 'localhost' };

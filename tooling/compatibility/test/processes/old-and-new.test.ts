@@ -16,7 +16,7 @@ beforeAll(() => {
 
 afterAll(() => rmSync(scratch, { recursive: true }));
 
-// `pnpm old-beside-new` upgrades a whole group, and takes its time.
+// `pnpm old-beside-new` runs the slower upgrade of a whole group.
 it.each(RELEASES)(
   "nodes of $version and today's form one group, with either as leader or joiner",
   async (release) => {
@@ -30,7 +30,7 @@ it.each(RELEASES)(
     await group.join(n4, PROGRAM);
     await group.lead(n1);
     await group.join(n5, released);
-    // As long as not all are upgraded, whoever was can have its old program back.
+    // Until all nodes are upgraded, an upgraded node can be rolled back.
     await group.start(n1, released);
     await group.write();
     await group.verify();

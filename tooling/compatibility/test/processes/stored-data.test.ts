@@ -40,7 +40,7 @@ describe.each(RELEASES)('a group in the data directories of $version', (release)
     expect(status?.cluster).toBe(facts.cluster);
     const members = status?.members.map(({ id, role }) => `${id} ${role}`).sort();
     expect(members).toEqual(['n1 voter', 'n2 voter', 'n3 voter']);
-    // The log begins after a checkpoint: what is before that is nowhere else.
+    // The log begins after a checkpoint, which is the only source of the earlier state.
     expect(status?.log.first).toBeGreaterThan(1);
     for (const node of cluster.nodes) expectContent(await readContent(node), facts.stored, facts.at);
   });
@@ -48,7 +48,7 @@ describe.each(RELEASES)('a group in the data directories of $version', (release)
   it('goes on, and has it all after a loss of power', async () => {
     await asClient(cluster.node('n1'), async (client) => {
       const count = (...words: string[]) => call(client, 'SMALTI.EXEC', facts.session, ...words);
-      // Its number was used: it is answered with what it came to then, and counts no second time.
+      // The sequence number was already used, so the command returns its original result and is not applied again.
       expect(await count('2', '1', 'INCRBY', 'counted once', '10')).toBe(15);
       expect(await count('3', '2', 'INCRBY', 'counted once', '1')).toBe(16);
       expect(await call(client, 'SET', 'written today', 'yes')).toBe('OK');
@@ -74,7 +74,7 @@ describe.each(RELEASES)('a group in the data directories of $version', (release)
 
   it('answers programs and operators as the release did', async () => {
     const then = JSON.parse(readFileSync(keptFile(release, 'surface.json'), 'utf8'));
-    // Whatever is found here breaks programs: CONTRIBUTING.md says what to do.
+    // Each difference found here breaks programs. CONTRIBUTING.md explains what to do.
     const deliberate = deliberateChanges('surface');
     const found = goneFrom(then, await seeSurface(release, cluster));
     expect(found.filter((line) => !deliberate.includes(line))).toEqual([]);

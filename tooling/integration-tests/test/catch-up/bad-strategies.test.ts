@@ -11,11 +11,11 @@ interface Scene {
   readonly cluster: CatchUpCluster;
   readonly bad: BadStrategy;
   readonly joiner: string;
-  /** What the joiner had when it was killed. */
+  /** How much of the log the joiner had when it was killed. */
   readonly held: number;
 }
 
-/** A node whose first strategy is bad lacks many entries. */
+/** Sets up a node that lacks many entries and whose first strategy misbehaves. */
 async function scene(misdeed: Misdeed, others = true): Promise<Scene> {
   const bad = new BadStrategy(misdeed);
   const more = others ? [logReplay()] : [];
@@ -31,7 +31,7 @@ async function scene(misdeed: Misdeed, others = true): Promise<Scene> {
   return { cluster, bad, joiner: victim.id, held };
 }
 
-/** The node is as it should be, and was served by the next strategy. */
+/** Checks that the node is healthy and was served by the next strategy. */
 async function expectUnharmed({ cluster, bad, joiner, held }: Scene): Promise<void> {
   await cluster.write(await cluster.untilLeader(), [1]);
   await cluster.converge();
@@ -225,7 +225,7 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
     const leader = await cluster.untilLeader();
     const [joiner, other] = await cluster.followers();
     for (const { id } of [joiner, other]) cluster.kill(id);
-    // The other one is slow to stand for election.
+    // Give the other node a long election timeout.
     await cluster.boot(other.id, { timing: { electionMinMs: 15_000, electionMaxMs: 20_000 } });
     await cluster.grow(leader, GAP);
     await cluster.boot(joiner.id);
@@ -267,7 +267,7 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
     bad.attempt(() => old?.append([], () => {}));
     await sim.runFor(1000);
     expect(cluster.member(joiner).group.status().log).toEqual(log);
-    // It makes no progress: its deadline ends it, and the next one serves.
+    // The session makes no progress, so its deadline ends it and the next strategy takes over.
     await sim.runFor(35_000);
     await cluster.converge();
     cluster.expectEqual();
@@ -297,10 +297,10 @@ describe('a node without a good strategy', () => {
     expect(group.status().trouble).toMatch(/^cannot catch up: bad: /);
     const { sessions } = cluster.sync(joiner).totals;
     await sim.runFor(20_000);
-    // Again and again, with pauses that double.
+    // The node keeps retrying, with exponential backoff.
     expect(cluster.sync(joiner).totals.sessions).toBeGreaterThan(sessions);
     expect(cluster.sync(joiner).totals.sessions).toBeLessThan(sessions + 8);
-    // It hears its leader, and counts for its vote: one more may go.
+    // The node still follows its leader and counts as a voter, so one more node may fail.
     const leader = await cluster.untilLeader();
     expect(group.status()).toMatchObject({ role: 'follower', leader: leader.id, voter: true });
     const [other] = cluster.others(leader).filter(({ id }) => id !== joiner);

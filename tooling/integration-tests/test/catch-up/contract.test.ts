@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { CatchUpCluster } from '../../src/catch-up-cluster.ts';
 import { type CopyMessage, Diary } from '../../src/copy-strategy.ts';
 
-/** A cluster whose nodes have a strategy that writes down its calls, and log replay beside it. */
+/** Returns a cluster whose nodes have a strategy that records its calls, in addition to log replay. */
 async function recorded(diary = new Diary(), windowBytes?: number): Promise<[CatchUpCluster, Diary]> {
   const cluster = await new CatchUpCluster({
     sync: (id) => [diary.strategy(id), logReplay()],
@@ -13,7 +13,7 @@ async function recorded(diary = new Diary(), windowBytes?: number): Promise<[Cat
   return [cluster, diary];
 }
 
-/** Lets a follower miss so many entries, and come back. */
+/** Makes a follower miss `count` entries and come back. */
 async function lag(cluster: CatchUpCluster, count: number): Promise<string> {
   const [victim] = await cluster.followers();
   cluster.kill(victim.id);
@@ -122,7 +122,7 @@ describe('a session', () => {
     expect(position.index).toBeLessThanOrEqual(leaderCommit);
     expect(leaderCommit).toBeLessThanOrEqual(committed.index);
     expect(position.term).toBe(committed.term);
-    // The leader sends at once what its window holds.
+    // The leader immediately sends the entries in its window.
     expect(entries.length).toBeGreaterThan(1);
     expect(entries.map(({ index }) => index)).toEqual(entries.map((_, i) => position.index + 1 + i));
     expect(cluster.tap.violations).toEqual([]);
@@ -140,7 +140,7 @@ describe('a session', () => {
     expect(got.length).toBeGreaterThan(5);
     expect(got.map(({ message }) => message.type)).toEqual(got.map(() => 'give'));
     expect(got).toEqual(handed.map(({ message, sender }) => ({ message, sender })));
-    // The others have no session: what they took they served.
+    // The other nodes have no session, and only acted as providers.
     for (const other of cluster.ids.filter((other) => other !== id)) {
       expect(diary.of(other, 'session.receive')).toEqual([]);
       expect(diary.of(other, 'provider.receive').length).toBeGreaterThan(0);
@@ -187,12 +187,12 @@ describe('a session', () => {
       expect(bytes).toBeGreaterThan(count * 36);
     }
     const kept = told.reduce((total, { count }) => total + count, 0);
-    // What came with the question was shown when the session was made.
+    // The entries that came with the request were passed to the new session.
     const shown = diary.last<{ readonly entries: readonly Entry[] }>(id, 'createSession').entries;
     expect(cluster.sync(id).totals.buffered).toBe(kept + shown.length);
     expect(told[0]?.position.index).toBe(shown.at(-1)?.index);
     await cluster.converge();
-    // What was kept was not fetched.
+    // The buffered entries were not fetched.
     const { totals } = cluster.sync(id);
     const last = cluster.member(id).group.status().log.last;
     expect(totals.entries).toBeLessThanOrEqual(last - kept);
@@ -205,7 +205,7 @@ describe('a context', () => {
     const [cluster, diary] = await recorded();
     await cluster.write(await cluster.untilLeader(), [3, 4]);
     await cluster.converge();
-    // What a peer speaks is asked for when there is first something to send.
+    // A peer's wire versions are looked up when there is first a message to send.
     for (const context of diary.providers.values()) context.broadcast({ type: 'hello', text: 'is there' });
     await cluster.sim.runFor(10);
     for (const { id, group } of cluster.running) {

@@ -5,20 +5,20 @@ import { LedgerCluster } from '../../src/ledger-cluster.ts';
 
 const GAP = 500;
 
-/** Every lie in the middle, and two of them at the beginning and near the end. */
+/** Try every lie halfway through, and two of them at the beginning and near the end. */
 const liesAt = (share: number): readonly Lie[] => (share === 0.5 ? LIES : ['damaged', 'silent']);
 const storesAt = (share: number) =>
   share === 0.5 ? oneIn(2, ['wal', 'memory'] as const) : (['memory'] as const);
 
 interface Scene {
   readonly cluster: LedgerCluster;
-  /** Who catches up. */
+  /** The node that catches up. */
   readonly joiner: string;
-  /** Who serves it, and does not lead. */
+  /** A follower that serves the joiner. */
   readonly provider: string;
 }
 
-/** A node that lacks many entries comes back under load, and has fetched a share of them. */
+/** Sets up a node that lacks many entries, has come back under load, and has fetched `share` of them. */
 async function scene(seed: number, share: number, storage: 'memory' | 'wal', gap = GAP): Promise<Scene> {
   const cluster = await new LedgerCluster({ seed, storage }).ready();
   const { sim } = cluster;
@@ -42,7 +42,7 @@ function count(bySource: Readonly<Record<string, number>>, id: string): number {
   return bySource[id] ?? 0;
 }
 
-/** Goes on for a while, lets everybody come back, and looks at what everybody has. */
+/** Runs for a while, brings all nodes back, and checks their states. */
 async function settle({ cluster, joiner }: Scene, work: () => Promise<void>): Promise<void> {
   const { sim } = cluster;
   const clients = cluster.clients();
@@ -164,7 +164,7 @@ it.each(oneIn(2, ['wal', 'memory'] as const))(
       const { sessions, done, entries } = cluster.sync(joiner);
       expect({ sessions, done }).toEqual({ sessions: 1, done: 1 });
       expect(entries).toBeGreaterThanOrEqual(1500);
-      // Nothing is fetched twice but what was under way when a connection broke, or was too slow.
+      // Only entries that were in flight on a broken connection, or were too slow, are fetched twice.
       const again = (cluster.served.get(joiner) ?? 0) - entries;
       expect(again).toBeLessThan(entries / 10);
     });

@@ -28,7 +28,7 @@ describe('the end of the log', () => {
       cluster.heal();
       await cluster.converge();
       cluster.expectEqual();
-      // What nobody else had is sent again, and comes after it.
+      // The commands that no other node had are resent, and are applied last.
       expect(old.machine.applied.map(({ command }) => command).slice(-5)).toEqual([100, 200, 300, 400, 500]);
       expect(old.machine.value).toBe(1543);
       expect(cluster.sync(old.id).totals).toMatchObject({ sessions: 1, done: 1, failed: 0 });
@@ -47,7 +47,7 @@ describe('the end of the log', () => {
     const [one, two] = await cluster.followers();
     cluster.kill(one.id);
     await cluster.grow(leader, 60);
-    // Both are away when the next ones are written: nobody but the leader has them.
+    // Both followers are cut off while the next entries are written, so only the leader has them.
     sim.network.cut(leader.id, two.id);
     await cluster.boot(one.id);
     sim.network.cut(leader.id, one.id);
@@ -85,7 +85,7 @@ describe('elections', () => {
       5000,
     );
     expect(elected, cluster.show()).toBe(true);
-    // Both have voted, and are still at it.
+    // Both have voted, and are still catching up.
     for (const id of [late, later]) expect(cluster.sync(id)).toMatchObject({ sessions: 1, done: 0 });
     const done = await sim.complete(cluster.member(heir).group.execute(1_000_000, { timeoutMs: 20_000 }));
     expect(done.result).toBe(1001);
@@ -109,7 +109,7 @@ describe('elections', () => {
     await cluster.boot(joiner.id);
     const from = sim.now;
     expect(await sim.runUntil(() => cluster.sync(joiner.id).done > 0, 60_000)).toBe(true);
-    // Seven of the longest election timeouts, and one answer alone takes longer than one of them.
+    // The catch-up lasts seven maximum election timeouts, and a single reply takes longer than one.
     expect(sim.now - from).toBeGreaterThan(3500);
     await cluster.converge();
     expect(cluster.tap.countOf('pre-vote')).toBe(elections);
@@ -151,7 +151,7 @@ describe('what is asked and answered', () => {
     const { id: provider } = await cluster.untilLeader();
     const joiner = cluster.others(cluster.member(provider))[0]?.id ?? '';
     cluster.kill(joiner);
-    // It is deposed: an entry of its term could well follow what the joiner has.
+    // The provider is deposed, and an entry of its term could plausibly follow the joiner's log.
     cluster.isolate(provider);
     await sim.runUntil(() => cluster.leader !== null && cluster.leader.id !== provider, 10_000);
     cluster.heal();
@@ -160,7 +160,7 @@ describe('what is asked and answered', () => {
     await cluster.grow(300);
     const liar = cluster.liar(provider);
     if (lie === 'old session') {
-      // A first session, which is killed, so that there are answers of it.
+      // Start a first session and kill it, so that stale replies exist.
       await cluster.boot(joiner);
       await sim.runUntil(() => cluster.sync(joiner).entries > 30, 10_000);
       cluster.kill(joiner);
@@ -199,7 +199,7 @@ describe('memory', () => {
     const behind = leader.group.status().log.last - slow.group.status().log.last;
     expect(behind).toBeGreaterThan(500);
     const { most } = cluster.tap;
-    // What is under way to one follower, one message more, and what else consensus says.
+    // The bound is the bytes in flight to one follower, one more message, and other consensus traffic.
     expect(most.control).toBeLessThanOrEqual(limits.maxInflightBytes + limits.maxAppendBytes + 4000);
     expect(most.bulk).toBeLessThanOrEqual(bulkQueueBytes);
     await cluster.converge(60_000);
@@ -215,7 +215,7 @@ describe('memory', () => {
 
   it('H20: what the leader sends during a session is kept up to a bound, and the rest is sent again', async () => {
     const maxInflightBytes = 6000;
-    // The overhead of an entry, which the bound counts besides its bytes.
+    // The per-entry overhead that the limit counts in addition to the entry's bytes.
     const objectBytes = 256;
     const diary = new Diary();
     diary.pace = 1;
@@ -229,7 +229,7 @@ describe('memory', () => {
     cluster.kill(slow.id);
     const leader = await cluster.untilLeader();
     for (let i = 0; i < 3; i++) await cluster.grow(leader, 600);
-    // The leader would send more than this node keeps.
+    // The leader would send more than this node buffers.
     await cluster.boot(slow.id, { limits: { maxInflightBytes } });
     await sim.runUntil(() => cluster.sync(slow.id).session !== null, 5000);
     for (let i = 0; i < 5; i++) await cluster.grow(leader, 30);
@@ -242,7 +242,7 @@ describe('memory', () => {
     let most = 0;
     for (const { details } of diary.of(slow.id, 'session.buffer')) {
       const { position, count, bytes } = details as Told;
-      // What does not go on where the last one ended begins anew.
+      // An append that does not continue the previous one restarts the buffer.
       kept = (position.index === next ? kept : 0) + bytes + count * objectBytes;
       next = position.index + count;
       most = Math.max(most, kept);

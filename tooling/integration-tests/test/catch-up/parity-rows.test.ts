@@ -61,7 +61,7 @@ describe('a joiner catches up', () => {
   });
 
   it('and a leader that pushed it all would be found out', async () => {
-    // The tap believes that the window is small, and it is not.
+    // The tap assumes a small window, but the real window is large.
     const cluster = await new CatchUpCluster({ join: { limits: { windowBytes: 1_000_000 } } }).ready();
     const [late] = await cluster.followers();
     cluster.kill(late.id);
@@ -74,7 +74,7 @@ describe('a joiner catches up', () => {
   });
 });
 
-/** So many peers at least have served, none of which was a burden to the leader. */
+/** Checks that at least `least` peers served the node, and that the leader was not burdened. */
 function expectShared(cluster: CatchUpCluster, id: string, least: number): void {
   const { totals } = cluster.sync(id);
   const served = Object.entries(totals.bySource).filter(([, count]) => count > 0);

@@ -3,7 +3,7 @@ import { describe, it } from 'vitest';
 import { items, singles } from '../../src/kv-cluster.ts';
 import { batchBytesFor, expectInstalled, frozen } from '../../src/kv-rows.ts';
 
-/** As long as the least answer that can be asked for: no two of them share one. */
+/** The smallest reply size that can be requested, so that no two of these share a reply. */
 const LONG = 4 * 1024;
 
 describe('answers', () => {

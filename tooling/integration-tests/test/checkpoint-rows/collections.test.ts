@@ -5,16 +5,16 @@ import { type FourCollections, type Item, itemsOf, textsOf, type Way } from '../
 import type { KvCluster, KvMember } from '../../src/kv-cluster.ts';
 import { batchBytesFor, expectInstalled, untilFetching } from '../../src/kv-rows.ts';
 
-/** Rows that take long are left to whoever asks for them. */
+/** Slow rows run only on request. */
 const WAYS: readonly Way[] = ['single calls', 'one call'];
 /** Round trips of 20 ms, so that a fetch takes a while. */
 const FAR = { simulation: { network: { delay: [8, 12] } } } as const;
 const SMALL_ANSWERS = { batchBytes: 4 * 1024, busyBytesPerSecond: 0 } as const;
 
-/** Items, those that come while a reader joins, and how many are in an answer, about. */
+/** The initial items, the items added while a reader joins, and the approximate items per reply. */
 type Row = readonly [count: number, more: number, batch: number];
 
-/** Each row both ways; of those that are not for every day only the first, one way. */
+/** Thorough mode runs every row both ways. A default run uses only the first row, in one way. */
 function eachWay(everyDay: Row, ...thorough: readonly Row[]) {
   const ways = THOROUGH ? WAYS : WAYS.slice(-1);
   return [everyDay, ...(THOROUGH ? thorough : [])].flatMap(([count, more, batch]) =>
@@ -22,7 +22,7 @@ function eachWay(everyDay: Row, ...thorough: readonly Row[]) {
   );
 }
 
-/** It has installed a checkpoint, and its maps, sets, vecs and queues hold these items, as those of all others do. */
+/** Checks that the reader installed a checkpoint, and that its maps, sets, vecs and queues hold these items, as on all other nodes. */
 async function expectItems(
   cluster: KvCluster,
   readers: readonly KvMember[],
@@ -34,7 +34,7 @@ async function expectItems(
     expectInstalled(cluster, reader);
     // Virtual time passes while items are read one by one.
     const texts = await cluster.sim.complete(fourOf(reader).texts(), 3_600_000);
-    // Compared by itself: of long texts nobody wants to see the difference.
+    // Compare without a diff, which would be unreadable for long strings.
     expect(texts.every((text, i) => text === textsOf(items)[i])).toBe(true);
   }
   await cluster.expectEqual(items.length === 0 ? 0 : 4);

@@ -40,7 +40,7 @@ it('a field of a large hash changes few parts of a checkpoint', () => {
   const changed = [...after].filter(([name]) => !before.has(name)).map(([, bytes]) => bytes.length);
   const all = [...after.values()].reduce((sum, { length }) => sum + length, 0);
   expect(all).toBeGreaterThan(FIELDS * 40);
-  // Its leaf and that of the head of the hash, and what is above them.
+  // Only the field's leaf, the leaf with the hash's header, and their ancestors change.
   expect(changed.length).toBeLessThan(12);
   expect(changed.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(24 * 1024);
 });

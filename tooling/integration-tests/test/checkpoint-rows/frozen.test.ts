@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { bulk, items, singles } from '../../src/kv-cluster.ts';
 import { batchBytesFor, expectInstalled, frozen } from '../../src/kv-rows.ts';
 
-/** Rows of more items are left to whoever looks harder. */
+/** Rows with more items run only in thorough mode. */
 const SHORT = 10_000;
 
 const WAYS = { 'single commands': singles, 'one bulk command': bulk } as const;
 
-/** Items, and items of one answer. */
+/** The number of items, and the items per reply. */
 const FROZEN = [
   [1, 100],
   [100, 30],

@@ -2,19 +2,19 @@ import { expect, it } from 'vitest';
 import { bulk, items, type KvCluster, type KvMember } from '../../src/kv-cluster.ts';
 import { frozen } from '../../src/kv-rows.ts';
 
-/** Logs are looked at every five seconds while something may be cut from them. */
+/** Logs are checked every five seconds while they may have entries to prune. */
 const SOON_MS = 6_000;
 const LEASE_MS = 60_000;
 
-/** A commit to the reader's store that waits, as on a disk that hangs: its session installs until that is done. */
+/** A commit to the reader's store that blocks, as on a hung disk. The session keeps installing until it completes. */
 interface Held {
   readonly cluster: KvCluster;
   readonly reader: KvMember;
-  /** Lets it go on. */
+  /** Lets the commit continue. */
   end(): void;
 }
 
-/** All voters have two checkpoints more than the one that a reader is about to install, and keep the log after that. */
+/** Sets up voters that are two checkpoints past the one that a reader is installing, and that keep the log after that one. */
 async function installing(): Promise<Held & { readonly index: number }> {
   const cluster = await frozen(bulk(items(2_000)));
   const { sim, ids } = cluster;
@@ -44,7 +44,7 @@ async function installing(): Promise<Held & { readonly index: number }> {
 
 const ENDS: readonly (readonly [string, number, (held: Held) => void])[] = [
   ['as soon as that is done', SOON_MS, ({ end }) => end()],
-  // Its last word goes by the bulk lane, and that may be lost when the connection ends: then the lease lapses.
+  // The session's final message uses the bulk lane and may be lost with the connection. The lease then expires.
   ['when that has ended with its node', LEASE_MS + SOON_MS, ({ reader }) => void reader.node.close()],
 ];
 

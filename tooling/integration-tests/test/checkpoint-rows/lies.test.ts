@@ -8,7 +8,7 @@ import { type Lie, lyingParts } from '../../src/lying-parts.ts';
 
 const ITEMS = 3_000;
 
-/** Every part of every answer is touched, or its place is. */
+/** Each lie corrupts or moves every chunk of every reply. */
 const LIES: Readonly<Record<string, Lie>> = {
   'damages parts': (parts) =>
     parts.map((bytes) => {
@@ -20,14 +20,14 @@ const LIES: Readonly<Record<string, Lie>> = {
   'shortens parts': (parts) => parts.map((bytes) => bytes.slice(0, -1)),
   'adds to parts': (parts) => parts.map((bytes) => Uint8Array.from([...bytes, 0])),
   'gives parts in another order': (parts) =>
-    // One alone has no other place.
+    // A single chunk cannot be reordered.
     parts.length < 2 ? [new Uint8Array(9)] : [...parts.slice(1), ...parts.slice(0, 1)],
   'gives parts without bytes': (parts) => parts.map(() => new Uint8Array(0)),
   'gives no parts': () => [],
 };
 
 describe.each(Object.keys(LIES))('a provider that %s', (lie) => {
-  // The leader is asked last, and is the only one that is left where all followers lie.
+  // The leader is asked last, and is the only honest source when all followers lie.
   it.each([
     ['one of three', 1],
     ['all followers', 2],

@@ -9,7 +9,7 @@ const FAR = { simulation: { network: { delay: [8, 12] } } } as const;
 const SMALL_ANSWERS = { batchBytes: 4 * 1024, busyBytesPerSecond: 0 } as const;
 const MIB = 1024 * 1024;
 
-/** It has installed a checkpoint, and holds what all hold: so many keys. */
+/** Checks that the readers installed a checkpoint and have the same keys as all other nodes. */
 async function expectWhole(cluster: KvCluster, readers: readonly KvMember[], size: number): Promise<void> {
   for (const reader of readers) {
     await cluster.untilEqual(reader, 20_000);
@@ -97,7 +97,7 @@ describe('a reader that installs a checkpoint', () => {
     cluster.wipe('r1');
     const again = await cluster.reader('r1');
     await expectWhole(cluster, [again], 5_000);
-    // And once more when it had all of it.
+    // Kill the reader once more after it has everything.
     cluster.kill('r1');
     cluster.wipe('r1');
     await cluster.each(singles(items(100, 5_000)));
@@ -159,7 +159,7 @@ describe('what is read while a checkpoint is fetched and installed', () => {
     await sim.complete(over);
     await cluster.converge();
     expectInstalled(cluster, reader);
-    // Nothing at first, then what the checkpoint holds, then one write after the other; each has one value everywhere.
+    // Reads see nothing at first, then the checkpoint, then each write in order. Each position has the same value on all nodes.
     const answers = [...seen.keys()];
     expect(answers.slice(0, 2)).toEqual(['', '1']);
     expect(answers.length).toBeGreaterThan(5);

@@ -12,7 +12,7 @@ import { expectInstalled } from '../../src/kv-rows.ts';
 
 const KIB = 1024;
 
-/** The roots that nodes had at each marker, and who. */
+/** Returns the roots that were computed at each marker, and the nodes that computed them. */
 function rootsOf(cluster: KvCluster): Map<number, { roots: Set<string>; nodes: Set<string> }> {
   const found = new Map<number, { roots: Set<string>; nodes: Set<string> }>();
   for (const { id, index, root } of cluster.committed) {
@@ -95,8 +95,8 @@ describe('roots', () => {
     await cluster.each(singles(items(10_000, 5_000).map(([key]) => [key, 'later'])));
     await cluster.converge();
     const [partly = 0, atLeader, atSlow] = read();
-    // One is at it. The leader waits for the others, and the slow one is not done with the state before: where nothing
-    // was cut nothing was read.
+    // One node is chunking. The leader waits for the others and the slow node is busy with the previous state, so neither has read
+    // anything.
     expect([atLeader, atSlow]).toEqual([0, 0]);
     expect(partly).toBeGreaterThan(0);
     expect(partly).toBeLessThan(20_000);
@@ -109,7 +109,7 @@ describe('roots', () => {
     expect(late.group.status().log.first).toBe(1);
     await cluster.expectEqual(20_000);
 
-    // The same world, in which nothing came after the marker.
+    // The same world, without any entry after the marker.
     const quiet = await capturedWorld();
     expect(await quiet.cluster.sim.complete(quiet.taken, 60_000)).toEqual({ marker, root });
   }, 60_000);
@@ -144,9 +144,9 @@ describe('roots', () => {
 });
 
 /**
- * A world in which every node has just captured 20,000 items for its second checkpoint. One cuts them at once, in a few
- * seconds; the leader when others have, or after five seconds; and the third when it is done with the first checkpoint,
- * which takes it longest.
+ * Returns a world in which every node has just captured 20,000 items for its second checkpoint. One node chunks them immediately, in a
+ * few seconds. The leader does so after the others or after five seconds. The third node is slowest, and must first finish the first
+ * checkpoint.
  */
 async function capturedWorld(): Promise<{
   readonly cluster: KvCluster;
@@ -160,7 +160,7 @@ async function capturedWorld(): Promise<{
     new KvCluster({
       simulation: { seed },
       machine: () => new WatchedMachine(reads),
-      // All of the log stays: who comes late replays it.
+      // The whole log is kept, so a late joiner replays it.
       checkpoints: (id) => ({ cutBytesPerSecond: paces[id] ?? 32 * 1024 * KIB }),
       sync: () => [autoSync([logReplay(), snapshotSync()], { choose: 'first' })],
     });
@@ -180,7 +180,7 @@ async function capturedWorld(): Promise<{
   return { cluster, read, taken };
 }
 
-/** Counts what is read of what was captured of it. */
+/** Counts reads of its captured state. */
 class WatchedMachine extends KvMachine {
   readonly #reads: number[] = [];
 

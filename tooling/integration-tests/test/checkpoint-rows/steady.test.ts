@@ -4,26 +4,29 @@ import { expectInstalled } from '../../src/kv-rows.ts';
 
 const KIB = 1024;
 const VALUE_BYTES = KIB;
-/** What an entry has besides, at most: its key, its session, its frame. */
+/** The maximum overhead of an entry: its key, session and frame. */
 const AROUND_BYTES = 256;
-/** A write each so many milliseconds. */
+/** The interval between writes, in milliseconds. */
 const EVERY_MS = 20;
 const RATE = (VALUE_BYTES + AROUND_BYTES) / EVERY_MS;
 
 const EVERY_BYTES = 128 * KIB;
 const KEEP_BYTES = 32 * KIB;
-/** From a marker to its outcome, at most: the state is small, and a leader waits so long at least for whoever has not cut it. */
+/**
+ * The maximum time from a marker to its outcome. The state is small, and a leader waits at least this long for a node that has not
+ * chunked it.
+ */
 const OPEN_MS = 5_000;
-/** A joiner is online within this. So long a lease may hold what comes after the checkpoint that it installs. */
+/** A joiner is online within this time. Its lease may retain the log after its checkpoint for as long. */
 const JOIN_MS = 2_000;
 /**
- * A log goes back to the agreed checkpoint before the newest, or so far before the newest as is kept; it holds what comes
- * until the next one is begun, and then until that one is agreed on and nobody needs the log before it.
+ * A log reaches back to the second-newest agreed checkpoint, or to `KEEP_BYTES` before the newest. It grows until the next checkpoint is
+ * begun, and then until that one is agreed and no node needs the earlier log.
  */
 const BOUND = Math.max(KEEP_BYTES, EVERY_BYTES) + EVERY_BYTES + (OPEN_MS + JOIN_MS) * RATE;
 
 const WRITES = 1_800;
-/** So many keys are written again and again. */
+/** The number of keys that are overwritten repeatedly. */
 const KEYS = 100;
 
 describe('a group under steady writes', () => {
@@ -69,7 +72,7 @@ describe('a group under steady writes', () => {
     }
     const voting = (): boolean => joiners.every(({ group }) => group.status().voter);
     expect(await sim.runUntil(voting, 30_000), cluster.show()).toBe(true);
-    // It began before they came, and goes on after they vote.
+    // The load began before the nodes joined, and continues after they become voters.
     const before = acknowledged;
     await sim.runFor(1_000);
     expect(acknowledged).toBeGreaterThan(before + 45);

@@ -3,14 +3,14 @@ import { describe, expect, it } from 'vitest';
 import { bulk, items, singles } from '../../src/kv-cluster.ts';
 import { batchBytesFor, expectInstalled, frozen, untilFetching } from '../../src/kv-rows.ts';
 
-/** Rows of more items are left to whoever looks harder, but for one. */
+/** Rows with more items run only in thorough mode, except one. */
 const SHORT = 10_000;
 
 const WAYS = { 'single commands': singles, 'one bulk command': bulk } as const;
 /** Round trips of 20 ms, so that a fetch takes a while. */
 const FAR = { simulation: { network: { delay: [8, 12] } } } as const;
 
-/** Items before, items that are written meanwhile, and items of one answer. */
+/** The initial items, the items written during the fetch, and the items per reply. */
 const ROWS = [
   [100, 50, 100],
   [1_000, 500, 100],

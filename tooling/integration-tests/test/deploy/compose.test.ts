@@ -16,7 +16,7 @@ describe.skipIf(process.env.SMALTI_THOROUGH === undefined)('the file for Docker 
     await buildImage();
     const place = mkdtempSync(join(tmpdir(), 'smalti-compose-'));
     const socket = join(place, 'podman.sock');
-    // What Docker Compose takes for Docker.
+    // Podman's API service stands in for Docker.
     const service = spawn('podman', ['system', 'service', '--time=0', `unix://${socket}`], {
       stdio: 'ignore',
     });

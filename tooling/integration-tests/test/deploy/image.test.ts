@@ -22,7 +22,7 @@ describe.skipIf(process.env.SMALTI_THOROUGH === undefined)('the image', () => {
     await buildImage();
     const sizeOf = async (image: string): Promise<number> =>
       Number(await podman('image', 'inspect', '--format={{.Size}}', image));
-    // Most of it is the program of Node.js.
+    // Most of the size is the Node.js binary.
     expect((await sizeOf(IMAGE)) - (await sizeOf(DEBIAN))).toBeLessThan(150 * MIB);
     expect(await podman('run', '--rm', '--network=none', ...ULIMITS, IMAGE, '--version')).toMatch(
       /^\d+\.\d+\.\d+$/,

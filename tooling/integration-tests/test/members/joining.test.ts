@@ -5,7 +5,7 @@ import { CounterCluster } from '../../src/counter-cluster.ts';
 import { LedgerMachine } from '../../src/ledger.ts';
 import { SimCluster } from '../../src/sim-cluster.ts';
 
-/** What this node says of the members: `n1 voter, n2 learner`. */
+/** Returns the members as this node reports them: `n1 voter, n2 learner`. */
 function rolesOf(cluster: CounterCluster, id = cluster.leader?.id ?? 'n1'): string {
   const { members } = cluster.member(id).group.status();
   return members
@@ -36,7 +36,7 @@ describe('nodes that join by themselves', () => {
     await cluster.sim.complete(cluster.member('n1').group.execute(5));
     await cluster.boot('n2', JOIN);
     await untilRoles(cluster, 'n1 voter, n2 learner');
-    // With two there would be no more voters than can all be needed: it stays as it is.
+    // Two voters tolerate no more failures than one, so the configuration stays as it is.
     await cluster.sim.runFor(20_000);
     expect(rolesOf(cluster)).toBe('n1 voter, n2 learner');
     await cluster.boot('n3', JOIN);
@@ -199,7 +199,7 @@ describe('changes by hand', () => {
     await cluster.sim.complete(members.demote('n1'));
     await cluster.sim.complete(members.remove('n1'));
     expect(rolesOf(cluster)).toBe('n2 voter, n3 voter, n4 voter');
-    // It leads, and removes itself: it hands over first.
+    // The leader removes itself, and transfers leadership first.
     await cluster.sim.complete(members.remove('n4').catch((error: Error) => error));
     await untilRoles(cluster, 'n2 voter, n3 voter');
     const { result } = await cluster.sim.complete(cluster.member('n2').group.execute(1));

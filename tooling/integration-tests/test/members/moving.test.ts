@@ -4,7 +4,7 @@ import { CounterCluster } from '../../src/counter-cluster.ts';
 
 const NOBODY = { peers: {} };
 
-/** Where each member is, as that node has it. */
+/** Returns each member's address as this node reports it. */
 function placesOf(cluster: CounterCluster, id: string): Readonly<Record<string, string>> {
   const { members } = cluster.member(id).group.status();
   return Object.fromEntries(members.map((member) => [member.id, member.address]));
@@ -17,7 +17,7 @@ async function untilListed(cluster: CounterCluster, places: Readonly<Record<stri
   expect(found, `${JSON.stringify(placesOf(cluster, 'n1'))}\n${cluster.show()}`).toBe(true);
 }
 
-/** The node goes on at another address, with its directory. */
+/** Restarts the node at another address, with the same directory. */
 async function move(cluster: CounterCluster, id: string, address: string): Promise<void> {
   cluster.kill(id);
   await cluster.boot(id, NOBODY, address);

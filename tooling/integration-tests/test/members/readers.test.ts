@@ -19,7 +19,7 @@ class Ledgers extends SimCluster<number, void, number, LedgerMachine> {
     }).ready()) as Ledgers;
   }
 
-  /** Who is a learner, as the leader knows. */
+  /** The learners, according to the leader. */
   get learners(): string[] {
     const members = this.leader?.group.status().members ?? [];
     return members.filter(({ role }) => role === 'learner').map(({ id }) => `${id}`);
@@ -44,7 +44,7 @@ describe('nodes that only read', () => {
     for (const id of READERS) readers.push(await cluster.boot(id, READER));
     await cluster.untilLearners(READERS.length);
 
-    // A majority of all that have the log is gone, and none of those that count.
+    // A majority of all replicas is down, but none of the voters.
     for (const { id } of readers.slice(0, 8)) cluster.kill(id);
     const before = clients.acknowledged.size;
     await sim.runFor(1_500);
@@ -67,7 +67,7 @@ describe('nodes that only read', () => {
     const cluster = await Ledgers.voters(autopilot({ forgetAfterMs: 30_000 }));
     for (const id of ['r1', 'r2']) await cluster.boot(id, READER);
     await cluster.untilLearners(2);
-    // Who does not know that it was a member is not told that it is none any more: it would ask to be one.
+    // A node that does not know that it was a member is not notified of its removal, and would ask to join.
     await cluster.converge();
     cluster.kill('r1');
     await cluster.sim.runFor(25_000);

@@ -7,7 +7,7 @@ type Ledger = SimCluster<number, void, number, LedgerMachine>;
 
 const NEW_KEY = new TextEncoder().encode('another group key of the tests');
 
-/** The longest election of the times that nodes have before or after, in milliseconds, and time to hear of it. */
+/** The longest election under the old or new timing, plus time to learn of the result, in milliseconds. */
 const LONGEST_GAP_MS = 2 * 2_000;
 
 async function cluster(): Promise<Ledger> {
@@ -97,7 +97,7 @@ describe('a node that is paused for a minute', () => {
       await sim.complete(writer.group.execute(2));
       const { result: size } = await sim.complete(writer.group.execute(3));
       paused.sim.resume();
-      // Right away, and again and again until it has heard of the others.
+      // Read immediately, and repeatedly until the node has received messages from the others.
       for (let i = 0; i < 20; i++) {
         const read = paused.group.query(undefined, 'strong', { timeoutMs: 3_000 }).then(
           ({ result }) => result,

@@ -8,7 +8,7 @@ import { until } from '../../processes/until.ts';
 
 const SLOW = { timeout: 90_000 };
 
-/** Begins a group with the first node, and has the others join it; each has flags of its own besides. */
+/** Bootstraps a group on the first node and joins the others to it. `own` returns each node's additional flags. */
 async function founded(cluster: Cluster, own: (node: ClusterNode) => readonly string[]): Promise<void> {
   const [first, ...others] = cluster.nodes;
   if (first === undefined) throw new Error('there is a first');
@@ -20,7 +20,7 @@ async function founded(cluster: Cluster, own: (node: ClusterNode) => readonly st
   await new Operator(cluster).sees('n1 voter, n2 voter, n3 voter');
 }
 
-/** Where each member is, as that node has it. */
+/** Returns each member's address as this node reports it. */
 async function listed(node: ClusterNode): Promise<Readonly<Record<string, string>>> {
   const { members } = (await node.status()) as unknown as {
     readonly members: readonly { readonly id: string; readonly address: string }[];
@@ -28,7 +28,7 @@ async function listed(node: ClusterNode): Promise<Readonly<Record<string, string
   return Object.fromEntries(members.map(({ id, address }) => [id, address]));
 }
 
-/** Resolves when that node has them there. */
+/** Resolves when the node lists the members at these addresses. */
 async function lists(node: ClusterNode, where: Readonly<Record<string, string>>): Promise<void> {
   await until(`${node.id} finds the others`, async () => {
     const found = await listed(node);

@@ -53,7 +53,7 @@ describe('a group that is backed up from a follower', () => {
     expect(founded.group).toBe(last.group);
     expect(founded.cluster).not.toBe(last.cluster);
 
-    // It knows where a node of the old group is, and has its key.
+    // This node has the old group's key and the address of one of its nodes.
     const stranger = old.node('n3');
     first.launch(['--bootstrap', '--peers', `n1=${first.listen},${stranger.id}=${stranger.listen}`]);
     await first.ready();

@@ -8,7 +8,7 @@ import { until } from '../../processes/until.ts';
 
 const CHECKPOINT_BYTES = 64 * 1024;
 
-/** On virtual time this is part of each run: `checkpoint-rows/steady.test.ts`. */
+/** Every run covers this on virtual time, in `checkpoint-rows/steady.test.ts`. */
 it.runIf(THOROUGH)(
   'five nodes whose logs are cut under steady writes take a joiner from nothing to voter',
   {
@@ -40,7 +40,7 @@ it.runIf(THOROUGH)(
       });
     await cutOn([n1, n2, n3, n4, n5], 1);
 
-    // One leaves, and there is a place for another.
+    // Remove one node to make room for another.
     await operator.does('remove', 'n3');
     await n3.ended;
     n6.launch(join);
@@ -54,7 +54,7 @@ it.runIf(THOROUGH)(
     await load.stop();
     expect(load.failed).toEqual([]);
 
-    // At rest a log holds what lies between the two newest checkpoints, and what makes no other one yet.
+    // When idle, a log holds the entries between the two newest checkpoints, plus too few for another checkpoint.
     await until('all logs are short', async () => {
       const lengths = await Promise.all(
         five.map(async (node) => {

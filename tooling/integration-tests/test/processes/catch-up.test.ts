@@ -7,10 +7,10 @@ import { RespClient } from '../../processes/resp-client.ts';
 import { until } from '../../processes/until.ts';
 
 const MISSING = 100_000;
-/** So little in memory that what is missing has to be fetched. */
+/** Keep so little in memory that missing entries must be fetched. */
 const LIMITS = { windowBytes: 1024 * 1024, maxInflightBytes: 512 * 1024 };
 
-/** In each run `counter-catch-up.test.ts` has fewer of them. */
+/** Every run covers a smaller case, in `counter-catch-up.test.ts`. */
 it.runIf(THOROUGH)(
   'a node that lacks 100,000 writes fetches them from two peers while writes go on',
   {
@@ -36,14 +36,14 @@ it.runIf(THOROUGH)(
       60_000,
     );
     expect(sync.failure).toBeNull();
-    // Writes share entries.
+    // Several writes can share one entry.
     expect(sync.totals.entries).toBeGreaterThan(0.9 * (committed - before.committed));
-    // Both that have the entries have served them.
+    // Both nodes that have the entries served some.
     const sources = cluster.others(behind).map(({ id }) => sync.totals.bySource[id] ?? 0);
     for (const served of sources) expect(served).toBeGreaterThan(0);
     const fetched = sources.reduce((sum, served) => sum + served, 0);
     expect(fetched).toBeGreaterThanOrEqual(sync.totals.entries);
-    // Once it is there, it stays there: what is written now reaches it as it is written.
+    // Once caught up, the node keeps up: new writes reach it by normal replication.
     await behind.ready();
     await writes.stop();
     expect(writes.faults).toEqual([]);

@@ -26,7 +26,7 @@ class CollectionsMember {
     this.#lines = lines[Symbol.asyncIterator]();
   }
 
-  /** What it says next. */
+  /** Returns the process's next reply. */
   async answer(): Promise<unknown> {
     const { value, done } = await this.#lines.next();
     if (done === true) throw new Error('a process has ended');
@@ -48,7 +48,7 @@ class CollectionsMember {
   }
 }
 
-/** Items before a process joins, and while it does. Minutes of work: left to whoever asks for it. */
+/** The number of items before a process joins, and while it does. These take minutes, so they run only on request. */
 const ROWS: readonly (readonly [before: number, during: number, way: Way])[] = [
   [1, 0, 'one call'],
   [1_000, 500, 'single calls'],

@@ -5,7 +5,7 @@ import { until } from '../../processes/until.ts';
 
 const PATIENCE = { timeoutMs: 20_000 };
 
-/** Adds 0 to 199, one command each; what the machine refuses (adding 0) is an entry like the others. */
+/** Adds 0 to 199, one command each. The command that the machine rejects (adding 0) still takes an entry. */
 async function addAll({ group }: LocalNode): Promise<void> {
   const adds = Array.from({ length: 200 }, (_, i) => group.execute(i, PATIENCE).catch(ignoreZero));
   await Promise.all(adds);
@@ -15,7 +15,7 @@ function ignoreZero(error: { readonly code?: string }): void {
   if (error.code !== 'REJECTED') throw error;
 }
 
-/** It has applied what the leader has, and fetched what it lacked from both who have it. */
+/** Checks that the node has applied the leader's log, and fetched the missing entries from both peers. */
 async function caughtUp(
   node: LocalNode,
   cluster: LocalCluster,
@@ -35,7 +35,7 @@ async function caughtUp(
   const others = [...cluster.nodes.keys()].filter((id) => id !== node.id);
   const bySource: Readonly<Record<string, number>> = sync.totals.bySource;
   const served = others.filter((id) => bySource[id] !== undefined);
-  // Where there is work for two, two do it.
+  // If there are enough batches, both peers serve some.
   if (batchEntries < 50) expect(served).toEqual(others);
   else expect(served.length).toBeGreaterThan(0);
 }

@@ -9,7 +9,7 @@ const CLIENTS = 4;
 const INCREMENTS = often(300, 1_000);
 const KILL_EVERY_MS = 1_000;
 
-/** Kills the leader every second and starts it again, until it is told to stop. */
+/** Kills and restarts the leader every second, until `isOver` returns true. */
 async function killLeaders(cluster: Cluster, isOver: () => boolean): Promise<number> {
   let kills = 0;
   while (!isOver()) {
@@ -24,7 +24,7 @@ async function killLeaders(cluster: Cluster, isOver: () => boolean): Promise<num
   return kills;
 }
 
-/** Asks again over new connections to one node after the other, until it knows. */
+/** Retries over new connections, to each node in turn, until the outcome is known. */
 async function persist(
   proxies: readonly CuttingProxy[],
   words: readonly string[],
@@ -51,7 +51,7 @@ it(`H7: INCR ${INCREMENTS} times through proxies that cut connections, while lea
   timeout: 120_000,
 }, async () => {
   await using cluster = await Cluster.start({ timing: QUICK });
-  // The first request of a connection is answered through the first two, and lost through the third.
+  // The first two proxies deliver the reply to a connection's first request, and the third drops it.
   await using open = await CuttingProxy.start(cluster.nodes[0]?.resp ?? '', 1);
   await using cutOne = await CuttingProxy.start(cluster.nodes[1]?.resp ?? '', 0);
   await using cutTwo = await CuttingProxy.start(cluster.nodes[2]?.resp ?? '', 0);

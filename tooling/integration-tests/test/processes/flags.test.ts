@@ -39,7 +39,7 @@ async function run(command: string, flags: Readonly<Record<string, string>>) {
 }
 
 describe('a process with a wrong flag: says which, ends, and has made nothing', () => {
-  // What is said of each is tested where flags are read.
+  // The tests of the flag parser check each message.
   it.each(
     oneIn(3, [
       ['id', 'a b', 2],

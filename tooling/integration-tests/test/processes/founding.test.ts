@@ -28,7 +28,7 @@ it('nodes with equal flags, each started once the one before is ready, found one
   const born = (await cluster.agree()).map((status) => status.cluster);
   expect(new Set(born).size).toBe(1);
 
-  // The flags are as they were, and the volume of the founder is not mounted.
+  // The flags are unchanged, but the first node's volume is not mounted.
   await first.kill();
   first.wipe();
   first.launch();

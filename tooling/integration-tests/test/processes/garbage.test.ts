@@ -6,8 +6,8 @@ import { dribble, FOREIGN, open, send, TO_GROUP, TO_HTTP, TO_RESP } from '../../
 import { RespClient } from '../../processes/resp-client.ts';
 
 /**
- * Within this, in milliseconds, a mistake is answered, and a stranger on the group's port shown out; a slow request within twice as
- * long. That is twice what nodes take where nothing else runs.
+ * Within this many milliseconds, a node answers a malformed request or disconnects an unknown client on the group port. A slow request
+ * gets twice as long. This is twice the time that nodes take on an idle machine.
  */
 const PATIENCE_MS = 12_000;
 
@@ -63,7 +63,7 @@ describe('garbage', () => {
       for (const each of treated) {
         expect(each.closed || error.test(each.answer), JSON.stringify(each)).toBe(true);
         if (each.answer !== '') expect(each.answer, each.name).toMatch(error);
-        // Only a client of Redis may stay after a mistake.
+        // Only a Redis connection may stay open after a malformed request.
         if (port !== 'resp') expect(each.closed, JSON.stringify(each)).toBe(true);
       }
       await nothingHappened();

@@ -19,7 +19,7 @@ it('a leader that is told to stop hands over: no election timeout passes without
     expect(await leader.stop()).toEqual({ code: 0, signal: null });
     await load.more(200);
     const { gapMs } = load.takeLongest();
-    // Without a hand-over nothing is written for longer.
+    // Without a leadership transfer, the gap in writes would be longer.
     expect(gapMs).toBeLessThan(PATIENT.electionMinMs);
     gaps.push(gapMs);
     const next = await cluster.leader(cluster.others(leader));

@@ -8,10 +8,10 @@ import { RespClient } from '../../processes/resp-client.ts';
 import { until } from '../../processes/until.ts';
 import { Load } from '../../processes/writers.ts';
 
-/** As many writes and reads as a client has time for while a leader finds out that it is alone, and after that. */
+/** The number of writes and reads that a client can make while a leader discovers that it is isolated, and afterwards. */
 const ASKED = 15;
 
-/** Linux and root; without them nothing here can be shown. */
+/** These tests require Linux and root. */
 describe.skipIf(!canMakeNamespaces())('a leader whose lines are cut', () => {
   let namespaces: Namespaces;
   let cluster: Cluster;

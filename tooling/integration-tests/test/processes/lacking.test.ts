@@ -20,7 +20,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-/** A group of one, which is ready. */
+/** Starts a one-node group and waits until it is ready. */
 async function start(options: ProgramOptions): Promise<Program> {
   const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const [listen = ''] = addresses;
@@ -32,7 +32,7 @@ async function start(options: ProgramOptions): Promise<Program> {
   return program;
 }
 
-/** A pipe that is full, and that nobody reads as long as the descriptor is open. */
+/** Creates a pipe that stays full and unread while the descriptor is open. */
 function fullPipe(path: string): number {
   execFileSync('mkfifo', [path]);
   const descriptor = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
@@ -76,9 +76,9 @@ describe.runIf(process.platform === 'linux')('a node serves, and ends when it is
     const refused = '-ERR max number of clients reached\r\n';
     await until('half of them are refused', () => idlers.filter(({ said }) => said === refused).length > 100);
     expect(program.said).toContain('refusing clients');
-    // Whoever looks what is wrong, and whoever is there already, is served.
+    // Status requests and existing connections are still served.
     expect((await http(web, '/status')).status).toBe(200);
-    // More than a segment of the log, so that it needs files for more.
+    // Write more than one log segment, so that the node must open new files.
     const value = 'v'.repeat(1_000_000);
     for (let i = 0; i < 20; i++) expect(await client.call('SET', 'a', value)).toBe('OK');
     for (const { socket } of idlers) socket.destroy();

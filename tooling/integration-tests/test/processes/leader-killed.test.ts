@@ -4,10 +4,10 @@ import { auditCluster } from '../../processes/audit.ts';
 import { Cluster } from '../../processes/cluster.ts';
 import { Load } from '../../processes/writers.ts';
 
-/** What is asked of real processes, in milliseconds. */
+/** The time limit for real processes, in milliseconds. */
 const WRITES_GO_ON_MS = 10_000;
 
-/** In each run `tooling/chaos` kills nodes under load too, and looks at every answer. */
+/** In every run, `tooling/chaos` also kills nodes under load and checks every reply. */
 it.runIf(THOROUGH)(
   'kill -9 of the leader under load: writes go on, and it comes back to the same state',
   {

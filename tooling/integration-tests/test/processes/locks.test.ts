@@ -11,7 +11,7 @@ import { freePorts } from '../../processes/ports.ts';
 const ROOT = resolve(import.meta.dirname, '../../../..');
 const FENCE = pathToFileURL(join(ROOT, 'tooling/docs-examples/src/database/fenced-write.ts'));
 
-/** Writes a report while it has the lock, when it is told to, and stays: the others need it for a majority. */
+/** On request, writes a report while holding the lock. It keeps running, because the others need it for a majority. */
 const PROGRAM = `
 import { DatabaseSync } from 'node:sqlite';
 import { openSmalti } from 'smalti';
@@ -32,7 +32,7 @@ await smalti.lock('report', { ttlMs: 1_000 }).run(async ({ token }) => {
 });
 `;
 
-/** A process, and what it says. */
+/** A process and its output. */
 interface Reporter {
   readonly place: string;
   readonly child: ChildProcess;

@@ -7,7 +7,7 @@ import { until } from '../../processes/until.ts';
 
 const SLOW = { timeout: 120_000 };
 
-/** A group of one, under way; the other nodes have places, and do not run yet. */
+/** Starts a one-node group. The other nodes have addresses and directories, but do not run yet. */
 async function founded(nodes: number, flags: readonly string[]): Promise<[Cluster, Operator]> {
   const cluster = await Cluster.plan({ nodes, joining: true, flags });
   cluster.node('n1').launch(['--bootstrap', ...tokenFlags(cluster.directory)]);
@@ -30,13 +30,13 @@ it('1, 3, 5, 3, 1 nodes under load, by commands alone: no write fails, and none 
   await operator.sees('n1 voter, n2 voter, n3 voter');
   await load.more(200);
 
-  // Through one that neither founded the group nor needs to lead it.
+  // Join through a node that did not bootstrap the group and need not be its leader.
   join(cluster, 'n2', 'n4', 'n5');
   await operator.sees('n1 voter, n2 voter, n3 voter, n4 voter, n5 voter');
   expect(await operator.does('transfer', 'n5')).toMatch(/^n5 leads\n/);
   await load.more(200);
 
-  // One of them leads: it hands over first, and is told like the other.
+  // One of them is the leader. It transfers leadership first, and is then notified like the other.
   const [four, five] = [cluster.node('n4'), cluster.node('n5')];
   await operator.does('remove', 'n4', 'n5');
   expect(await Promise.all([four.ended, five.ended])).toEqual([
@@ -97,7 +97,7 @@ it(
     await operator.does('remove', 'n3');
     expect(await n3.ended).toEqual({ code: 0, signal: null });
 
-    // Whoever comes back from its old directory is told again, and ends again.
+    // A removed node that restarts from its old directory is notified again, and exits again.
     const { term } = await n1.status();
     join(cluster, 'n1', 'n3');
     expect(await n3.ended).toEqual({ code: 0, signal: null });

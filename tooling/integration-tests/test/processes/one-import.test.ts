@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { programsOfReadme, withPrograms } from '../../processes/smalti-programs.ts';
 
-/** The first program of the README, which goes on until it is told to end. */
+/** Returns the README's first program, changed to run until it is asked to exit. */
 function program(): string {
   const [first = ''] = programsOfReadme();
   const places = first

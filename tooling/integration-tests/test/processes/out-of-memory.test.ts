@@ -24,7 +24,7 @@ it('H50: who has the least memory decides how large the state may be, and all no
   const set = async (writer: RespClient, key: string): Promise<Reply> => await writer.call('SET', key, VALUE);
   const isRefused = (reply: Reply): boolean =>
     reply instanceof Error && /^OOM command not/.test(reply.message);
-  // It has each of them before the next one comes: the others could be ahead of it by more than it has room for.
+  // Wait for this node to apply each write, or the others could get ahead by more than it has memory for.
   const filler = await clientOf(small);
   let keys = 0;
   while (!isRefused(await set(filler, `key ${keys}`))) {
@@ -34,7 +34,7 @@ it('H50: who has the least memory decides how large the state may be, and all no
   filler.close();
   expect(keys).toBeGreaterThan(32);
 
-  // Whichever node is asked, it says no, and who has no memory left. V8 may still find that a little more has room.
+  // Every node refuses the write and names the member that is out of memory. V8 may still find space for a little more.
   for (const node of cluster.nodes) {
     const client = await clientOf(node);
     let extra = 0;
@@ -49,7 +49,7 @@ it('H50: who has the least memory decides how large the state may be, and all no
     client.close();
   }
 
-  // One that is started again finds what it has room for.
+  // A restarted node determines its capacity again.
   await small.kill();
   const writer = await clientOf(first);
   await until('its place is kept', async () => isRefused(await set(writer, `key ${keys++}`)));

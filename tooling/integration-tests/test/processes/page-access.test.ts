@@ -40,10 +40,10 @@ describe.skipIf(isLeftOut)('the page of a node with TLS and a password', () => {
     await cluster?.[Symbol.asyncDispose]();
   });
 
-  /** With what somebody answers whom the browser asks for a name and a password, and whether this machine is trusted. */
+  /** The credentials for the browser's password prompt, and acceptance of the test certificate. */
   const known = { ignoreHTTPSErrors: true, httpCredentials: { username: 'default', password: PASSWORD } };
 
-  /** All that a page asks and does, as somebody sees it who has come by that address. */
+  /** Exercises all of the dashboard's requests and actions, as a user who opens it at `url`. */
   async function works(url: string): Promise<void> {
     const page = await until('it is served', () => browser.page(url, known));
     const hand = new PageHand(page);

@@ -45,7 +45,7 @@ describe.skipIf(isLeftOut)('an operator at the page of a node', () => {
       return (await textOf(page.locator('#checkpoints'))).startsWith('The newest is at entry');
     });
 
-    // It knows its cluster, and no member.
+    // The node knows its cluster, but none of the members.
     const { cluster: name } = await first.status();
     fourth.launch(['--cluster', name ?? '', ...flags]);
     const { incarnation } = await until('it answers', () => fourth.status());
@@ -60,7 +60,7 @@ describe.skipIf(isLeftOut)('an operator at the page of a node', () => {
     await hand.says('All 3 nodes are healthy');
     expect(await fourth.ended).toEqual({ code: 0, signal: null });
 
-    // The page's own node is no exception: what is left can be seen from the others.
+    // The node that serves the dashboard can be removed too. The other nodes show the remaining members.
     await hand.press('Remove n1');
     await hand.answer('Remove n1');
     await page.getByRole('alert').getByRole('link', { name: 'n3' }).click();

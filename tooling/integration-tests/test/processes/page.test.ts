@@ -10,13 +10,13 @@ import { StartPlace } from '../../processes/start-process.ts';
 import { until } from '../../processes/until.ts';
 
 const MIB = 1024 * 1024;
-/** More than a leader keeps in memory for those who come back. */
+/** More than a leader keeps in memory for returning followers. */
 const MISSED_BYTES = 40 * MIB;
 const isThorough = process.env.SMALTI_THOROUGH !== undefined;
-/** Where pictures of the page are put. */
+/** The directory for screenshots of the dashboard. */
 const pictures = process.env.SMALTI_PICTURES;
 
-/** Presses a button at a node, and the one that asks whether that is meant. */
+/** Presses a node's button, and confirms the action. */
 async function strike(hand: PageHand, deed: string, id: string): Promise<void> {
   await hand.press(`${deed} ${id}`);
   await hand.answer(`${deed} ${id}`);
@@ -35,7 +35,7 @@ async function picture(page: Page, name: string): Promise<void> {
   await page.screenshot({ path: join(pictures, `${name}.png`) });
 }
 
-/** A picture shows what has come together in some time. */
+/** Lets data accumulate for a screenshot. */
 async function forPictures(page: Page, ms: number): Promise<void> {
   if (pictures !== undefined) await page.waitForTimeout(ms);
 }
@@ -69,7 +69,7 @@ describe.skipIf(CHROMIUM === undefined)('the page of a node', () => {
     const bar = hand.node(struck).getByRole('progressbar');
     await bar.waitFor();
     await picture(page, 'catches-up');
-    // What comes meanwhile keeps its speed, at the cost of who catches up.
+    // Concurrent writes keep their speed, at the expense of the node that catches up.
     if (isThorough) await hand.press('Stop writing');
     await until('it has caught up', async () => (await bar.getAttribute('value')) === '1');
     await hand.says('All 3 nodes are healthy');
@@ -102,7 +102,7 @@ async function editValues(hand: PageHand, address: string): Promise<void> {
 
 async function underLoad(hand: PageHand): Promise<void> {
   const { page } = hand;
-  // While there is little to write down.
+  // Take the checkpoint while the state is small.
   await hand.press('Take a checkpoint');
   await hand.answer('Take checkpoint');
   await until('there is one', async () => {
@@ -162,7 +162,7 @@ async function everythingElse(
   await forPictures(phone, 15_000);
   await picture(phone, 'phone');
 
-  // The node that serves the page is killed from it: another one goes on.
+  // Kill the node that serves the dashboard from the dashboard itself. Another node takes over.
   await page.getByRole('link', { name: 'Cluster' }).click();
   await strike(hand, 'Kill', 'n1');
   await hand.says('n1 is down; the cluster is still available');

@@ -39,7 +39,7 @@ interface Ended {
   readonly stderr: string;
 }
 
-/** Also of a program that fails. */
+/** Also returns the result of a program that fails. */
 async function run(name: string, ...args: readonly string[]): Promise<Ended> {
   return await promisify(execFile)(name, args).catch((error: Ended) => error);
 }
@@ -133,7 +133,7 @@ describe('a node with a password', () => {
   });
 });
 
-/** Linux and root: this process is another machine to a node in a namespace. */
+/** Requires Linux and root. To a node in a namespace, this process is a remote machine. */
 describe.skipIf(!canMakeNamespaces())('a node without a password, to another machine', () => {
   let namespaces: Namespaces;
   let open: Cluster;
@@ -141,7 +141,7 @@ describe.skipIf(!canMakeNamespaces())('a node without a password, to another mac
 
   beforeAll(async () => {
     namespaces = new Namespaces(1);
-    // Each waits for seconds before it founds anything.
+    // Each node waits several seconds before it bootstraps.
     [open, shut] = await Promise.all([
       Cluster.start({ nodes: 1, namespaces }),
       Cluster.start({ nodes: 1, namespaces, flags: ['--protected-mode'] }),

@@ -8,7 +8,7 @@ import { Load } from '../../processes/writers.ts';
 
 const PAUSED_MS = 3 * QUICK.electionMaxMs + 200;
 
-/** In each run `tooling/chaos` pauses leaders too, and looks for stale reads. */
+/** In every run, `tooling/chaos` also pauses leaders and checks for stale reads. */
 it.runIf(THOROUGH)(
   'H34: a leader that was paused for three election timeouts answers fresh or not at all',
   {
@@ -30,7 +30,7 @@ it.runIf(THOROUGH)(
       expect(await writer.call('SET', 'round', `fresh ${round}`)).toBe('OK');
       writer.close();
       await until;
-      // In its socket before it wakes, so that it finds them before it finds out what it has missed.
+      // Queue the reads in its socket before it resumes, so that it sees them before it learns what it has missed.
       const waiting = Array.from({ length: 20 }, () => reader.call('GET', 'round'));
       old.resume();
       const after = Array.from({ length: 20 }, () => reader.call('GET', 'round'));

@@ -42,7 +42,7 @@ it('H49: two of three nodes are gone for good: a new cluster has all that the th
   const look = ['recover', third.place.data, '--id', 'n3', '--key-file', cluster.keyFile];
   const recover = [...look, '--data', data, '--listen', third.listen];
 
-  // As long as one of the others runs, there is a majority with it.
+  // While one of the other nodes runs, the two could still form a majority.
   const inUse = await operator.run([...look, '--dry-run'], []);
   expect([inUse.code, inUse.error]).toEqual([1, expect.stringContaining('STORAGE_LOCKED')]);
   await Promise.all([first, third].map((node) => node.kill()));
@@ -51,7 +51,7 @@ it('H49: two of three nodes are gone for good: a new cluster has all that the th
   expect([early.code, early.error]).toEqual([1, expect.stringMatching(/ALREADY_BORN .*n2 runs\. With n3/)]);
   await second.kill();
 
-  // The third says what it has, and does nothing until it is told to.
+  // The third node reports what it has, and changes nothing without confirmation.
   const found = JSON.parse(await operator.does(...look, '--dry-run', '--json'));
   expect(found).toMatchObject({
     cluster: before?.cluster,
@@ -65,7 +65,7 @@ it('H49: two of three nodes are gone for good: a new cluster has all that the th
   const made = JSON.parse(await operator.does(...recover, '--yes', found.words, '--json')).new;
   const belongs = ['--cluster', made.cluster, ...token];
 
-  // Nobody starts the old directory by mistake.
+  // The old directory cannot be started by mistake.
   third.launch(['--bootstrap', ...token]);
   expect((await third.ended).code).toBe(1);
   expect(third.said).toMatch(/STORAGE_FOREIGN .*its cluster was abandoned/);
@@ -74,7 +74,7 @@ it('H49: two of three nodes are gone for good: a new cluster has all that the th
   const [alone] = await cluster.agree([third]);
   expect(alone).toMatchObject({ cluster: made.cluster, digest: { sha256: before?.digest?.sha256 } });
 
-  // A member of the old cluster comes back with its data: it is refused, and knows why.
+  // A member of the old cluster comes back with its data. It is refused, and reports why.
   second.launch(['--join', third.listen, ...token]);
   const stranger = await until('it is refused', async () =>
     (await second.status()).refusals.find(({ code }) => code === 'WRONG_CLUSTER'),
@@ -89,7 +89,7 @@ it('H49: two of three nodes are gone for good: a new cluster has all that the th
   await cluster.ready();
   await cluster.agree();
   for (const node of cluster.nodes) expect(await load.audit(node)).toEqual([]);
-  // Its number was used in the old cluster: it counts no second time.
+  // The sequence number was used in the old cluster, so the command is not applied again.
   const again = ['SMALTI.EXEC', session, '1', '0', 'INCRBY', 'counted once', '5'];
   expect(await say(first, ...again)).toBe('5');
   expect(await say(first, 'SMALTI.EXEC', session, '2', '1', 'INCRBY', 'counted once', '1')).toBe('6');

@@ -7,7 +7,7 @@ import { RedisServer } from '../../processes/redis-server.ts';
 import { ErrorReply, type Reply, RespClient } from '../../processes/resp-client.ts';
 
 const SEQUENCES = often(100, 300);
-/** What TTL may differ by besides the time that a test takes: rounding, and clocks of a millisecond. */
+/** The allowed TTL difference beyond a test's duration, for rounding and millisecond clocks. */
 const TTL_SLACK_MS = 1_000;
 
 let cluster: Cluster;
@@ -33,7 +33,7 @@ afterAll(async () => {
   await redis?.[Symbol.asyncDispose]();
 });
 
-/** A reply in a form that is compared and shown. Sets have no order. */
+/** Converts a reply to a form for comparison and display. Sets are unordered. */
 function plain(reply: Reply, isSet = false): unknown {
   if (reply instanceof ErrorReply) return `error: ${reply.message}`;
   if (typeof reply === 'bigint') return `${reply}n`;
@@ -42,17 +42,17 @@ function plain(reply: Reply, isSet = false): unknown {
   return isSet ? all.sort() : all;
 }
 
-/** One of the commands that tell how long a key lives, and how many milliseconds its unit has. */
+/** Returns the milliseconds per unit for a command that reports a key's lifetime, or null for other commands. */
 function unitOf([name = '']: Words): number | null {
   const unit = { ttl: 1_000, pttl: 1 }[name.toLowerCase()];
   return unit ?? null;
 }
 
-/** The answer of Redis, if both say the same as exactly as they can; else ours. */
+/** Returns Redis's reply if the two agree within the tolerance, and ours otherwise. */
 function sameTime(ours: Reply, theirs: Reply, unit: number, tookMs: number): Reply {
   if (typeof ours === 'string' || ours === null || theirs === null) return ours;
   if (typeof ours === 'object' || typeof theirs === 'object' || typeof theirs === 'string') return ours;
-  // Negative ones are no times.
+  // Negative replies are not times.
   if (ours < 0 || theirs < 0) return ours;
   const difference = Number(BigInt(ours) - BigInt(theirs)) * unit;
   return Math.abs(difference) <= TTL_SLACK_MS + tookMs ? theirs : ours;
@@ -105,7 +105,7 @@ describe('a real Redis and the cluster', () => {
           await compare(step, began);
           commands += step.type === 'scan' ? 1 : step.commands.length;
         }
-        // What is left is the same, too.
+        // The final states must match too.
         const everything: Words[] = ['a', 'b', 'c', 'n', '', '\0\xff\r\n'].flatMap((key) => [
           ['GET', key],
           ['TTL', key],

@@ -38,7 +38,7 @@ function restoreArgs(data: string): string[] {
   ];
 }
 
-/** Runs a node in that directory, which ends by itself, and gives what it says. */
+/** Runs a node in the directory until it exits by itself, and returns its output. */
 async function refusal(data: string): Promise<string> {
   const [listen, resp, http] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const places = ['--listen', `${listen}`, '--resp', `${resp}`, '--http', `${http}`];
@@ -72,7 +72,7 @@ describe('a restore that is killed', () => {
       await until('it has begun to write', () => isUnfinished() || killed.exit !== null);
       await pause(afterMs);
       await killed.kill();
-      // It may have been done all the same, and about to end.
+      // The restore may have finished anyway, just before the process exited.
       if (!isUnfinished()) continue;
       refused.push(await refusal(data));
 

@@ -5,9 +5,9 @@ import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { SteadyWrites } from '../../processes/steady-writes.ts';
 
 const SLOW = { timeout: 120_000 };
-/** Each of them another one than before. */
+/** Every value differs from the previous timing. */
 const OTHER = { heartbeatMs: 80, electionMinMs: 500, electionMaxMs: 1_000, diskStallMs: 1_500 };
-/** Three elections that take as long as they may, and room for a busy machine. */
+/** Three elections of maximum length, plus a margin for a busy machine. */
 const ONE_ELECTION_MS = 5_000;
 const WRITES_BETWEEN = 100;
 
@@ -21,7 +21,7 @@ async function roll(cluster: Cluster, load: SteadyWrites, more: readonly string[
   }
 }
 
-/** What makes them one group, whatever they are started with. */
+/** Returns the nodes' group identity, which must not depend on their flags. */
 async function namesOf(nodes: readonly ClusterNode[]): Promise<readonly string[]> {
   const statuses = await Promise.all(nodes.map((node) => node.status()));
   const members = statuses.map(({ members: all }) =>
@@ -54,7 +54,7 @@ it(
     const [old, fresh] = ['k'.repeat(32), 'f'.repeat(32)];
     const { group } = await (await cluster.leader()).status();
     writeFileSync(cluster.config, JSON.stringify({ timing: OTHER }));
-    // First all accept both, then all prefer the new one, then nobody knows the old one any more.
+    // First all nodes accept both keys, then all prefer the new one, and then the old one is removed.
     for (const [keys, more] of [
       [[old, fresh], []],
       [[fresh, old], []],

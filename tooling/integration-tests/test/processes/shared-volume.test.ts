@@ -12,7 +12,7 @@ import { until } from '../../processes/until.ts';
 
 const NODE_22 = join(import.meta.dirname, '../../../node-22/node_modules/.bin/node');
 
-/** Two places that share a disk and nothing else, as two containers with one volume do. Linux and root. */
+/** Two nodes share a disk and nothing else, like two containers with one volume. Requires Linux and root. */
 describe.skipIf(!canMakeNamespaces())('H35: a volume that two containers share', () => {
   let places: Namespaces;
   let directory: string;

@@ -22,7 +22,7 @@ async function call(address: string, ...words: string[]) {
 }
 
 describe('smalti start', () => {
-  // Unlike a node, it does not end with the channel to this process.
+  // Unlike a node, `smalti start` does not exit when its channel to this process closes.
   afterAll(killAll);
 
   it('goes on without a node that was removed, and says so', SLOW, async () => {
@@ -89,7 +89,7 @@ describe('smalti start', () => {
     const first = place.launch(['--nodes', '1']);
     await place.ready(first);
     await using other = await StartPlace.find(1);
-    // It notes the cluster when it knows it, in a file that takes the place of the one before.
+    // Once the cluster id is known, it is recorded in a file that replaces the previous one.
     await until('the cluster is noted', () =>
       /"cluster": "/.test(readFileSync(`${place.data}/cluster.json`, 'utf8')),
     );
@@ -122,7 +122,7 @@ describe('smalti start', () => {
       moments.map(async (moment) => {
         await using place = await StartPlace.find();
         const born = place.launch();
-        // A moment of the birth, not a wait for anything.
+        // This pause picks a moment during bootstrap. It does not wait for a condition.
         await pause(moment + Math.random() * 400);
         await born.kill();
         const again = place.launch();

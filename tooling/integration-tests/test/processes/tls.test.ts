@@ -26,7 +26,7 @@ beforeAll(() => {
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** Writes a pair as Kubernetes mounts a secret, and changes what is there the same way: by a link that becomes another. */
+/** Writes or replaces a certificate and key as Kubernetes mounts a secret: by swapping a symlink. */
 function mount(pair: { readonly cert: string; readonly key: string }, version: string): readonly string[] {
   const place = join(directory, version);
   mkdirSync(place);
@@ -42,7 +42,7 @@ function mount(pair: { readonly cert: string; readonly key: string }, version: s
   ];
 }
 
-/** Who is shown at an address. */
+/** Returns the identity in the certificate served at an address. */
 async function shown(address: string): Promise<string> {
   const [host, port] = address.split(':');
   const socket = connect({ host: host ?? '', port: Number(port), rejectUnauthorized: false });
@@ -52,7 +52,7 @@ async function shown(address: string): Promise<string> {
   return String(subject.CN);
 }
 
-/** Also of a program that fails. */
+/** Also returns the output of a program that fails. */
 async function run(name: string, ...args: readonly string[]): Promise<string> {
   const failed = (error: { stdout: string; stderr: string }): typeof error => error;
   const { stdout, stderr } = await promisify(execFile)(name, args).catch(failed);
@@ -132,7 +132,7 @@ describe('a group that gets TLS', () => {
   }, async () => {
     await using cluster = await Cluster.start({ timing: QUICK });
     await using load = new SteadyWrites(cluster);
-    // In the end they may give it up again.
+    // Finally, the nodes may turn TLS off again.
     for (const flags of oneIn(2, [[...mount(FIRST, 'group'), '--tls-optional'], []])) {
       for (const node of cluster.nodes) {
         expect(await node.stop()).toEqual({ code: 0, signal: null });

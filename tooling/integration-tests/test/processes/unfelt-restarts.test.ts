@@ -6,12 +6,12 @@ import type { ClusterNode } from '../../processes/cluster-node.ts';
 
 const CLIENTS_OF_A_NODE = 3;
 const PAUSE_MS = 2;
-/** Between two restarts, so that clients are back and busy. */
+/** The number of writes between two restarts, so that clients are reconnected and busy. */
 const WRITES_BETWEEN = 20;
 
 /**
- * A program that knows one node and counts, with a client library as it is by default: that connects anew, and sends again
- * what was not answered.
+ * A program that increments a counter through one node. Its client library has the default settings, so it reconnects and resends
+ * unanswered commands.
  */
 class Counting implements AsyncDisposable {
   count = 0;
@@ -23,7 +23,7 @@ class Counting implements AsyncDisposable {
   constructor(node: ClusterNode, key: string, pauseMs: number) {
     const { host, ports } = node.place;
     this.#redis = new Redis({ host, port: ports.resp });
-    // It is told of each connection that could not be made.
+    // The client emits an error for each failed connection attempt.
     this.#redis.on('error', () => {});
     this.#run = this.#count(key, pauseMs);
   }
@@ -64,7 +64,7 @@ it('a rolling restart refuses clients nothing, and repeats nothing', { timeout: 
   const left = new Set(cluster.nodes);
   while (left.size > 0) {
     await Promise.all(counting.map((each) => each.more()));
-    // Whoever leads has most to hand over.
+    // The leader has the most to hand over.
     const leader = await cluster.leader();
     const [node = leader] = left.has(leader) ? [leader] : left;
     left.delete(node);

@@ -8,7 +8,7 @@ import { Load } from '../../processes/writers.ts';
 it('H5: a node that lost its disk comes back as another, catches up, and is counted for nothing', {
   timeout: 60_000,
 }, async () => {
-  // Otherwise it is a voter again as soon as it has kept up for two seconds.
+  // With the default policy, the node would become a voter again after keeping up for two seconds.
   await using cluster = await Cluster.start({ flags: ['--policy', 'none'] });
   await using load = new Load(cluster.nodes, 4);
   await load.writes.acknowledgedSince(0, 300);
@@ -25,12 +25,12 @@ it('H5: a node that lost its disk comes back as another, catches up, and is coun
   expect(after.incarnation).not.toBe(before.incarnation);
   expect(after.cluster).toBe(before.cluster);
   expect(after.voter).toBe(false);
-  // Once it is named as a learner nothing is wrong with it.
+  // Once the node is listed as a learner, it has no problem to report.
   expect(after.trouble ?? 'not counted').toMatch(/not counted/);
   const writes = await load.stop();
   expect(await auditCluster(cluster, writes)).toEqual([]);
 
-  // Two processes of three are alive, and one of the two voters: nothing can be committed.
+  // Two of three processes are alive, but only one of the two voters, so nothing can be committed.
   const leader = await cluster.leader();
   const other = cluster.others(leader).find((node) => node !== wiped);
   if (other === undefined) throw new Error('there are three');

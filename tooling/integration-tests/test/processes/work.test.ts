@@ -33,7 +33,7 @@ it('work goes on in other processes when one is killed that had it', { timeout: 
     expect(await first.line()).toBe('hang ada');
     first.signal('SIGKILL');
     for (const each of others) each.say('send');
-    // Each has put one mail there, and none is lost.
+    // Each process has queued one mail, and none is lost.
     const sent: string[] = [];
     const ends: Promise<number | null>[] = [];
     const listening = others.map(async (each) => {

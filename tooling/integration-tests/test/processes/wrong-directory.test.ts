@@ -28,7 +28,7 @@ afterAll(async () => {
   await cluster?.[Symbol.asyncDispose]();
 });
 
-/** Runs a node on that directory, and gives what it ends with and says. */
+/** Runs a node on the directory, and returns its exit status and output. */
 async function refusal(id: string, directory: string, more: readonly string[] = []) {
   const [listen, resp, http] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const places = ['--listen', `${listen}`, '--resp', `${resp}`, '--http', `${http}`];
@@ -93,7 +93,7 @@ describe('H35: a data directory that is not this node’s', () => {
     expect((await second.status()).online).toBe(true);
     expect((await first.status()).online).toBe(false);
     await first.kill();
-    // Its log may go on: it names the members of its own cluster and where they are, and one of them still runs.
+    // The log may grow, because it lists its own cluster's members and addresses, and one of them still runs.
     const identity = (tree: Record<string, string>) =>
       Object.entries(tree).filter(([name]) => /identity/.test(name));
     expect(identity(treeHash(first.place.data))).toEqual(identity(before));

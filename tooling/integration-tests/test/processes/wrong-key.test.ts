@@ -22,7 +22,7 @@ it('a node with another key is refused, is told why, and disturbs nothing', { ti
       (await node.status()).refusals.find(({ detail: why }) => why.includes('the same group key')),
     );
     expect(code).toBe('UNKNOWN_GROUP');
-    // Logs are written beside everything else.
+    // The log is written asynchronously.
     await until('its log tells it, too', () => node.said.includes(detail));
   }
   expect((await place.status()).role).toBe('blank');

@@ -5,13 +5,13 @@ import { KEY } from '../../src/sim-cluster.ts';
 
 const NEW_KEY = new TextEncoder().encode('another key of this group');
 
-/** The clusters that there are, each once. */
+/** Returns the distinct cluster ids. */
 function clustersOf(cluster: CounterCluster): readonly (string | null)[] {
   const all = cluster.running.map(({ group }) => group.status().cluster);
   return [...new Set(all)].filter((each) => each !== null);
 }
 
-/** A cluster that `founders` found, and that others join one after the other. Its counter is at 6. */
+/** Returns a cluster that `founders` bootstrap and other nodes then join one by one. Its counter is at 6. */
 async function joined(
   others: readonly string[],
   founders: readonly string[] = ['n1'],
@@ -74,7 +74,7 @@ describe('the birth of a group', () => {
       await cluster.untilLeader();
       await cluster.converge();
     }
-    // The lowest of those that are to found it is the one that comes back without its disk.
+    // The initial member with the lowest id is the one that comes back without its disk.
     const [first = 'n1'] = bootstrap;
     cluster.crash(first);
     cluster.wipe(first);
@@ -94,7 +94,7 @@ describe('the birth of a group', () => {
     expect(cluster.member('n1').group.status().trouble).toContain(
       'those of n2 are n1, n2, n3: give all of them the same',
     );
-    // To say it of one of them settles it, whatever the others name.
+    // Setting the bootstrap option on one node settles it, whichever peers the others list.
     cluster.crash('n3');
     await cluster.boot('n3', { bootstrap: true });
     await cluster.untilLeader();
@@ -275,7 +275,7 @@ describe('who a node is', () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     await sim.complete(cluster.member('n1').group.execute(6));
-    // First every node accepts the new key too.
+    // First, make every node accept the new key too.
     for (const id of cluster.ids) {
       cluster.crash(id);
       await cluster.boot(id, { keys: [NEW_KEY, KEY] });

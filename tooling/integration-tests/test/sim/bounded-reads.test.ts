@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { CounterCluster, outcomeOf } from '../../src/counter-cluster.ts';
 
-/** A group in which nothing happens rests, and ages grow: here something does. */
+/** Keeps the group busy, because an idle group becomes quiescent and its staleness grows. */
 async function busy(cluster: CounterCluster, ms: number): Promise<void> {
   for (let gone = 0; gone < ms; gone += 50) {
     void cluster.leader?.group.feed(0).catch(() => {});
@@ -84,7 +84,7 @@ describe('a query that says how old its answer may be', () => {
         );
         const age = 60_000;
         await sim.runUntil(() => false, age);
-        // What it does first, before anything that arrived meanwhile.
+        // The node handles these reads first, before any message that arrived meanwhile.
         const asked = [
           outcomeOf(paused.group.query(undefined, { maxAgeMs: age / 2 })),
           outcomeOf(paused.group.query(undefined, 'strong')),

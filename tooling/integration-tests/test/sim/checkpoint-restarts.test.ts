@@ -8,7 +8,7 @@ import { partsFrom } from '../../src/parts-strategy.ts';
 import type { JoinExtras } from '../../src/sim-cluster.ts';
 import { TallyCluster, type TallyMember } from '../../src/tally-cluster.ts';
 
-/** Checkpoints often, a log that is cut right behind them, and little of it in memory. */
+/** Frequent checkpoints, a log that is pruned right up to them, and little of it in memory. */
 const OFTEN = { everyEntries: 20, keepBytes: 0 };
 const SMALL = { limits: { windowBytes: 4_096 } };
 
@@ -18,7 +18,7 @@ function sumOf({ counts }: TallyMember['machine']): number {
 
 class World extends TallyCluster {
   said = 0;
-  /** False: nobody has parts for whoever catches up. */
+  /** If false, no node serves chunks to a node that catches up. */
   serves = true;
 
   constructor(
@@ -40,7 +40,7 @@ class World extends TallyCluster {
     }
   }
 
-  /** What was acknowledged is there, once, on every node that runs. */
+  /** Checks that every running node has each acknowledged write exactly once. */
   check(): void {
     for (const { id, machine } of this.running) {
       expect(`${id} ${sumOf(machine)}`).toBe(`${id} ${this.said}`);
@@ -134,7 +134,7 @@ describe('a node that lacks what others have cut', () => {
   });
 });
 
-/** One in which the checkpoints of n3 are on a disk, which loses power with it. */
+/** A world in which n3's checkpoints are on a disk that loses power with the node. */
 class DiskWorld extends World {
   #opened: SnapshotStore | null = null;
 
@@ -166,7 +166,7 @@ class DiskWorld extends World {
   }
 }
 
-/** A world in which n3 was away while the others cut their logs, and has just been started again. */
+/** Returns a world in which n3 was down while the others pruned their logs, and has just restarted. */
 async function lagging(storage: 'memory' | 'wal' | 'disk'): Promise<{ world: World; late: TallyMember }> {
   const made = storage === 'disk' ? new DiskWorld() : new World(storage);
   const world = (await made.ready()) as World;
@@ -198,7 +198,7 @@ describe.each(['memory', 'wal', 'disk'] as const)('a node that crashes while it 
       world.check();
       await world.say(3, world.member('n3'));
     }
-    // Before it was known as agreed nothing had changed; from then on the restart alone brings the state.
+    // Before the checkpoint is marked as agreed, nothing changes. After that, the restart alone restores the state.
     expect(found).toEqual(new Set(['log from 1, 0 words', 'log from 106, 5 words']));
   }, 60_000);
 });
@@ -236,7 +236,7 @@ describe('a node whose checkpoint is damaged', () => {
     expect(group.status().trouble).toBeNull();
     world.check();
     await world.say(30, world.member(bad.id));
-    // Who asked has it applied; the others may hear a moment later that it is committed.
+    // The requester has applied the entry. The others may learn of the commit a moment later.
     await world.converge();
     world.check();
   });
@@ -250,7 +250,7 @@ describe('a node whose checkpoint is damaged', () => {
     const [before, newest] = data.manifests.slice(-2);
     if (before === undefined || newest === undefined) throw new Error('there are two checkpoints');
     data.parts.delete(newest.root);
-    // Nobody else can help: what this node has must be enough, now and at every later start.
+    // No peer can help, so the node's own data must suffice, now and at every later start.
     world.serves = false;
     for (let i = 0; i < 2; i++) {
       const { group } = await world.boot('n3');

@@ -5,7 +5,7 @@ import { TallyCluster, type TallyMember } from '../../src/tally-cluster.ts';
 const OFTEN = { everyEntries: 20, keepBytes: 0 };
 const SMALL = { limits: { windowBytes: 4_096 } };
 
-/** One voter of three is down, and one lacks what the log of the third does not have any more. */
+/** One of three voters is down, and another lacks entries that the third has already pruned. */
 async function catchesUp(restarted: boolean): Promise<void> {
   const world = new TallyCluster(OFTEN, { join: SMALL, sync: () => [snapshotSync()] });
   await world.ready();
@@ -21,7 +21,7 @@ async function catchesUp(restarted: boolean): Promise<void> {
   await sim.runFor(20_000);
   expect(leader.group.status().log.first).toBeGreaterThan(20);
   world.crash(other.id);
-  // Not committed, and cannot be without the node that has to catch up first.
+  // This command cannot commit until the lagging node has caught up.
   const waits = leader.group.execute('word', { timeoutMs: 120_000 });
   if (restarted) {
     waits.catch(() => {});

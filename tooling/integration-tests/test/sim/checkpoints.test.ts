@@ -92,7 +92,7 @@ describe('checkpoints of a group', () => {
     const told = events.filter((event) => event.type === 'checkpoint');
     expect(told).toMatchObject([{ stage: 'agreed' }, { stage: 'diverged', root: taken?.root }]);
     expect((await cluster.untilLeader()).id).not.toBe(odd.id);
-    // It goes on as a replica: with one of the others down the group still commits.
+    // The node continues as a replica, so the group still commits with one of the others down.
     const [one, other] = others as [TallyMember, TallyMember];
     cluster.crash(one.id);
     await cluster.sim.complete(other.group.execute('still', { timeoutMs: 30_000 }), 60_000);

@@ -24,7 +24,7 @@ function idIn(error: unknown): CommandId {
   return id;
 }
 
-/** Kills whoever leads every virtual second, but for one node, and starts it again half a second later. */
+/** Kills the leader every virtual second, unless it is `spared`, and restarts it half a second later. */
 function killLeaders(cluster: CounterCluster, spared: string): () => number {
   const { sim } = cluster;
   let kills = 0;
@@ -135,7 +135,7 @@ describe('a call that is given up', () => {
     stop.abort();
     const { error } = await sim.complete(lost);
     expect(error).toMatchObject({ code: 'ABORTED', outcome: 'unknown' });
-    // Later commands say that earlier replies are read, but not those of unknown outcome.
+    // Later commands acknowledge earlier replies, except those of commands with an unknown outcome.
     for (let n = 0; n < 5; n++) await sim.complete(handle.execute(1));
     const outcome = await sim.complete(leader.group.outcome(idIn(error)));
     expect(outcome).toMatchObject({ applied: true, results: [11, 31, 61] });
@@ -338,7 +338,7 @@ describe('H6: an outcome that is asked before the session has begun', () => {
     const { cluster, leader, follower } = await scene();
     const { sim } = cluster;
     const handle = follower.group.handle();
-    // Nothing of the follower arrives, and its first command is known by name.
+    // The follower's messages are lost, and the id of its first command is known.
     sim.network.cutOneWay(follower.id, leader.id);
     const lost = outcomeOf(handle.execute(1, { timeoutMs: 200 }));
     const next = outcomeOf(handle.execute(2, { timeoutMs: 60_000 }));

@@ -11,7 +11,7 @@ it('collections come with a rolling upgrade, and are in the checkpoints that new
   let booting = '';
   class Cluster extends KvCluster {
     override async boot(...args: Parameters<KvCluster['boot']>): ReturnType<KvCluster['boot']> {
-      // Starts come one after the other: what is made now is that node's.
+      // Nodes start one at a time, so anything created now belongs to this node.
       booting = args[0];
       return await super.boot(...args);
     }
@@ -20,7 +20,7 @@ it('collections come with a rolling upgrade, and are in the checkpoints that new
   const cluster = await new Cluster({ machine }).ready();
   await cluster.each([{ op: 'set', key: 'a', value: '1', when: 'always', expiry: 'never', get: false }]);
   for (const id of cluster.ids) {
-    // As long as one node cannot read what is new, nothing of it is carried out.
+    // While one node cannot decode the new commands, none of them is applied.
     const early = cluster.member('n1').group.execute(hset([['ada', '1']]));
     await expect(cluster.sim.complete(early)).rejects.toMatchObject({ code: 'REJECTED' });
     cluster.kill(id);

@@ -43,7 +43,7 @@ describe('the leader is killed under load', () => {
     const outages: number[] = [];
     for (let seed = 1; seed <= SEEDS; seed++) {
       const { outage, terms } = await failover(seed);
-      // With more than one term between them a vote was split: that has no bound.
+      // More than one term means a split vote, whose duration has no bound.
       if (terms === 1) {
         expect(outage, `seed ${seed}`).toBeLessThan(3 * ELECTION_MAX_MS);
         outages.push(outage);

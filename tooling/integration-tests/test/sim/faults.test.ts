@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { CounterMachine } from '../../src/counter.ts';
 import { CounterCluster, outcomeOf } from '../../src/counter-cluster.ts';
 
-/** Refuses to go on at 666. */
+/** A machine that fails at 666. */
 class Brittle extends CounterMachine {
   broken = false;
 
@@ -25,7 +25,7 @@ describe('the disk of the leader', () => {
     const other = await cluster.untilLeader();
     expect(other.id).not.toBe(leader.id);
     await sim.complete(other.group.execute(100));
-    // What it cannot hold itself it still forwards: nothing here says that the others are full.
+    // A node with a full disk still forwards commands, because the other disks may have space.
     const forwarded = outcomeOf(leader.group.execute(1000, { timeoutMs: 2000 }));
     expect((await sim.complete(forwarded)).error?.outcome ?? 'unknown').toBe('unknown');
     cluster.memory(leader.id).capacity = 1e9;
@@ -150,7 +150,7 @@ describe('a machine that fails', () => {
     const failed = (): boolean =>
       cluster.running.every(({ group }) => group.status().trouble?.includes('state machine failed'));
     expect(await sim.runUntil(failed, 20_000)).toBe(true);
-    // Restarts fail at the same entry, and lead and commit all the same.
+    // Restarted nodes fail at the same entry, but can still lead and commit.
     for (const id of cluster.ids) {
       cluster.crash(id);
       await cluster.boot(id);

@@ -13,7 +13,7 @@ interface Part {
   readonly machine: CounterMachine;
 }
 
-/** Three nodes, each with a part of many groups. */
+/** Three nodes, each a member of many groups. */
 class Idle {
   readonly cluster: CounterCluster;
   /** By node, then by group. */
@@ -55,7 +55,7 @@ class Idle {
     return ids.flatMap((id) => this.parts.get(id)?.[group] ?? []);
   }
 
-  /** Every group has exactly one leader among these nodes, whom all of them follow. */
+  /** True if every group has exactly one leader among these nodes, and all of them follow it. */
   led(ids: readonly string[] = IDS): boolean {
     return Array.from({ length: GROUPS }, (_, i) => this.of(i, ids)).every((parts) => {
       const all = parts.map(({ group }) => group.status());
@@ -74,7 +74,7 @@ class Idle {
     );
   }
 
-  /** Frames of a second. */
+  /** Returns the number of frames sent in one second. */
   async perSecond(): Promise<number> {
     const before = this.frames;
     await this.cluster.sim.runFor(10_000);
@@ -117,7 +117,7 @@ describe('twenty groups on three nodes, in which nothing happens', () => {
 
   it('send a few frames in each interval, however many they are, and hold no elections', async () => {
     const before = idle.terms();
-    // A pulse and its answer in each direction of each pair of nodes, on each of their links; and keep-alive.
+    // One keepalive pulse and its reply per direction, pair of nodes and link, plus transport keepalives.
     const most = (1_000 / HEARTBEAT_MS) * 3 * 2 * 2 * 2 + 10;
     expect(await idle.perSecond()).toBeLessThan(most);
     await idle.cluster.sim.runFor(60_000);

@@ -34,7 +34,7 @@ describe('a leader that is cut off', () => {
         const { sim } = cluster;
         await sim.complete(leader.group.execute(1));
         cuts[way]?.(all);
-        // Its log gets a tail of its own, of which none may survive under the others' entries.
+        // The old leader's log gets an uncommitted tail, none of which may survive the new leader's entries.
         const tail = [10, 20, 30].map((command) =>
           outcomeOf(leader.group.execute(command, { timeoutMs: 30_000 })),
         );
@@ -52,7 +52,7 @@ describe('a leader that is cut off', () => {
         await cluster.converge();
         cluster.expectEqual();
         const applied = leader.machine.applied.map(({ command }) => command);
-        // What was only in its tail is sent again, and counts once.
+        // Commands that were only in that tail are resent, and applied once.
         expect(ends.map(({ error }) => error)).toEqual([null, null, null]);
         expect([...applied].sort((a, b) => a - b)).toEqual([1, 10, 20, 30, 100, 200]);
         if (way === 'a partition') expect(applied).toEqual([1, 100, 200, 10, 20, 30]);
@@ -86,7 +86,7 @@ describe('a leader that is cut off', () => {
       const { sim } = cluster;
       const [asker, witness] = others;
       if (asker === undefined || witness === undefined) throw new Error('no other nodes');
-      // What is forwarded arrives, and what the leader makes of it reaches nobody.
+      // Forwarded commands reach the leader, but its entries reach no follower.
       for (const { id } of others) sim.network.cutOneWay(leader.id, id);
       const before = leader.group.status().log.last;
       const calls = [1000, 2000, 3000].map((n) => outcomeOf(asker.group.execute(n, { timeoutMs: 20_000 })));

@@ -20,7 +20,7 @@ async function write(of: Cluster, id: string, ...numbers: readonly number[]): Pr
   for (const number of numbers) await of.sim.complete(of.member(id).group.execute(number));
 }
 
-/** A node is started again, so that its directory has a mark which everybody remembers and older copies lack. */
+/** Restarts a node, so that its directory has a mark that all peers remember and older copies lack. */
 async function again(of: Cluster, id: string): Promise<void> {
   of.kill(id);
   await of.boot(id);
@@ -70,7 +70,7 @@ describe('a directory that was put back from a copy', () => {
     await all.converge();
     expect(all.member('n2').machine.entries).toEqual([1, 2, 3]);
     expect(all.member('n2').group.status()).toMatchObject({ doubt: false, trouble: null });
-    // Its marks have begun anew: the peers that remember older ones do not say so again.
+    // The node's marks have restarted, so peers that remember older marks do not report a rollback again.
     await again(all, 'n2');
     all.kill('n1');
     all.kill('n3');
@@ -129,7 +129,7 @@ describe('a directory that was put back from a copy', () => {
     const original = all.copy('n1');
     await all.boot('n1');
     await all.sim.runFor(3_000);
-    // What runs now is the copy, for all that anybody can tell. The dead leader of before misses what it acknowledges.
+    // To its peers, the running node could be the copy. The killed n3 misses the write that n1 acknowledges.
     all.kill('n3');
     await all.untilLeader();
     await write(all, 'n1', 1);
@@ -151,7 +151,7 @@ describe('a node that has newer data than its group went on with', () => {
     await write(all, 'n1', 1, 2);
     await all.converge();
     for (const id of all.ids) all.kill(id);
-    // Nobody who runs was told anything since the copies were made.
+    // No running node has received a mark since the copies were made.
     all.putBack('n2', n2);
     all.putBack('n3', n3);
     await all.boot('n2');

@@ -5,7 +5,7 @@ import { CounterCluster, outcomeOf } from '../../src/counter-cluster.ts';
 import { RegisterMachine } from '../../src/register.ts';
 import { SimCluster } from '../../src/sim-cluster.ts';
 
-/** Sends a write and gives its end; nothing is awaited between calls. */
+/** Sends a write and returns its outcome. Nothing is awaited between calls. */
 function set(handle: GroupHandle<number, void, number>, value: number, timeoutMs = 10_000) {
   return outcomeOf(handle.execute(value, { timeoutMs }));
 }
@@ -58,7 +58,7 @@ describe('the calls of one handle', () => {
     const [follower] = cluster.others(leader);
     if (follower === undefined) throw new Error('no follower');
     const handle = follower.group.handle();
-    // The first question is lost with its answer; only what is asked afterwards is answered at once.
+    // The first request and its reply are lost. Only later requests are answered immediately.
     sim.network.cutOneWay(leader.id, follower.id);
     const stop = new AbortController();
     const first = outcomeOf(handle.query(undefined, 'strong', { signal: stop.signal, timeoutMs: 60_000 }));
@@ -77,7 +77,7 @@ describe('the calls of one handle', () => {
     const leader = await cluster.untilLeader();
     const [one, two] = cluster.others(leader);
     if (one === undefined || two === undefined) throw new Error('no followers');
-    // Fill the leader's room for what others forward from another node, then send from one in small steps.
+    // Fill the leader's capacity for forwarded commands from another node, then send from one node in small steps.
     const ends: Promise<unknown>[] = [];
     const noise = two.group.handle();
     const handle = one.group.handle();

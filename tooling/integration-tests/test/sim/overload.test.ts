@@ -4,17 +4,17 @@ import { expect, it } from 'vitest';
 import { CounterCluster, type CounterMember } from '../../src/counter-cluster.ts';
 
 const MINUTE = 60_000;
-/** For how long more is offered than can be taken. */
+/** How long the offered load exceeds the capacity. */
 const FLOOD_MS = 30_000;
 const LIMITS = {
   maxPending: 300,
   maxHandlePending: 100,
-  // A few entries for each way there and back: that is what makes this cluster slow.
+  // Only a few entries fit in each round trip, which makes this cluster slow.
   maxAppendBytes: 256,
   maxInflightBytes: 2_048,
 };
 
-/** One who calls, and what it saw. Each command is another number, so that what was applied can be told apart. */
+/** A caller and its results. Each command is a different number, so that applied commands can be distinguished. */
 class Client {
   readonly at: CounterMember;
   readonly handle: GroupHandle<number, void, number>;
@@ -76,7 +76,7 @@ it('H20: ten times of what a cluster takes is refused and not kept, nothing is l
   };
   const most = { handle: 0, node: 0 };
   const flood = (): void => {
-    // What is refused was told by now: the rest is in memory.
+    // Refused calls have been reported by now, and the rest are in memory.
     for (const { waiting } of all) most.handle = Math.max(most.handle, waiting);
     for (const member of [leader, follower]) {
       const here = all.filter(({ at }) => at === member).reduce((sum, { waiting }) => sum + waiting, 0);
@@ -119,7 +119,7 @@ it('H20: ten times of what a cluster takes is refused and not kept, nothing is l
   const shares = [...greedy, patient].map((client) => client.acknowledged.length);
   expect(Math.min(...shares)).toBeGreaterThan(0.5 * Math.max(...shares));
   expect(patient.refused).toBe(0);
-  // The polite are never refused, and wait for the queues of both nodes at most: not for all that was offered.
+  // Well-behaved clients are never refused. They wait at most for the queues of both nodes, not for the whole offered load.
   const perMs = acknowledged.length / FLOOD_MS;
   for (const { refused, slowest } of polite) {
     expect(refused).toBe(0);

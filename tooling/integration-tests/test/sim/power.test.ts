@@ -22,7 +22,7 @@ describe('on write-ahead logs', () => {
         await sim.runFor(sim.random.between(100, 250));
         expect(clients.acknowledged.size, `round ${round}`).toBeGreaterThan(before);
         before = clients.acknowledged.size;
-        // In the middle of whatever the disks do: each sector that was not synced survives or not, by chance.
+        // Crash in the middle of disk activity. Each unsynced sector survives or is lost at random.
         for (const id of cluster.ids) cluster.crash(id);
         const told = new Map(clients.acknowledged);
         for (const id of cluster.ids) await cluster.boot(id, { bootstrap: id === 'n1' });

@@ -6,7 +6,7 @@ const KIB = 1024;
 const set = (key: string, bytes: number) =>
   ({ op: 'set', key, value: 'v'.repeat(bytes), when: 'always', expiry: 'never', get: false }) as const;
 
-/** Three nodes whose transport carries no message of more than so many bytes. */
+/** Returns three nodes whose transport limits messages to `maxMessageBytes`. */
 async function clusterOf(maxMessageBytes: number, limits = {}): Promise<KvCluster> {
   const bonds = { maxMessageBytes, controlQueueBytes: 4 * maxMessageBytes };
   return await new KvCluster({ size: 3, bonds, join: { limits }, sync: () => [logReplay()] }).ready();

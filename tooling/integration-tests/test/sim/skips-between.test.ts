@@ -9,7 +9,7 @@ describe('a marker between a command and what skips it', () => {
     const cluster = new PoisonCluster({
       storage: 'wal',
       checkpoints: { keepBytes: 0, everyMs: 3_600_000, abandonMs: 60_000 },
-      // Who comes back finds the leader that was, and does not elect another.
+      // Returning nodes find the existing leader before they would elect another.
       join: { timing: { heartbeatMs: 100, electionMinMs: 3_000, electionMaxMs: 6_000 } },
     });
     await cluster.ready();
@@ -21,7 +21,7 @@ describe('a marker between a command and what skips it', () => {
     const at = await cluster.untilFailed();
     const leader = await cluster.untilLeader();
     const others = cluster.others(leader).map(({ id }) => id);
-    // The skip is in the leader's log alone when the others come back with what can apply the command.
+    // Only the leader's log has the skip when the others return with a program that can apply the command.
     for (const id of others) cluster.kill(id);
     const skip = outcomeOf(leader.group.skip(at, { reason: REASON, timeoutMs: 20_000 }));
     for (const id of others) {
@@ -37,7 +37,7 @@ describe('a marker between a command and what skips it', () => {
       expect(group.status().trouble).toContain('had already applied: start this node again');
       expect(group.status().checkpoints?.kept).toHaveLength(1);
     }
-    // One after the other, as in a rolling restart: who has skipped it meets those that have applied it.
+    // Restart one at a time, so that a node that skipped the command meets nodes that applied it.
     for (const id of [leader.id, ...others]) {
       await cluster.again(id);
       await sim.runFor(30_000);
@@ -54,7 +54,7 @@ describe('a marker between a command and what skips it', () => {
         ]),
       ]),
     );
-    // The next one is agreed on by all.
+    // All nodes agree on the next checkpoint.
     await sim.complete(now.group.checkpoints.take());
     await sim.runFor(5_000);
     const roots = cluster.running.map(

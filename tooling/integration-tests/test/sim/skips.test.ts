@@ -7,7 +7,7 @@ import type { TallyMember } from '../../src/tally-cluster.ts';
 
 const REASON = 'ticket 17: a word that the machine chokes on';
 
-/** All have failed at a word that one of them was told. */
+/** Returns a cluster in which every machine has failed on a command sent through one node. */
 async function poisoned(
   cluster: PoisonCluster,
 ): Promise<{ leader: TallyMember; at: number; error: SmaltiError }> {
@@ -46,7 +46,7 @@ describe('a command that no replica can apply', () => {
       expect(machineFailure).toEqual({ at: skipped.entry, skippable: true, skippedBy: skipped.at });
       expect(trouble).toContain('start this node again');
     }
-    // Asked again, it is done already, and another reason changes nothing.
+    // Repeating the request has no effect, even with a different reason.
     expect(await sim.complete(leader.group.skip(at, { reason: 'again' }))).toEqual(skipped);
     for (const id of cluster.ids) await cluster.again(id);
     const next = await cluster.untilLeader();
@@ -61,7 +61,7 @@ describe('a command that no replica can apply', () => {
       ]),
     );
     expect(cluster.running.map(({ group }) => group.status().machineFailure)).toEqual([null, null, null]);
-    // Whoever sent it learns what has become of it, on any node.
+    // The sender can look up the command's outcome on any node.
     const { id } = error.details as { id: CommandId };
     const asked = await sim.complete(outcomeOf(next.group.outcome(id)));
     expect(asked.error).toMatchObject({ code: 'COMMAND_SKIPPED', outcome: 'not-applied' });
@@ -80,7 +80,7 @@ describe('a command that no replica can apply', () => {
     const early = await sim.complete(outcomeOf(leader.group.skip(at - 1, { reason: REASON })));
     expect(reasonOf(early.error)).toBe('not-failed');
     await sim.complete(leader.group.skip(at, { reason: REASON }));
-    // Until it is in every log: a node that is started before that fails at the command once more.
+    // Wait until the skip is in every log. A node restarted earlier would fail on the command again.
     await sim.runFor(1_000);
     for (const id of cluster.ids) await cluster.again(id);
     await cluster.untilLeader();
@@ -128,7 +128,7 @@ describe('a command that no replica can apply', () => {
       null,
       null,
     ]);
-    // The log that a restart begins with may hold the skip and not what it names, or neither.
+    // After a restart, the log may hold the skip without the skipped command, or neither.
     for (const id of cluster.ids) await cluster.again(id);
     await cluster.untilLeader();
     await cluster.converge();
@@ -201,7 +201,7 @@ describe('a leader that goes while it has a command skipped', () => {
     const cluster = new PoisonCluster();
     const { leader, at } = await poisoned(cluster);
     const { sim } = cluster;
-    // It alone has the skip, and comes back with a program that could apply the command.
+    // Only this node has the skip, and it returns with a program that could apply the command.
     cluster.isolate(leader.id);
     void outcomeOf(leader.group.skip(at, { reason: REASON }));
     await sim.runFor(20);
@@ -210,7 +210,7 @@ describe('a leader that goes while it has a command skipped', () => {
     await sim.runFor(3_000);
     expect(back.group.status()).toMatchObject({ applied: { index: at - 1 }, skipped: [], trouble: null });
     expect(back.group.status().committed.index).toBeGreaterThanOrEqual(at);
-    // The others have gone on without it; so it is cut, and the command is applied.
+    // The others continued without the skip, so it is truncated and the command is applied.
     await cluster.untilLeader();
     cluster.heal();
     expect(await sim.runUntil(() => back.machine.query(POISON) === 1, 30_000)).toBe(true);
@@ -266,14 +266,14 @@ describe('a skip is refused', () => {
       code: 'SKIP_REFUSED',
       details: { reason: 'not-all-failed', members: ['n3'] },
     });
-    // It comes back, and may lead: what it has told its client holds.
+    // The node returns and may lead. The result that it gave its client remains valid.
     await cluster.boot('n3');
     await sim.runUntil(() => cluster.leader?.id === 'n3', 60_000);
     await sim.runFor(1_000);
     const now = await cluster.untilLeader();
     const again = await sim.complete(outcomeOf(now.group.skip(at, { reason: REASON })));
     expect(['not-failed', 'not-all-failed']).toContain(reasonOf(again.error));
-    // The operator gives up what that node has done.
+    // The operator discards that node's work.
     cluster.kill('n3');
     const led = await cluster.untilLeader();
     await sim.complete(led.group.members.remove('n3', { timeoutMs: 30_000 }), 60_000);
@@ -311,12 +311,12 @@ describe('a member that comes back with what can apply it, before its leader has
     const { sim } = cluster;
     const [one, two] = cluster.others(leader) as [TallyMember, TallyMember];
     cluster.cured.add(one.id);
-    // Its disk knows what is committed, and nobody has missed it so far.
+    // The node's disk has the commit index, and no peer has noticed its absence yet.
     const back = await cluster.again(one.id);
     await sim.runUntil(() => back.group.status().applied.index >= at, 1_000);
     expect(back.machine.query(POISON)).toBe(1);
     expect(leader.group.status().role).toBe('leader');
-    // Both hear their leader, and confirm what it asks, long before they have the skip on their disks.
+    // Both nodes receive and confirm the leader's requests long before the skip is durable on their disks.
     if (hangs) for (const { sim: node } of [back, two]) node.disk.hangSyncs();
     const skip = leader.group.skip(at, { reason: REASON, timeoutMs: 20_000 });
     const ask = () => outcomeOf(back.group.query(POISON, 'strong', { timeoutMs: 20_000 }));

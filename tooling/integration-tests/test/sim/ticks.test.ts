@@ -31,12 +31,12 @@ class LeaseCluster extends SimCluster<Lease, string, boolean, LeaseMachine> {
 }
 
 const HOUR_MS = 3_600_000;
-/** Until a leader whose clock has jumped knows what the other clocks say, in milliseconds. */
+/** The time until a leader whose clock has jumped learns the other clocks, in milliseconds. */
 const HEARD_MS = 1_000;
 
 type LeaseMember = Member<Lease, string, boolean, LeaseMachine>;
 
-/** The clock of the node jumps, with nobody being told. */
+/** Makes the node's clock jump, without any notification. */
 function jump(member: LeaseMember, ms: number): void {
   member.sim.wall.offset += ms;
 }
@@ -45,7 +45,7 @@ function groupTime({ group }: LeaseMember): number {
   return group.status().clock.groupTime ?? Number.NaN;
 }
 
-/** All clocks jump, as when machines have slept, and the leader hears so. */
+/** Makes all clocks jump, as after machines have slept, and waits until the leader knows. */
 async function jumpAll(cluster: LeaseCluster, ms: number): Promise<void> {
   for (const member of cluster.running) jump(member, ms);
   await cluster.sim.runFor(HEARD_MS);
@@ -149,7 +149,7 @@ describe('group time', () => {
     expect(await cluster.holds(heir, 'a')).toBe(false);
     expect(await cluster.holds(heir, 'b')).toBe(true);
     await cluster.take(heir, 'c', 1);
-    // No clock has reached group time yet, and it goes on.
+    // No clock has reached group time yet, but group time keeps advancing.
     await cluster.sim.runFor(10_100);
     expect(await cluster.holds(heir, 'b')).toBe(false);
     await cluster.boot(leader.id);
@@ -203,7 +203,7 @@ describe('ticks', () => {
       await cluster.take(leader, 'a', 100_000);
       await cluster.take(leader, 'b', 200_000);
       expect(await cluster.holds(asked, 'a')).toBe(true);
-      // The leader's timer is not due before: only the reads look at the time.
+      // The leader's timer is not due yet, so only the reads check the time.
       await jumpAll(cluster, 150_000);
       const answers = ['a', 'b', 'a'].map((name) => asked.group.query(name, 'strong'));
       const results = (await cluster.sim.complete(Promise.all(answers))).map(({ result }) => result);
@@ -271,7 +271,7 @@ describe('ticks', () => {
     expect(heir).not.toBe(leader.id);
     await cluster.untilLeader();
     cluster.heal();
-    // By the new leader's clock the lease holds: the old one's was wrong, and its tick came to nothing.
+    // By the new leader's clock the lease is valid. The old leader's clock was wrong, and its tick had no effect.
     expect((await cluster.sim.complete(lost)).result).toBe(true);
     await cluster.converge();
     for (const { machine } of cluster.running) expect(machine.ticks).toBe(0);

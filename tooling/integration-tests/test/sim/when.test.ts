@@ -42,7 +42,7 @@ describe('streams of what changes in a group', () => {
     expect(roles.seen.at(-1)).toBe('follower');
     expect(online.seen.slice(0, 2)).toEqual([true, false]);
     expect(online.seen.at(-1)).toBe(true);
-    // Each is another than the one before.
+    // Each value differs from the previous one.
     for (const { seen } of all) {
       const values: readonly unknown[] = seen;
       expect(values.every((value, i) => i === 0 || value !== values[i - 1])).toBe(true);
@@ -133,7 +133,7 @@ describe('streams of what changes in a group', () => {
     const run = await sim.complete(leader.group.feedMany([1, 2, 3]));
     const at = await sim.complete(follower.group.when.reaches('applied', run));
     expect(at.index).toBeGreaterThanOrEqual(run.last);
-    // Nothing more has to come for what is there.
+    // A position that is already reached needs no further entry.
     const there = follower.group.when.reaches('applied', at.index, { timeoutMs: 50 });
     expect(await sim.complete(there)).toEqual(at);
     expect((await sim.complete(follower.group.query(undefined, 'weak'))).result).toBe(6);
