@@ -26,7 +26,7 @@ function install(bench: Bench, anchor: Anchor, epoch = 1): readonly Effect[] {
 }
 
 describe('checkpoints, at a leader', () => {
-  /** It leads term 4 with 13 entries, all committed, and b has never answered. */
+  /** Returns the leader of term 4 with 13 committed entries. Node b has never replied. */
   function leads(): Bench {
     const bench = new Bench({ log: LOG });
     bench.lead('c');
@@ -63,7 +63,7 @@ describe('checkpoints, at a leader', () => {
     bench.step({ type: 'anchor', anchor: anchorAt(9, 2) });
     prune(bench, 7);
     bench.step({ type: 'bonded', peer: key('b'), boot: '2' });
-    // What follows is in memory: still no append can follow what b has.
+    // The later entries are in memory, but still no append can follow b's log.
     const question = to(bench.hear('b', refusal(2, 12, at(1, 1))), 'b');
     expect(question).toMatchObject([{ type: 'append', prev: at(7, 2) }]);
     const asked = to(bench.hear('b', refusal(2, 7, at(1, 1))), 'b');
@@ -86,7 +86,7 @@ describe('checkpoints, at a leader', () => {
     bench.step({ type: 'anchor', anchor: anchorAt(13, 4) });
     prune(bench, 13);
     const [asked] = to(bench.hear('b', refusal(4, 13, at(3, 1))), 'b');
-    // The question was older than the pruning, and says as much as a newer one.
+    // The probe predates the pruning, but is as informative as a newer one.
     expect(asked).toMatchObject({
       type: 'catch-up',
       since: at(13, 4),
@@ -103,7 +103,7 @@ describe('checkpoints, at a leader', () => {
     const bench = leads();
     bench.step({ type: 'anchor', anchor: anchorAt(12, 3) });
     prune(bench, 12);
-    // All that is left of its checkpoints.
+    // This is the only checkpoint that the node has left.
     bench.step({ type: 'anchor', anchor: anchorAt(9, 2) });
     bench.hear('b', refusal(4, 13, at(3, 1)));
     const [asked] = to(bench.hear('b', refusal(4, 12, at(3, 1))), 'b');
@@ -121,7 +121,7 @@ describe('checkpoints, at a leader', () => {
     const [moved] = to(effects, 'b');
     expect(moved).toMatchObject({ type: 'catch-up', since: at(12, 3), anchor: { at: at(12, 3) } });
     expect(first).not.toMatchObject({ ticket: moved?.type === 'catch-up' ? moved.ticket : 0 });
-    // It has installed the younger one: what is left comes as usual.
+    // The follower has installed the newer checkpoint, and the remaining entries are replicated normally.
     bench.hear('b', {
       type: 'append-reply',
       term: 4 as never,
@@ -144,7 +144,7 @@ describe('checkpoints, at a leader', () => {
 });
 
 describe('checkpoints, at a follower', () => {
-  /** It has 1 to 3 and two entries of a deposed leader; the leader of term 3 has nothing before 9. */
+  /** The follower has entries 1 to 3 and two entries of a deposed leader. The leader of term 3 has nothing before 9. */
   function behind(log: readonly number[] = [1, 1, 2, 2], term?: number): Bench {
     const bench = new Bench({ log, commit: 3, ...(term === undefined ? {} : { term }) });
     bench.hear('b', asks());
@@ -211,7 +211,7 @@ describe('checkpoints, at a follower', () => {
     expect(commits(done)).toEqual([9]);
     expect(messages(done)).toMatchObject([{ type: 'append-reply', match: 9, session: 7 }]);
     expect(bench.engine.session).toMatchObject({ mustInstall: false, end: at(9, 2) });
-    // What follows is fetched as usual, and what the leader sent meanwhile joins.
+    // Later entries are fetched normally, and join up with those that the leader sent meanwhile.
     bench.step({ type: 'session-append', epoch: 1, entries: entriesOf(10, 10) });
     bench.sync();
     const finished = bench.step({ type: 'session-finish', epoch: 1, at: at(10, 3) });
@@ -240,7 +240,7 @@ describe('checkpoints, at a follower', () => {
 
   it('H38, H45: a pending write vouches for nothing that the install truncated', () => {
     const bench = new Bench({ log: [1, 1], commit: 3 });
-    // 4 and 5 of term 2 are being written when the leader of term 3 shows that it knows better.
+    // Entries 4 and 5 of term 2 are being written when the leader of term 3 contradicts them.
     bench.hear('b', append(2, at(3, 1), [2, 2]), 'slow');
     bench.hear('c', asks(), 'slow');
     expect(refusalOf(install(bench, anchorAt(9, 2)))).toBeNull();
@@ -254,7 +254,7 @@ describe('checkpoints, at a follower', () => {
   });
 
   it('H36: keeps what it acknowledged beyond the checkpoint', () => {
-    // Restarted: it knows only of 3 that it is committed, and holds all that the leader has.
+    // After a restart, the node holds the leader's whole log but knows only that entry 3 is committed.
     const bench = new Bench({ log: [...LOG.slice(0, 9)], commit: 3 });
     bench.hear('b', asks({ since: at(3, 1), position: 11, commit: 12, more: 0 }));
     expect(bench.engine.session).toMatchObject({ mustInstall: false, end: at(10, 3) });
@@ -287,7 +287,7 @@ describe('checkpoints, at a follower', () => {
     for (const index of [10, 11, 12]) expect(may(anchorAt(index, 3))).toBeNull();
     expect(may({ ...anchorAt(12, 3), root: anchorAt(9, 2).root })).toMatch(/not among those/);
     expect(bench.engine.mayInstall(2, anchorAt(12, 3))).toMatch(/session 2 has ended/);
-    // After an older one the table of an older request goes on.
+    // After an older checkpoint is installed, the term table of an older request still applies.
     install(bench, anchorAt(10, 3));
     bench.sync();
     expect(
@@ -312,7 +312,7 @@ describe('checkpoints, at a follower', () => {
   it('H36: deletes nothing that the log holds of what is fetched under a leader whose log reaches further back', () => {
     const bench = behind([1, 1, 1, 1, 2, 2]);
     expect(bench.engine.session).toMatchObject({ end: at(3, 1), mustInstall: true });
-    // That leader knows of less that is committed, and its table shows no more than that of the log.
+    // This leader has a lower commit index, and its term table covers the log only that far.
     bench.hear('c', catchUp({ term: 4, log: [...LOG, 4], since: at(3, 1), position: 5 }));
     expect(bench.engine.session).toMatchObject({ end: at(5, 1), mustInstall: false, position: at(10, 3) });
     const effects = bench.step({ type: 'session-append', epoch: 1, entries: entriesOf(6, 10) });
@@ -341,7 +341,7 @@ describe('checkpoints, at a follower', () => {
     expect(commits(effects)).toEqual([]);
     expect(bench.engine.view).toMatchObject({ last: at(5, 2), commit: 3, durable: 5, full: true });
     expect(bench.engine.base).toEqual(at(0, 0));
-    // The completion of what was refused means nothing.
+    // The completion of a refused write is ignored.
     expect(commits(bench.sync())).toEqual([]);
     bench.step({ type: 'space-back' });
     bench.hear('b', asks({ ticket: 9 }));

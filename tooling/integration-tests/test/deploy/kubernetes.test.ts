@@ -9,7 +9,7 @@ import { until } from '../../processes/until.ts';
 const SECRETS = { 'group.key': 'k'.repeat(64), 'admin.token': 't'.repeat(64) };
 const SOME = 200;
 
-/** Who the members are, as that one has it. */
+/** Returns the members as this pod reports them. */
 async function membersOf(pods: Pods, id: string): Promise<string> {
   const address = pods.nodes.find((pod) => pod.id === id)?.address;
   const { body } = await http(`${address}:8001`, '/status');
@@ -44,7 +44,7 @@ describe.skipIf(process.env.SMALTI_THOROUGH === undefined)('the StatefulSet', ()
     );
     await load.stop();
     for (const pod of pods.nodes) expect(await load.audit(pod)).toEqual([]);
-    // What a pod wrote has no warning that comes of how its volumes are mounted.
+    // The pod's output has no warning about the permissions of its mounted volumes.
     expect(await pods.said('smalti-0')).not.toMatch(/other users on this machine can read/);
   });
 });
