@@ -176,6 +176,14 @@ export interface CommandOptions extends CallOptions {
   readonly as?: CommandId;
   /** With `as`, allows the session to drop stored results up to this sequence number, which must be below the command's. Default 0. */
   readonly through?: number;
+  /** With `as`, promises that this id has never been sent before, on any node. Earlier strong queries on this handle then do not see the command. */
+  readonly first?: boolean;
+}
+
+/** Options for `openSession`. */
+export interface SessionOptions extends CallOptions {
+  /** The id of the new session. It must be unpredictable, and must never have been opened before. Default: a random id. */
+  readonly id?: ClientSessionId;
 }
 
 /**
@@ -364,7 +372,12 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
    * Opens a client session whose commands the caller numbers from 1, with `CommandOptions.as`. The session works on every node, and expires
    * after an idle hour.
    */
-  openSession(options?: CallOptions): Promise<ClientSessionId>;
+  openSession(options?: SessionOptions): Promise<ClientSessionId>;
+  /**
+   * Frees a session before it expires, without waiting for the commit. Call it only on the node that opened the session, and only if all its
+   * commands were sent through that node and have settled. Otherwise delayed messages could reopen the session and apply a command twice.
+   */
+  closeSession?(session: ClientSessionId): void;
   /**
    * Makes all replicas permanently skip the command at `index`, at which every state machine has failed. The state does not change, and the
    * command's client gets `COMMAND_SKIPPED`. Call this on the leader. It resolves when the skip is committed, or immediately if it already

@@ -502,7 +502,12 @@ export class Commands {
   /** Drops a finished session, and sends a close request if the group may have it. */
   #sweep(session: ClientSession): void {
     if (!this.#sessions.sweep(session) || !(session instanceof OwnSession) || !session.mayBeOpen) return;
-    const { key } = session;
+    this.closeSession(session.key);
+  }
+
+  /** Sends the request that removes a session from the table. */
+  closeSession(key: SessionKey): void {
+    if (this.#closing.has(key)) return;
     this.#admission.take(0);
     this.#closing.set(
       key,

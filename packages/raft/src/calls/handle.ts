@@ -263,8 +263,8 @@ const SESSION: RequestKind = { type: 'session' };
 const FEED: RequestKind = { type: 'feed' };
 
 /** Returns the request kind: the handle's own session, or the id that the caller gave. */
-function kindOf({ as, through = 0 }: CommandOptions): RequestKind {
-  return as === undefined ? SESSION : { type: 'given', id: checkedId(as, through), through };
+function kindOf({ as, through = 0, first = false }: CommandOptions): RequestKind {
+  return as === undefined ? SESSION : { type: 'given', id: checkedId(as, through), through, first };
 }
 
 /** Encodes a command on the caller's node and checks that it decodes, because every committed command must. */

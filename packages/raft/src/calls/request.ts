@@ -34,7 +34,7 @@ export type RequestKind =
   /** A command without a session. It settles once it is appended, without waiting for the commit. */
   | { readonly type: 'feed' }
   /** A command with an id that the caller assigned. */
-  | { readonly type: 'given'; readonly id: CommandId; readonly through: number }
+  | { readonly type: 'given'; readonly id: CommandId; readonly through: number; readonly first: boolean }
   /** Consumes a sequence number without effect. Number 0 opens a session. */
   | { readonly type: 'fill'; readonly id: CommandId; readonly opening: Index | null }
   /** Closes a session. */
@@ -99,7 +99,7 @@ export class Request implements Waiter {
     this.settle = settle;
     this.place = calls?.write() ?? 0;
     // A command that the caller numbered may already be in the log, before those reads.
-    this.readsBefore = kind.type === 'given' ? 0 : (calls?.readsAsked ?? 0);
+    this.readsBefore = kind.type === 'given' && !kind.first ? 0 : (calls?.readsAsked ?? 0);
   }
 }
 

@@ -8,12 +8,14 @@ import {
   type SmaltiError,
   type StateMachine,
   sessionIdOf,
+  sessionKeyOf,
+  toClientSessionId,
   toIndex,
 } from '@smalti/core';
 import type { Checkpoints, TakenCheckpoint } from '../api/checkpoints.ts';
 import { callError, indexPassed } from '../api/errors.ts';
 import type { EventOptions, GroupEvent } from '../api/events.ts';
-import type { CommandOutcome, Group, GroupHandle } from '../api/group.ts';
+import type { CommandOutcome, Group, GroupHandle, SessionOptions } from '../api/group.ts';
 import type { GroupMemory } from '../api/memory.ts';
 import type { CallOptions } from '../api/options.ts';
 import type { GroupQuestions } from '../api/questions.ts';
@@ -105,14 +107,19 @@ export class GroupFacade<Command, Query, Result>
     });
   }
 
-  openSession(options: CallOptions = {}): Promise<ClientSessionId> {
+  openSession(options: SessionOptions = {}): Promise<ClientSessionId> {
     return new Promise((resolve, reject) => {
-      const session = sessionIdOf(this.#runtime.commands.drawKey());
+      const session = toClientSessionId(options.id ?? sessionIdOf(this.#runtime.commands.drawKey()));
       const opening = this.#runtime.applied().index;
       this.#fill({ type: 'fill', id: { session, sequence: 0 }, opening }, options, (error) =>
         error === null ? resolve(session) : reject(error),
       );
     });
+  }
+
+  closeSession(session: ClientSessionId): void {
+    const { health, commands } = this.#runtime;
+    if (health.takesCalls) commands.closeSession(sessionKeyOf(toClientSessionId(session)));
   }
 
   async #takeCheckpoint(signal: AbortSignal | undefined): Promise<TakenCheckpoint> {
