@@ -365,6 +365,46 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
 
+  packages/client:
+    dependencies:
+      '@smalti/collections':
+        specifier: workspace:^
+        version: link:../collections
+      '@smalti/keyspace':
+        specifier: workspace:^
+        version: link:../keyspace
+      '@smalti/machine':
+        specifier: workspace:^
+        version: link:../machine
+      protobufjs:
+        specifier: 'catalog:'
+        version: 8.8.1
+    devDependencies:
+      '@smalti/codegen':
+        specifier: workspace:^
+        version: link:../../tooling/codegen
+      '@smalti/config':
+        specifier: workspace:^
+        version: link:../../tooling/config
+      '@smalti/core':
+        specifier: workspace:^
+        version: link:../core
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      rolldown:
+        specifier: 'catalog:'
+        version: 1.2.19
+      typescript:
+        specifier: 'catalog:'
+        version: 7.0.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))
+
   packages/collections:
     dependencies:
       '@smalti/keyspace':
@@ -712,6 +752,12 @@ importers:
       '@smalti/cli':
         specifier: workspace:^
         version: link:../cli
+      '@smalti/client':
+        specifier: workspace:^
+        version: link:../client
+      '@smalti/collections':
+        specifier: workspace:^
+        version: link:../collections
       '@smalti/keyspace':
         specifier: workspace:^
         version: link:../keyspace
@@ -727,6 +773,9 @@ importers:
       hono:
         specifier: 'catalog:'
         version: 4.13.19
+      ws:
+        specifier: 'catalog:'
+        version: 8.23.0
     devDependencies:
       '@opentelemetry/api':
         specifier: 'catalog:'
@@ -737,9 +786,6 @@ importers:
       '@opentelemetry/sdk-metrics':
         specifier: 'catalog:'
         version: 3.1.2(@opentelemetry/api@1.10.0)
-      '@smalti/collections':
-        specifier: workspace:^
-        version: link:../collections
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
@@ -758,6 +804,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      '@types/ws':
+        specifier: 'catalog:'
+        version: 8.18.2
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -801,6 +850,9 @@ importers:
 
   packages/smalti:
     dependencies:
+      '@smalti/client':
+        specifier: workspace:^
+        version: link:../client
       '@smalti/collections':
         specifier: workspace:^
         version: link:../collections
@@ -1591,6 +1643,9 @@ importers:
       '@smalti/cli':
         specifier: workspace:^
         version: link:../../packages/cli
+      '@smalti/client':
+        specifier: workspace:^
+        version: link:../../packages/client
       '@smalti/collections':
         specifier: workspace:^
         version: link:../../packages/collections

@@ -1,5 +1,5 @@
 import type { Protocols } from '@smalti/node';
-import { processHeap, type ServedSettings } from '@smalti/node/internal';
+import { processHeap, type ServedSettings, usesKeyspace } from '@smalti/node/internal';
 import type { HttpLimits } from './http/http-server.ts';
 import { DEFAULT_RESP_LIMITS, type RespLimits } from './resp/limits.ts';
 
@@ -16,6 +16,8 @@ export const protocols: Protocols = {
     return new RespServer(service, logger, respLimits(settings), access, tls);
   },
   async http({ service, settings, logger, access, tls }) {
+    // A client that fails over to this node resumes its watches from changes that were made before it connected.
+    if (usesKeyspace(service)) service.machine.keepRecentChanges();
     const { HttpServer } = await import('./http/index.ts');
     return new HttpServer(service, logger, httpLimits(settings), access, tls);
   },
@@ -40,12 +42,18 @@ function respLimits({ limits, servers }: ServedSettings): Partial<RespLimits> {
   };
 }
 
-function httpLimits({ limits, servers, adminToken }: ServedSettings): Partial<HttpLimits> {
+function httpLimits({
+  limits,
+  servers,
+  adminToken,
+  allowedOrigins = [],
+}: ServedSettings): Partial<HttpLimits> {
   const { maxCommandBytes = DEFAULT_COMMAND_BYTES } = limits;
   const { maxHttpConnections } = servers;
   return {
     maxValueBytes: maxCommandBytes,
     adminToken,
+    allowedOrigins,
     ...(maxHttpConnections === undefined ? {} : { maxConnections: maxHttpConnections }),
   };
 }

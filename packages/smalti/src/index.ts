@@ -1,3 +1,4 @@
+export type { ConnectOptions, DefinedClient, MachineClient, SmaltiClient } from '@smalti/client';
 export type {
   CallOptions,
   CellChange,
@@ -5,6 +6,7 @@ export type {
   Changed,
   Cleared,
   CloseOptions,
+  Collections,
   Condition,
   DeadJob,
   DeadJobs,
@@ -83,6 +85,7 @@ export {
   type ReadonlyMachineMap,
 } from '@smalti/machine';
 export type { MemberOptions as SmaltiOptions, NodeMachine, Plugins } from '@smalti/node';
+export { connectSmalti } from './connect-smalti.ts';
 export type { DefinedMember, MachineMember } from './machine-member.ts';
 export { type CollectionsPlatform, openCollections } from './open-collections.ts';
 export { openSmalti, sharedSmalti } from './open-smalti.ts';

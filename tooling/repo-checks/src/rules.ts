@@ -42,6 +42,14 @@ export const zones: readonly Zone[] = [
   { folder: 'packages/keyspace/src', portsOnly: true, mayImport: [core, 'packages/keyspace/src/inspect'] },
   { folder: 'packages/machine/src', portsOnly: true, mayImport: [core, '@smalti/keyspace'] },
   { folder: 'packages/collections/src', portsOnly: true, mayImport: [core, '@smalti/keyspace', anyLibrary] },
+  // The client runs in browsers: no Node.js built-ins, and nothing that loads the state machine or Raft.
+  { folder: 'packages/client/src/host', portsOnly: false, mayImport: [core, 'packages/client/src'] },
+  {
+    folder: 'packages/client/src',
+    portsOnly: true,
+    mayImport: [core, '@smalti/collections', '@smalti/keyspace', 'protobufjs', 'packages/client/src/host'],
+    mayImportTypesOf: ['@smalti/machine'],
+  },
   {
     folder: 'packages/compliance/src',
     portsOnly: false,

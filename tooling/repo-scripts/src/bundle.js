@@ -10,6 +10,12 @@ import { esmExternalRequirePlugin } from 'rolldown/plugins';
 
 const BUILT_IN = new RegExp(`^(node:.*|${builtinModules.join('|')})$`);
 
+/** Removes the import that rolldown's unused `require` leaves in a chunk. `smalti/client` shares that chunk, and browsers lack the module. */
+const withoutRequireImport = {
+  name: 'without-require-import',
+  renderChunk: (code) => code.replace(/^import "node:module";\n/m, ''),
+};
+
 /** Writes `dist/esm`, `dist/cjs` and the licenses of the included libraries. `entries` and `command` are paths of compiled modules. */
 export async function bundle({ root, entries, command, alias }) {
   const { dependencies = {} } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -34,7 +40,7 @@ export async function bundle({ root, entries, command, alias }) {
     ...common,
     input: named([...entries, command]),
     // Bundlers cannot follow a `require` in an ES module, so the libraries' calls for Node.js modules become imports.
-    plugins: [esmExternalRequirePlugin({ external: [BUILT_IN] })],
+    plugins: [esmExternalRequirePlugin({ external: [BUILT_IN] }), withoutRequireImport],
     output: { ...output, dir: 'dist/esm', format: 'esm', chunkFileNames: 'chunks/[name].js' },
   });
   const unsafe = esm.output.find(({ code }) => /\b__require\b/.test(code ?? ''));

@@ -65,6 +65,13 @@ it.each(['esm', 'cjs'] as const)(
   },
 );
 
+it('bundles smalti/client for browsers, with no imports left', () => {
+  const program = `import { build } from 'rolldown';
+    const { output } = await build({ input: './dist/esm/client.js', platform: 'browser', write: false });
+    console.log(JSON.stringify(output[0].imports));`;
+  expect(run(root, '--input-type=module', '-e', program)).toBe('[]');
+});
+
 /** Each of these is defined only in the code of HTTP, RESP, the command or the metrics. */
 const OPTIONAL = [
   'CommanderError',

@@ -116,9 +116,8 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
   },
   DENIED: {
     about: 'calls',
-    meaning:
-      'A node has refused the password, the ticket or the origin of a client, or the ticket does not grant the call.',
-    advice: 'Check the credentials, or issue a ticket with the right that the message names.',
+    meaning: 'A node has refused the password of a client, or serves only local clients.',
+    advice: 'Pass one of the passwords of the nodes to `connectSmalti`.',
   },
   LOCK_LOST: {
     about: 'calls',

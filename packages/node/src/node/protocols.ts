@@ -13,6 +13,7 @@ export type ServedSettings = Pick<
   | 'passwords'
   | 'passwordFile'
   | 'protectedMode'
+  | 'allowedOrigins'
   | 'tls'
   | 'limits'
   | 'servers'

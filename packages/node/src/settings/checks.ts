@@ -66,6 +66,16 @@ export const texts: Check<readonly string[]> = (value) => {
   throw new RangeError('must be a string or an array of strings');
 };
 
+/** Accepts the origins of web pages, as a list or separated by commas. Returns them in the form that browsers send. */
+export const origins: Check<readonly string[]> = (value) =>
+  texts(value)
+    .flatMap((each) => each.split(','))
+    .map((each) => {
+      const url = URL.parse(each.trim());
+      if (url !== null && url.href === `${url.origin}/` && !url.host.includes('*')) return url.origin;
+      throw new RangeError('must list origins without a path or wildcard, such as https://app.example.com');
+    });
+
 /** Accepts an object that has `method`. @param expected describes such an object. */
 export function withMethod(method: string, expected: string): Check<unknown> {
   return (value) => {

@@ -283,6 +283,14 @@ export const SETTINGS = {
     default: false,
     help: 'Without a password, serve only clients on this machine.',
   },
+  allowedOrigins: {
+    flag: 'allowed-origins',
+    option: 'allowedOrigins',
+    server: true,
+    type: valueType(checks.origins, 'origins', 'string | readonly string[]'),
+    default: [],
+    help: 'Let pages from these origins use connectSmalti, such as https://app.example.com. Separate several with commas.',
+  },
   adminToken: {
     variable: 'SMALTI_TOKEN',
     option: 'adminToken',

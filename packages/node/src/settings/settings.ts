@@ -63,6 +63,8 @@ export interface MemberSettings extends SettingsOrigin {
   readonly passwordFile?: string | null;
   /** If set and there is no password, only clients on this machine are served. Default false. */
   readonly protectedMode?: boolean;
+  /** The origins of the pages that may connect as clients. Default: none. */
+  readonly allowedOrigins?: readonly string[];
   /** Enables TLS on all ports; null for no TLS. */
   readonly tls?: TlsFiles | null;
   readonly timing: Partial<Timing>;

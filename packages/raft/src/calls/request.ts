@@ -34,7 +34,7 @@ export type RequestKind =
   /** A command without a session. It settles once it is appended, without waiting for the commit. */
   | { readonly type: 'feed' }
   /** A command with an id that the caller assigned. */
-  | { readonly type: 'given'; readonly id: CommandId; readonly through: number; readonly first: boolean }
+  | { readonly type: 'given'; readonly id: CommandId; readonly through: number; readonly first?: boolean }
   /** Consumes a sequence number without effect. Number 0 opens a session. */
   | { readonly type: 'fill'; readonly id: CommandId; readonly opening: Index | null }
   /** Closes a session. */

@@ -47,8 +47,10 @@ export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorWords
       'Send it as `authorization: Bearer …`. The `smalti` command takes `--password-file` and `--token-file`.',
   },
   FOREIGN_PAGE: {
-    meaning: 'A browser request from an untrusted origin or host name tried to change something.',
-    advice: 'Send the admin token, or put the nodes behind a proxy with its own host name.',
+    meaning:
+      'A browser request from an untrusted origin or host name tried to change something, or to connect as a client.',
+    advice:
+      'Send the admin token, or put the nodes behind a proxy with its own host name. For a client, add its origin to `--allowed-origins`.',
   },
   TLS_REQUIRED: {
     meaning: 'The port accepts only TLS connections.',

@@ -1,4 +1,5 @@
 import { createServer, type Server } from 'node:http';
+import type { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { getRequestListener } from '@hono/node-server';
 import type { Logger } from '@smalti/core';
@@ -18,6 +19,7 @@ import type { TlsAcceptor } from '../sockets/tls-acceptor.ts';
 import { adminRoutes } from './admin-routes.ts';
 import { auditRoute } from './audit-route.ts';
 import { checkAccess } from './check-access.ts';
+import { ClientUpgrades, UpgradableRequest } from './client-upgrades.ts';
 import { ConnectionLimit } from './connection-limit.ts';
 import { eventRoutes } from './event-routes.ts';
 import { gone, HttpError, noSuchPath, sendError, toHttpError } from './http-error.ts';
@@ -40,6 +42,8 @@ export interface HttpLimits {
   readonly maxConnections: number;
   /** The token for the admin API, or null to disable it. */
   readonly adminToken: string | null;
+  /** The origins of the pages that may connect as clients. Default: none. */
+  readonly allowedOrigins?: readonly string[];
 }
 
 export const DEFAULT_HTTP_LIMITS: HttpLimits = Object.freeze({
@@ -111,6 +115,7 @@ export class HttpServer {
   #closed: Promise<void> | null = null;
   readonly #tlsAcceptor: TlsAcceptor | null;
   readonly #connections: ConnectionLimit;
+  readonly #clients: ClientUpgrades;
   #requests = 0;
 
   constructor(
@@ -124,6 +129,7 @@ export class HttpServer {
     const app = routesOf(service, logger, served, access);
     const listener = getRequestListener(app.fetch, { overrideGlobalObjects: false, errorHandler: malformed });
     const options = {
+      IncomingMessage: UpgradableRequest,
       maxHeaderSize: MAX_HEADER_BYTES,
       headersTimeout: HEADERS_TIMEOUT_MS,
       requestTimeout: REQUEST_TIMEOUT_MS,
@@ -144,6 +150,10 @@ export class HttpServer {
     });
     const connectionLimit = new ConnectionLimit(this.#server, maxConnections, new DescriptorReserve(logger));
     this.#connections = connectionLimit;
+    this.#clients = new ClientUpgrades(service, logger, access, served);
+    this.#server.on('upgrade', (request, socket: Socket, head) => {
+      if (!connectionLimit.hasRefused(socket)) this.#clients.accept(request, socket, head);
+    });
     refuseMalformed(this.#server);
     this.#tlsAcceptor =
       tls === null ? null : secureServer(this.#server, tls, (socket) => connectionLimit.hasRefused(socket));
@@ -170,6 +180,7 @@ export class HttpServer {
    */
   async drain(mostMs: number): Promise<void> {
     this.#answers.leave();
+    this.#clients.drain();
     let late: NodeJS.Timeout | undefined;
     const over = new Promise<void>((resolve) => {
       late = setTimeout(resolve, mostMs);
@@ -190,6 +201,7 @@ export class HttpServer {
   async close(graceMs = 1_000): Promise<void> {
     await this.drain(graceMs);
     this.#server.closeAllConnections();
+    this.#clients.close();
     this.#tlsAcceptor?.destroy();
     await this.#closed;
   }

@@ -70,6 +70,8 @@ export interface ServerOptions {
   readonly passwordFile?: string;
   /** Without a password, serve only clients on this machine. */
   readonly protectedMode?: boolean;
+  /** Let pages from these origins use connectSmalti, such as https://app.example.com. Separate several with commas. */
+  readonly allowedOrigins?: string | readonly string[];
   /** The token for membership changes and backups over HTTP: 16 or more characters without spaces. Without one, both are refused. */
   readonly adminToken?: string | undefined;
   /** Enables TLS on all ports, including the one for peers. */

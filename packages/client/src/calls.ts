@@ -1,0 +1,417 @@
+import { type CallOptions, Notifier, onAbort } from '@smalti/collections/backend';
+import { type Clock, type Outcome, SESSION_IDLE_MS, SmaltiError, type Timer } from '@smalti/core';
+import { Fifo } from '@smalti/keyspace/wire';
+import type { Link } from './link.ts';
+import { overlaps } from './overlap.ts';
+import { type Answer, errorOf, type OutgoingRequest, type Reply } from './protocol/frames.ts';
+import { MAX_CALLS_PER_LANE, MAX_LANE_BYTES } from './protocol/limits.ts';
+
+/** A call without `timeoutMs` fails when no call of its lane has succeeded for this long. */
+export const DEFAULT_TIMEOUT_MS = 10_000;
+/** Bounds the memory of the calls that wait in one lane. */
+const MAX_WAITING_BYTES = 256 * 1024 * 1024;
+/** The memory of a waiting call besides its payload. */
+const CALL_BYTES = 512;
+/** `flush` ends when no call has succeeded for this long, which is enough for an election. */
+const MAX_FLUSH_IDLE_MS = 2_500;
+/** A lease renewal leaves a node that does not answer within this share of its timeout. */
+const RENEWAL_PATIENCE_SHARE = 1 / 5;
+
+/**
+ * A `write` is numbered in the session. Writes and `strong` reads are sent in call order. A `weak` read and a lease `renewal` may overtake them.
+ * A `page` continues a read on the same connection.
+ */
+export type CallKind = 'write' | 'strong' | 'weak' | 'renewal' | 'page';
+
+export interface CallSpec {
+  readonly kind: CallKind;
+  /** The encoded command, or the encoded part of `request`. */
+  readonly payload: Uint8Array;
+  /** The request of a call that is not a command. */
+  readonly request?: OutgoingRequest;
+  /** The keyspace's command or query; null for a custom machine. */
+  readonly operation: object | null;
+  /** Is called instead of resolving, if the answer arrives after the caller has given up. */
+  readonly orphaned?: (id: number, answer: Answer) => void;
+}
+
+export interface Answered {
+  readonly id: number;
+  readonly answer: Answer;
+}
+
+interface Call {
+  readonly id: number;
+  readonly spec: CallSpec;
+  readonly lane: Lane;
+  readonly calledAt: number;
+  readonly timeoutMs: number | undefined;
+  readonly resolve: (answered: Answered) => void;
+  readonly reject: (error: unknown) => void;
+  timer: Timer | null;
+  unlisten: (() => void) | null;
+  state: 'waiting' | 'sent' | 'settled';
+  /** True once the caller has a result or an error. */
+  isTold: boolean;
+  /** A write's number in the session, and the log index at which it was applied. */
+  sequence: number;
+  appliedAt: number;
+  /** The later writes that a resent read must not see. */
+  rivals: readonly Call[] | null;
+}
+
+class Lane {
+  readonly waiting = new Fifo<Call>();
+  waitingBytes = 0;
+  inFlight = 0;
+  inFlightBytes = 0;
+  progressAt = Number.NEGATIVE_INFINITY;
+}
+
+interface Session {
+  readonly secret: Uint8Array;
+  /** The last number that was assigned. */
+  last: number;
+  usedAt: number;
+  /** The writes from the oldest one without a verdict on. */
+  readonly writes: Fifo<Call>;
+}
+
+export interface CallsDeps {
+  readonly link: Link;
+  readonly clock: Clock;
+  readonly nextId: () => number;
+  /** Returns true if every mirror includes the log up to this index. */
+  readonly isMirrored: (index: number) => boolean;
+}
+
+/**
+ * The pending calls of a client. A write gets its number when it is first sent, and keeps it. After every reconnect all calls without a reply are
+ * sent again, in order, and the session table applies each number once. Only that table's verdict settles a number: if the caller gives up
+ * first, the write is resent as a fill, so that later numbers can follow.
+ */
+export class Calls {
+  readonly #deps: CallsDeps;
+  readonly #ordered = new Lane();
+  readonly #weak = new Lane();
+  readonly #renewals = new Lane();
+  /** The calls in flight, in the order in which they were first sent. */
+  readonly #sent = new Map<number, Call>();
+  /** The calls whose callers are waiting. */
+  readonly #open = new Set<Call>();
+  /** Answers that wait for a mirror, or for the verdicts of their rivals. */
+  #held: { readonly call: Call; readonly answer: Answer }[] = [];
+  #session: Session | null = null;
+  /** The id of the request that opens a session on this connection; 0 if there is none. */
+  #opening = 0;
+  #openWrites = 0;
+  readonly #writeEnded = new Notifier();
+
+  constructor(deps: CallsDeps) {
+    this.#deps = deps;
+  }
+
+  get isBusy(): boolean {
+    return this.#open.size > 0;
+  }
+
+  /** The time after which a pending lease renewal needs another node; infinite without one. */
+  get renewalPatienceMs(): number {
+    let patienceMs = Number.POSITIVE_INFINITY;
+    if (this.#renewals.inFlight === 0) return patienceMs;
+    for (const { spec, timeoutMs = DEFAULT_TIMEOUT_MS, isTold } of this.#sent.values())
+      if (spec.kind === 'renewal' && !isTold)
+        patienceMs = Math.min(patienceMs, timeoutMs * RENEWAL_PATIENCE_SHARE);
+    return patienceMs;
+  }
+
+  call(spec: CallSpec, { signal, timeoutMs }: CallOptions = {}): Promise<Answered> {
+    const { link, clock, nextId } = this.#deps;
+    const { kind, payload } = spec;
+    const lane =
+      kind === 'renewal'
+        ? this.#renewals
+        : kind === 'write' || kind === 'strong'
+          ? this.#ordered
+          : this.#weak;
+    return new Promise((resolve, reject) => {
+      const call: Call = {
+        id: nextId(),
+        spec,
+        lane,
+        calledAt: clock.now(),
+        timeoutMs,
+        resolve,
+        reject,
+        timer: null,
+        unlisten: null,
+        state: 'waiting',
+        isTold: false,
+        sequence: 0,
+        appliedAt: Number.POSITIVE_INFINITY,
+        rivals: null,
+      };
+      if (link.ended.aborted) throw endError(link.ended.reason, call);
+      if (signal?.aborted) throw abortError(call);
+      if (lane.waitingBytes > 0 && lane.waitingBytes + payload.length > MAX_WAITING_BYTES) {
+        const text = `more than ${MAX_WAITING_BYTES} bytes of calls are waiting in this client: await some of them first`;
+        throw new SmaltiError('OVERLOADED', text, { outcome: outcomeOf(call), retryable: true });
+      }
+      if (timeoutMs !== undefined) call.timer = clock.setTimer(timeoutMs, () => this.#expire(call));
+      if (signal !== undefined) call.unlisten = onAbort([signal], () => this.#fail(call, abortError(call)));
+      this.#open.add(call);
+      if (kind === 'write') this.#openWrites++;
+      lane.waiting.add(call);
+      lane.waitingBytes += payload.length + CALL_BYTES;
+      this.#pump(lane);
+    });
+  }
+
+  /** Waits for the pending writes, as long as they make progress. */
+  async flush(): Promise<void> {
+    const { clock, link } = this.#deps;
+    for (let left = Number.POSITIVE_INFINITY; this.#openWrites > 0 && this.#openWrites < left; ) {
+      left = this.#openWrites;
+      await this.#writeEnded.until(clock, () => this.#openWrites === 0, MAX_FLUSH_IDLE_MS);
+    }
+    if (this.#session !== null) link.send({ goodbye: true });
+  }
+
+  connected(): void {
+    if (this.#session !== null) this.#deps.link.send({ resumeSession: this.#session.secret });
+    for (const call of this.#sent.values()) this.#transmit(call, false);
+    this.pump();
+  }
+
+  disconnected(): void {
+    this.#opening = 0;
+    const later: Call[] = [];
+    for (const call of [...this.#sent.values()].reverse()) {
+      const { kind, operation } = call.spec;
+      if (kind === 'write') later.push(call);
+      else if (call.isTold || kind === 'page') {
+        this.#fail(call, lostPages());
+        this.#settle(call);
+      } else if (kind === 'strong') {
+        call.rivals = [
+          ...(call.rivals ?? []),
+          ...later.filter(({ spec }) => overlaps(operation, spec.operation)),
+        ];
+      }
+    }
+    for (const call of this.#open) if (call.spec.kind === 'page') this.#fail(call, lostPages());
+  }
+
+  /** Returns false if the reply is not for a call. */
+  receive({ id, answer, failure }: Reply): boolean {
+    if (id === this.#opening && id !== 0) {
+      this.#begin(answer?.results[0]);
+      return true;
+    }
+    const call = this.#sent.get(id);
+    if (call === undefined) return false;
+    if (failure?.code === 'SESSION_UNKNOWN') this.#loseSession(failure.message);
+    if (failure != null) {
+      this.#fail(call, errorOf(failure));
+    } else if (answer != null) {
+      call.appliedAt = answer.index;
+      if (call.isTold) call.spec.orphaned?.(id, answer);
+      else this.#held.push({ call, answer });
+    }
+    this.#settle(call);
+    return true;
+  }
+
+  /** Delivers the answers that need not wait any longer, and sends the calls that there is room for. */
+  pump(): void {
+    if (this.#held.length > 0) {
+      const now = this.#deps.clock.now();
+      this.#held = this.#held.filter(({ call, answer }) => !this.#deliver(call, answer, now, false));
+      if (this.#sent.size === 0) this.#deps.link.keepsUp();
+    }
+    this.#pump(this.#renewals);
+    this.#pump(this.#ordered);
+    this.#pump(this.#weak);
+  }
+
+  /** Ends the calls whose default timeout has passed. */
+  tick(): void {
+    const now = this.#deps.clock.now();
+    for (const call of this.#open) {
+      if (now < call.calledAt + DEFAULT_TIMEOUT_MS) break;
+      if (call.timeoutMs === undefined && now >= call.lane.progressAt + DEFAULT_TIMEOUT_MS)
+        this.#expire(call);
+    }
+  }
+
+  end(reason: SmaltiError): void {
+    for (const { call, answer } of this.#held.splice(0)) this.#deliver(call, answer, 0, true);
+    for (const call of this.#open) this.#fail(call, endError(reason, call));
+  }
+
+  #pump(lane: Lane): void {
+    const { link } = this.#deps;
+    for (let call = lane.waiting.at(0); call !== undefined; call = lane.waiting.at(0)) {
+      const { kind, payload } = call.spec;
+      if (!call.isTold) {
+        if (link.welcome === null) return;
+        if (lane.inFlight >= MAX_CALLS_PER_LANE || lane.inFlightBytes >= MAX_LANE_BYTES) return;
+        const { maxCommandBytes } = link.welcome;
+        if (payload.length > maxCommandBytes) this.#fail(call, tooLarge(call, maxCommandBytes));
+        else if (kind === 'write' && !this.#number(call)) return;
+      }
+      lane.waiting.shift();
+      lane.waitingBytes -= payload.length + CALL_BYTES;
+      if (call.isTold) continue;
+      call.state = 'sent';
+      lane.inFlight++;
+      lane.inFlightBytes += payload.length;
+      this.#sent.set(call.id, call);
+      this.#transmit(call, true);
+    }
+  }
+
+  /** Assigns the next number of the session. Returns false if a session must be opened first. */
+  #number(call: Call): boolean {
+    const { clock, link, nextId } = this.#deps;
+    const now = clock.now();
+    // The first write in a session that has expired would have an unknown outcome.
+    if (this.#session?.writes.size === 0 && now - this.#session.usedAt > SESSION_IDLE_MS / 2)
+      this.#session = null;
+    const session = this.#session;
+    if (session === null) {
+      if (this.#opening !== 0) return false;
+      this.#opening = nextId();
+      link.send({ id: this.#opening, openSession: true });
+      return false;
+    }
+    session.usedAt = now;
+    call.sequence = ++session.last;
+    session.writes.add(call);
+    return true;
+  }
+
+  #begin(secret: Uint8Array | undefined): void {
+    if (secret === undefined) throw new Error('the node could not open a session');
+    this.#opening = 0;
+    this.#session = { secret: secret.slice(), last: 0, usedAt: this.#deps.clock.now(), writes: new Fifo() };
+  }
+
+  /** The session has expired or was evicted. Its writes may have been applied before, so they are never sent again. */
+  #loseSession(message: string): never {
+    for (const call of this.#sent.values()) {
+      if (call.spec.kind !== 'write') continue;
+      this.#fail(call, new SmaltiError('SESSION_UNKNOWN', message, { outcome: 'unknown' }));
+      this.#settle(call);
+    }
+    this.#session = null;
+    throw new Error('the client session has ended');
+  }
+
+  #transmit(call: Call, first: boolean): void {
+    const { id, sequence, spec } = call;
+    const { kind, payload, request } = spec;
+    const { link } = this.#deps;
+    if (kind === 'write') {
+      const through = (this.#session?.writes.at(0)?.sequence ?? sequence) - 1;
+      const write = call.isTold
+        ? { sequence, through, fill: true }
+        : { sequence, through, first, command: payload };
+      link.send({ id, write }, payload.length);
+    } else {
+      link.send(
+        kind === 'renewal' ? { id, write: { command: payload } } : { id, ...request },
+        payload.length,
+      );
+    }
+  }
+
+  #settle(call: Call): void {
+    const { lane } = call;
+    call.state = 'settled';
+    this.#sent.delete(call.id);
+    lane.inFlight--;
+    lane.inFlightBytes -= call.spec.payload.length;
+    const writes = this.#session?.writes;
+    while (writes?.at(0)?.state === 'settled') writes.shift();
+  }
+
+  /** Returns false if the answer has to wait. */
+  #deliver(call: Call, answer: Answer, now: number, isLate: boolean): boolean {
+    const { id, spec, rivals } = call;
+    if (call.isTold) {
+      spec.orphaned?.(id, answer);
+      return true;
+    }
+    const isUncertain = rivals?.some(({ state }) => state !== 'settled') === true;
+    if (!isLate && (isUncertain || (spec.kind !== 'renewal' && !this.#deps.isMirrored(answer.index))))
+      return false;
+    if (isUncertain || rivals?.some(({ appliedAt }) => appliedAt <= answer.index)) {
+      const text =
+        'the connection was lost, and a later write of this client was applied before the read could be repeated; read again';
+      this.#fail(call, new SmaltiError('OVERTAKEN', text, { retryable: true }));
+      spec.orphaned?.(id, answer);
+      return true;
+    }
+    call.lane.progressAt = now;
+    this.#tell(call);
+    call.resolve({ id, answer });
+    return true;
+  }
+
+  #expire(call: Call): void {
+    const { link, clock } = this.#deps;
+    const held = this.#held.find((each) => each.call === call);
+    if (held !== undefined) {
+      this.#held = this.#held.filter((each) => each !== held);
+      this.#deliver(call, held.answer, clock.now(), true);
+      return;
+    }
+    const outcome = outcomeOf(call);
+    const after = `timed out after ${Math.round(clock.now() - call.calledAt)} ms`;
+    const cause = link.isUp ? `waiting for ${link.url}` : `without a connection (${link.trouble})`;
+    const code = outcome === 'unknown' ? 'UNKNOWN_OUTCOME' : link.isUp ? 'TIMEOUT' : 'OFFLINE';
+    const text = `${after} ${cause}${outcome === 'unknown' ? '; the write may still be applied' : ''}`;
+    this.#fail(call, new SmaltiError(code, text, { outcome, retryable: outcome !== 'unknown' }));
+  }
+
+  #fail(call: Call, error: SmaltiError): void {
+    if (call.isTold) return;
+    this.#tell(call);
+    call.reject(error);
+    // While the link is down, nothing else removes the calls that have given up.
+    if (!this.#deps.link.isUp) this.#pump(call.lane);
+  }
+
+  #tell(call: Call): void {
+    call.isTold = true;
+    call.timer?.cancel();
+    call.unlisten?.();
+    this.#open.delete(call);
+    if (call.spec.kind === 'write' && --this.#openWrites === 0) this.#writeEnded.notify();
+  }
+}
+
+function outcomeOf({ spec: { kind }, state }: Call): Outcome {
+  if (kind !== 'write' && kind !== 'renewal') return 'none';
+  return state === 'waiting' ? 'not-applied' : 'unknown';
+}
+
+function abortError(call: Call): SmaltiError {
+  return new SmaltiError('ABORTED', 'the call was aborted by its caller', { outcome: outcomeOf(call) });
+}
+
+function endError({ code, message }: SmaltiError, call: Call): SmaltiError {
+  return new SmaltiError(code, message, { outcome: outcomeOf(call) });
+}
+
+function tooLarge(call: Call, limit: number): SmaltiError {
+  const text = `the call has ${call.spec.payload.length} bytes, and at most ${limit} are allowed (maxCommandBytes)`;
+  return new SmaltiError('COMMAND_TOO_LARGE', text, { outcome: outcomeOf(call) });
+}
+
+/** The snapshot of a paged read is on one node. */
+export function lostPages(): SmaltiError {
+  const text = 'the connection was lost in the middle of a large read; read again';
+  return new SmaltiError('LINK_LOST', text, { retryable: true });
+}

@@ -1,0 +1,109 @@
+import { badOption, CALL_OPTIONS, type CallOptions, readOptions } from '@smalti/collections/backend';
+import { type OptionNames, SmaltiError } from '@smalti/core';
+import type { MachineDefinition } from '@smalti/machine';
+import { Connection } from './connection.ts';
+import { hostPlatform } from './host/host-platform.ts';
+import { CLIENT_PATH } from './protocol/limits.ts';
+import { DefinedClient, MachineClient, type MachineCodecs, SmaltiClient } from './smalti-client.ts';
+
+/** The options of `connectSmalti`. `timeoutMs` (default 10,000) and `signal` apply to the first connection only. */
+export interface ConnectOptions extends CallOptions {
+  /** A password of the nodes. It grants access to all data. */
+  readonly password?: string | undefined;
+  /** Receives warnings, for example about a lost lock or a failed job. Default: `console`. */
+  readonly logger?: { warn(message: string, fields?: object): void } | undefined;
+}
+
+type AnyMachine = MachineDefinition | (() => MachineCodecs<unknown, unknown, unknown>);
+
+const WHERE = 'connectSmalti';
+const OPTIONS: OptionNames<ConnectOptions & { readonly machine?: unknown }> = {
+  ...CALL_OPTIONS,
+  password: true,
+  logger: true,
+  machine: true,
+};
+const ADDRESS = /^(?:(ws|http)(s?):\/\/)?([^\s/?#@]+)(\/[^\s?#]*)?$/;
+
+/** Connects to a cluster that runs a machine from `defineMachine`, with typed commands and queries. */
+export function connectSmalti<Commands, Queries>(
+  addresses: string | readonly string[],
+  options: ConnectOptions & { readonly machine: MachineDefinition<Commands, Queries> },
+): Promise<DefinedClient<Commands, Queries>>;
+/** Connects to a cluster that runs a hand-written `StateMachine`. Only its signature and codecs are used. */
+export function connectSmalti<Command, Query, Result>(
+  addresses: string | readonly string[],
+  options: ConnectOptions & { readonly machine: () => MachineCodecs<Command, Query, Result> },
+): Promise<MachineClient<Command, Query, Result>>;
+/**
+ * Connects to a cluster as a client, and resolves when a node has accepted it. The client moves to another address when its node fails.
+ *
+ * @param addresses the HTTP ports of the nodes, such as `ws://a:8001`, `wss://smalti.example.com` or `a:8001`. One string may list several,
+ *   separated by commas.
+ * @throws SmaltiError `BAD_OPTION`, `OFFLINE`, `DENIED`, `VERSION_MISMATCH`, `ABORTED`
+ * @example
+ * ```ts
+ * import { connectSmalti } from '@smalti/client';
+ *
+ * await using smalti = await connectSmalti(['ws://a:8001', 'ws://b:8001']);
+ * await smalti.queue('mails').put({ to: 'ada' });
+ * ```
+ */
+export function connectSmalti(
+  addresses: string | readonly string[],
+  options?: ConnectOptions,
+): Promise<SmaltiClient>;
+export async function connectSmalti(
+  addresses: string | readonly string[],
+  options: ConnectOptions & { readonly machine?: AnyMachine } = {},
+): Promise<AsyncDisposable> {
+  const { password, logger, machine, ...call } = readOptions(WHERE, options, OPTIONS);
+  const urls = urlsOf(addresses);
+  if (password !== undefined && typeof password !== 'string') throw secretError('password', 'a string');
+  if (logger !== undefined && typeof logger.warn !== 'function')
+    throw badOption(WHERE, 'logger', logger, 'an object with the method warn');
+  if (machine !== undefined && typeof machine !== 'function')
+    throw badOption(
+      WHERE,
+      'machine',
+      machine,
+      'the result of defineMachine, or a function that creates a state machine',
+    );
+  const custom = machine === undefined || isDefinition(machine) ? machine : machine();
+  const connection = new Connection(hostPlatform(logger), {
+    urls,
+    password,
+    machine: custom?.signature,
+  });
+  await connection.open(call);
+  if (custom === undefined) return new SmaltiClient(connection);
+  return typeof custom === 'function'
+    ? new DefinedClient(connection, custom)
+    : new MachineClient(connection, custom);
+}
+
+function isDefinition(machine: AnyMachine): machine is MachineDefinition {
+  return 'codecs' in machine;
+}
+
+function urlsOf(addresses: string | readonly string[]): string[] {
+  const list: unknown = typeof addresses === 'string' ? addresses.split(',') : addresses;
+  if (!Array.isArray(list) || list.length === 0)
+    throw badOption(WHERE, 'addresses', addresses, 'a list of at least one address, such as ws://a:8001');
+  return list.map((address: unknown) => {
+    const [, , secure = '', host, path = ''] =
+      ADDRESS.exec(typeof address === 'string' ? address.trim() : '') ?? [];
+    if (host === undefined || host.endsWith(':')) {
+      // An address with a user name or a query may hold a secret.
+      const shown = /[@?]/.test(String(address)) ? 'an address' : `the address ${JSON.stringify(address)}`;
+      const text = `${WHERE}: ${shown} is invalid: use ws://host:port or wss://host:port, and pass credentials as options`;
+      throw new SmaltiError('BAD_OPTION', text, { details: { option: 'addresses' } });
+    }
+    return `ws${secure}://${host}${path.replace(/\/$/, '')}${CLIENT_PATH}`;
+  });
+}
+
+/** The message does not show the value. */
+function secretError(option: string, expected: string): SmaltiError {
+  return new SmaltiError('BAD_OPTION', `${WHERE}: ${option} must be ${expected}`, { details: { option } });
+}

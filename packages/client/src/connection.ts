@@ -1,0 +1,154 @@
+import { type CallOptions, Notifier, onAbort, type ReadConsistency } from '@smalti/collections/backend';
+import { SmaltiError } from '@smalti/core';
+import { type Answered, type CallSpec, Calls, DEFAULT_TIMEOUT_MS } from './calls.ts';
+import { Link, type LinkOptions, type Vigilance } from './link.ts';
+import { Mirrors } from './mirrors.ts';
+import type { ClientPlatform } from './platform.ts';
+import type { NodeFrame, Read } from './protocol/frames.ts';
+import { Subscriptions } from './subscriptions.ts';
+
+const WHILE_CALLING: Vigilance = { pingMs: 250, patienceMs: 1_500 };
+const WHILE_SUBSCRIBED: Vigilance = { pingMs: 3_000, patienceMs: 2_000 };
+/** Proxies close a connection that is idle for 30 to 60 seconds. */
+const WHILE_IDLE: Vigilance = { pingMs: 20_000, patienceMs: 5_000 };
+const MIN_PATIENCE_MS = 100;
+
+/** A client's connection to a cluster. It outlives the failure of any node. */
+export class Connection {
+  readonly platform: ClientPlatform;
+  readonly link: Link;
+  readonly subscriptions: Subscriptions;
+  readonly mirrors: Mirrors;
+  /** Counts the connections to nodes. */
+  epoch = 0;
+  readonly #calls: Calls;
+  readonly #changed = new Notifier();
+
+  constructor(platform: ClientPlatform, options: LinkOptions) {
+    const { clock } = platform;
+    let lastId = 0;
+    const nextId = (): number => ++lastId;
+    const link = new Link(platform, options, {
+      connected: () => this.#connected(),
+      disconnected: () => {
+        this.epoch++;
+        this.#calls.disconnected();
+      },
+      received: (frame) => this.#received(frame),
+      tick: () => this.#calls.tick(),
+      vigilance: () => this.#vigilance(),
+    });
+    this.platform = platform;
+    this.link = link;
+    this.subscriptions = new Subscriptions(link, nextId);
+    this.mirrors = new Mirrors(this.subscriptions, clock);
+    this.#calls = new Calls({ link, clock, nextId, isMirrored: (index) => this.mirrors.include(index) });
+    onAbort([link.ended], (reason) => {
+      this.#calls.end(reason as SmaltiError);
+      this.subscriptions.end(reason as SmaltiError);
+      this.mirrors.update();
+      this.#changed.notify();
+    });
+  }
+
+  /** Resolves when a node has accepted the client. @throws SmaltiError `OFFLINE`, `ABORTED`, or the refusal of the nodes. */
+  async open({ signal, timeoutMs = DEFAULT_TIMEOUT_MS }: CallOptions): Promise<this> {
+    const { link } = this;
+    if (signal?.aborted !== true) link.start();
+    await this.#until(() => link.isUp, { ...(signal && { signal }), timeoutMs }).catch(
+      (error: SmaltiError) => {
+        const advice =
+          'check that the addresses are HTTP ports of nodes, and in a browser that the nodes allow the origin of the page';
+        const text = `timed out after ${timeoutMs} ms connecting to the cluster (${link.trouble}): ${advice}`;
+        link.close(error.code === 'TIMEOUT' ? new SmaltiError('OFFLINE', text, { retryable: true }) : error);
+        link.ended.throwIfAborted();
+      },
+    );
+    return this;
+  }
+
+  call(spec: CallSpec, options?: CallOptions): Promise<Answered> {
+    const answered = this.#calls.call(spec, options);
+    this.link.hurry(spec.kind === 'renewal' ? this.#vigilance().pingMs : WHILE_CALLING.pingMs);
+    return answered;
+  }
+
+  /** @throws SmaltiError `BAD_OPTION` for an invalid consistency. */
+  read(
+    read: Pick<Read, 'query'> & Partial<Pick<Read, 'conditions' | 'paged'>>,
+    consistency: ReadConsistency,
+    spec: Pick<CallSpec, 'operation' | 'orphaned'>,
+    options?: CallOptions,
+  ): Promise<Answered> {
+    const maxAgeMs = consistency === 'strong' || consistency === 'weak' ? null : maxAgeOf(consistency);
+    const weak = consistency === 'weak';
+    const request = { read: { ...read, weak, maxAgeMs } };
+    return this.call({ ...spec, kind: weak ? 'weak' : 'strong', payload: read.query, request }, options);
+  }
+
+  /** Resolves when the node of this client, and all mirrors, have applied the log up to `index`. */
+  async reaches(index: number, options: CallOptions = {}): Promise<void> {
+    const { link, subscriptions, mirrors } = this;
+    let failure: SmaltiError | null = null;
+    const fail = (error: SmaltiError): void => {
+      failure = error;
+      this.#changed.notify();
+    };
+    // The answer comes in a frame, and every frame has the applied index.
+    const isNeeded = index > link.seen && index < Number.MAX_SAFE_INTEGER;
+    const id = isNeeded ? subscriptions.add({ request: () => ({ reach: index }), receive() {}, fail }) : 0;
+    try {
+      await this.#until(() => failure !== null || (link.seen >= index && mirrors.include(index)), options);
+      if (failure !== null) throw failure;
+    } finally {
+      subscriptions.remove(id);
+    }
+  }
+
+  /** Waits for the pending writes, and ends all other calls. */
+  async close(): Promise<void> {
+    if (this.link.ended.aborted) return;
+    await this.#calls.flush();
+    this.link.close(new SmaltiError('GROUP_CLOSED', 'close() was called on this client'));
+  }
+
+  async #until(holds: () => boolean, { signal, timeoutMs }: CallOptions): Promise<void> {
+    const { ended } = this.link;
+    const isOver = (): boolean => holds() || ended.aborted || signal?.aborted === true;
+    await this.#changed.until(this.platform.clock, isOver, timeoutMs, (wake) => onAbort([signal], wake));
+    ended.throwIfAborted();
+    if (holds()) return;
+    if (signal?.aborted) throw new SmaltiError('ABORTED', 'the call was aborted by its caller');
+    throw new SmaltiError('TIMEOUT', `timed out after ${timeoutMs} ms`, { retryable: true });
+  }
+
+  #connected(): void {
+    this.subscriptions.connected();
+    this.#calls.connected();
+    this.#changed.notify();
+  }
+
+  #received({ replies, caughtUp, applied }: NodeFrame): void {
+    for (const reply of replies) {
+      if (!this.#calls.receive(reply)) this.subscriptions.receive(reply);
+    }
+    this.subscriptions.caughtUp(caughtUp, applied);
+    this.mirrors.update();
+    this.#calls.pump();
+    this.#changed.notify();
+  }
+
+  #vigilance(): Vigilance {
+    if (!this.#calls.isBusy) return this.subscriptions.size > 0 ? WHILE_SUBSCRIBED : WHILE_IDLE;
+    const patienceMs = Math.max(MIN_PATIENCE_MS, this.#calls.renewalPatienceMs);
+    if (patienceMs >= WHILE_CALLING.patienceMs) return WHILE_CALLING;
+    return { pingMs: Math.min(WHILE_CALLING.pingMs, patienceMs / 2), patienceMs };
+  }
+}
+
+function maxAgeOf(consistency: { readonly maxAgeMs: number }): number {
+  const maxAgeMs: unknown = consistency?.maxAgeMs;
+  if (typeof maxAgeMs === 'number' && maxAgeMs >= 0) return maxAgeMs;
+  const text = `the consistency of a query is ${JSON.stringify(consistency)}, and must be strong, weak or { maxAgeMs } of at least 0`;
+  throw new SmaltiError('BAD_OPTION', text, { details: { option: 'consistency', value: consistency } });
+}

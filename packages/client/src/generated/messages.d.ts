@@ -1,0 +1,1182 @@
+// Generated from ../../proto by 'pnpm generate'. Do not edit.
+import * as $protobuf from "protobufjs/minimal.js";
+
+/** Namespace smalti. */
+export namespace smalti {
+
+    /** Namespace client. */
+    namespace client {
+
+        /** Namespace v1. */
+        namespace v1 {
+
+            /**
+             * Properties of a ClientFrame.
+             * @deprecated Use smalti.client.v1.ClientFrame.$Properties instead.
+             */
+            interface IClientFrame extends smalti.client.v1.ClientFrame.$Properties {
+            }
+
+            /** Represents a ClientFrame. */
+            class ClientFrame {
+
+                /**
+                 * Constructs a new ClientFrame.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.client.v1.ClientFrame.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** ClientFrame requests. */
+                requests: smalti.client.v1.Request.$Properties[];
+
+                /**
+                 * Creates a new ClientFrame instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns ClientFrame instance
+                 */
+                static create(properties: smalti.client.v1.ClientFrame.$Shape): smalti.client.v1.ClientFrame & smalti.client.v1.ClientFrame.$Shape;
+                static create(properties?: smalti.client.v1.ClientFrame.$Properties): smalti.client.v1.ClientFrame;
+
+                /**
+                 * Encodes the specified ClientFrame message. Does not implicitly {@link smalti.client.v1.ClientFrame.verify|verify} messages.
+                 * @param message ClientFrame message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.client.v1.ClientFrame.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a ClientFrame message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.client.v1.ClientFrame & smalti.client.v1.ClientFrame.$Shape} ClientFrame
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.ClientFrame & smalti.client.v1.ClientFrame.$Shape;
+            }
+
+            namespace ClientFrame {
+
+                /** Properties of a ClientFrame. */
+                interface $Properties {
+
+                    /** ClientFrame requests */
+                    requests?: (smalti.client.v1.Request.$Properties[]|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a ClientFrame. */
+                type $Shape = {
+                  requests?: smalti.client.v1.Request.$Shape[]|null;
+                  $unknowns?: Uint8Array[];
+                };
+            }
+
+            /**
+             * Properties of a Request.
+             * @deprecated Use smalti.client.v1.Request.$Properties instead.
+             */
+            interface IRequest extends smalti.client.v1.Request.$Properties {
+            }
+
+            /** Represents a Request. */
+            class Request {
+
+                /**
+                 * Constructs a new Request.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.client.v1.Request.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Request id. */
+                id: number;
+
+                /** Request write. */
+                write?: (smalti.client.v1.Write.$Properties|null);
+
+                /** Request read. */
+                read?: (smalti.client.v1.Read.$Properties|null);
+
+                /** Request hello. */
+                hello?: (smalti.client.v1.Hello.$Properties|null);
+
+                /** Request openSession. */
+                openSession?: (boolean|null);
+
+                /** Request resumeSession. */
+                resumeSession?: (Uint8Array|null);
+
+                /** Request nextPages. */
+                nextPages?: (number|null);
+
+                /** Request holds. */
+                holds?: (Uint8Array|null);
+
+                /** Request reach. */
+                reach?: (number|null);
+
+                /** Request observe. */
+                observe?: (Uint8Array|null);
+
+                /** Request follow. */
+                follow?: (smalti.client.v1.Follow.$Properties|null);
+
+                /** Request credit. */
+                credit?: (number|null);
+
+                /** Request cancel. */
+                cancel?: (boolean|null);
+
+                /** Request ping. */
+                ping?: (boolean|null);
+
+                /** Request goodbye. */
+                goodbye?: (boolean|null);
+
+                /** Request body. */
+                body?: ("write"|"read"|"hello"|"openSession"|"resumeSession"|"nextPages"|"holds"|"reach"|"observe"|"follow"|"credit"|"cancel"|"ping"|"goodbye");
+
+                /**
+                 * Creates a new Request instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Request instance
+                 */
+                static create(properties: smalti.client.v1.Request.$Shape): smalti.client.v1.Request & smalti.client.v1.Request.$Shape;
+                static create(properties?: smalti.client.v1.Request.$Properties): smalti.client.v1.Request;
+
+                /**
+                 * Encodes the specified Request message. Does not implicitly {@link smalti.client.v1.Request.verify|verify} messages.
+                 * @param message Request message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.client.v1.Request.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Request message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.client.v1.Request & smalti.client.v1.Request.$Shape} Request
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Request & smalti.client.v1.Request.$Shape;
+            }
+
+            namespace Request {
+
+                /** Properties of a Request. */
+                interface $Properties {
+
+                    /** Request id */
+                    id?: (number|null);
+
+                    /** Request write */
+                    write?: (smalti.client.v1.Write.$Properties|null);
+
+                    /** Request read */
+                    read?: (smalti.client.v1.Read.$Properties|null);
+
+                    /** Request hello */
+                    hello?: (smalti.client.v1.Hello.$Properties|null);
+
+                    /** Request openSession */
+                    openSession?: (boolean|null);
+
+                    /** Request resumeSession */
+                    resumeSession?: (Uint8Array|null);
+
+                    /** Request nextPages */
+                    nextPages?: (number|null);
+
+                    /** Request holds */
+                    holds?: (Uint8Array|null);
+
+                    /** Request reach */
+                    reach?: (number|null);
+
+                    /** Request observe */
+                    observe?: (Uint8Array|null);
+
+                    /** Request follow */
+                    follow?: (smalti.client.v1.Follow.$Properties|null);
+
+                    /** Request credit */
+                    credit?: (number|null);
+
+                    /** Request cancel */
+                    cancel?: (boolean|null);
+
+                    /** Request ping */
+                    ping?: (boolean|null);
+
+                    /** Request goodbye */
+                    goodbye?: (boolean|null);
+
+                    /** Request body */
+                    body?: ("write"|"read"|"hello"|"openSession"|"resumeSession"|"nextPages"|"holds"|"reach"|"observe"|"follow"|"credit"|"cancel"|"ping"|"goodbye");
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Narrowed shape of a Request. */
+                type $Shape = {
+                  id?: number|null;
+                  write?: smalti.client.v1.Write.$Shape|null;
+                  read?: smalti.client.v1.Read.$Shape|null;
+                  hello?: smalti.client.v1.Hello.$Shape|null;
+                  openSession?: boolean|null;
+                  resumeSession?: Uint8Array|null;
+                  nextPages?: number|null;
+                  holds?: Uint8Array|null;
+                  reach?: number|null;
+                  observe?: Uint8Array|null;
+                  follow?: smalti.client.v1.Follow.$Shape|null;
+                  credit?: number|null;
+                  cancel?: boolean|null;
+                  ping?: boolean|null;
+                  goodbye?: boolean|null;
+                  $unknowns?: Uint8Array[];
+                } & (
+                  ({ body?: undefined; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "write"; write: smalti.client.v1.Write.$Shape; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "read"; write?: null; read: smalti.client.v1.Read.$Shape; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "hello"; write?: null; read?: null; hello: smalti.client.v1.Hello.$Shape; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "openSession"; write?: null; read?: null; hello?: null; openSession: boolean; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "resumeSession"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession: Uint8Array; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "nextPages"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages: number; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "holds"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds: Uint8Array; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "reach"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach: number; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "observe"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe: Uint8Array; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "follow"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow: smalti.client.v1.Follow.$Shape; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "credit"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit: number; cancel?: null; ping?: null; goodbye?: null }|{ body?: "cancel"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel: boolean; ping?: null; goodbye?: null }|{ body?: "ping"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping: boolean; goodbye?: null }|{ body?: "goodbye"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye: boolean })
+                );
+            }
+
+            /**
+             * Properties of a Hello.
+             * @deprecated Use smalti.client.v1.Hello.$Properties instead.
+             */
+            interface IHello extends smalti.client.v1.Hello.$Properties {
+            }
+
+            /** Represents a Hello. */
+            class Hello {
+
+                /**
+                 * Constructs a new Hello.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.client.v1.Hello.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Hello minVersion. */
+                minVersion: number;
+
+                /** Hello maxVersion. */
+                maxVersion: number;
+
+                /** Hello password. */
+                password: string;
+
+                /** Hello cluster. */
+                cluster: string;
+
+                /** Hello seen. */
+                seen: number;
+
+                /** Hello machine. */
+                machine: string;
+
+                /**
+                 * Creates a new Hello instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Hello instance
+                 */
+                static create(properties: smalti.client.v1.Hello.$Shape): smalti.client.v1.Hello & smalti.client.v1.Hello.$Shape;
+                static create(properties?: smalti.client.v1.Hello.$Properties): smalti.client.v1.Hello;
+
+                /**
+                 * Encodes the specified Hello message. Does not implicitly {@link smalti.client.v1.Hello.verify|verify} messages.
+                 * @param message Hello message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.client.v1.Hello.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Hello message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.client.v1.Hello & smalti.client.v1.Hello.$Shape} Hello
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Hello & smalti.client.v1.Hello.$Shape;
+            }
+
+            namespace Hello {
+
+                /** Properties of a Hello. */
+                interface $Properties {
+
+                    /** Hello minVersion */
+                    minVersion?: (number|null);
+
+                    /** Hello maxVersion */
+                    maxVersion?: (number|null);
+
+                    /** Hello password */
+                    password?: (string|null);
+
+                    /** Hello cluster */
+                    cluster?: (string|null);
+
+                    /** Hello seen */
+                    seen?: (number|null);
+
+                    /** Hello machine */
+                    machine?: (string|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a Hello. */
+                type $Shape = smalti.client.v1.Hello.$Properties;
+            }
+
+            /**
+             * Properties of a Write.
+             * @deprecated Use smalti.client.v1.Write.$Properties instead.
+             */
+            interface IWrite extends smalti.client.v1.Write.$Properties {
+            }
+
+            /** Represents a Write. */
+            class Write {
+
+                /**
+                 * Constructs a new Write.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.client.v1.Write.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Write sequence. */
+                sequence: number;
+
+                /** Write through. */
+                through: number;
+
+                /** Write first. */
+                first: boolean;
+
+                /** Write command. */
+                command: Uint8Array;
+
+                /** Write fill. */
+                fill: boolean;
+
+                /**
+                 * Creates a new Write instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Write instance
+                 */
+                static create(properties: smalti.client.v1.Write.$Shape): smalti.client.v1.Write & smalti.client.v1.Write.$Shape;
+                static create(properties?: smalti.client.v1.Write.$Properties): smalti.client.v1.Write;
+
+                /**
+                 * Encodes the specified Write message. Does not implicitly {@link smalti.client.v1.Write.verify|verify} messages.
+                 * @param message Write message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.client.v1.Write.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Write message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.client.v1.Write & smalti.client.v1.Write.$Shape} Write
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Write & smalti.client.v1.Write.$Shape;
+            }
+
+            namespace Write {
+
+                /** Properties of a Write. */
+                interface $Properties {
+
+                    /** Write sequence */
+                    sequence?: (number|null);
+
+                    /** Write through */
+                    through?: (number|null);
+
+                    /** Write first */
+                    first?: (boolean|null);
+
+                    /** Write command */
+                    command?: (Uint8Array|null);
+
+                    /** Write fill */
+                    fill?: (boolean|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a Write. */
+                type $Shape = smalti.client.v1.Write.$Properties;
+            }
+
+            /**
+             * Properties of a Read.
+             * @deprecated Use smalti.client.v1.Read.$Properties instead.
+             */
+            interface IRead extends smalti.client.v1.Read.$Properties {
+            }
+
+            /** Represents a Read. */
+            class Read {
+
+                /**
+                 * Constructs a new Read.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.client.v1.Read.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Read query. */
+                query: Uint8Array;
+
+                /** Read weak. */
+                weak: boolean;
+
+                /** Read maxAgeMs. */
+                maxAgeMs?: (number|null);
+
+                /** Read conditions. */
+                conditions: boolean;
+
+                /** Read paged. */
+                paged: boolean;
+
+                /**
+                 * Creates a new Read instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Read instance
+                 */
+                static create(properties: smalti.client.v1.Read.$Shape): smalti.client.v1.Read & smalti.client.v1.Read.$Shape;
+                static create(properties?: smalti.client.v1.Read.$Properties): smalti.client.v1.Read;
+
+                /**
+                 * Encodes the specified Read message. Does not implicitly {@link smalti.client.v1.Read.verify|verify} messages.
+                 * @param message Read message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.client.v1.Read.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Read message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.client.v1.Read & smalti.client.v1.Read.$Shape} Read
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Read & smalti.client.v1.Read.$Shape;
+            }
+
+            namespace Read {
+
+                /** Properties of a Read. */
+                interface $Properties {
+
+                    /** Read query */
+                    query?: (Uint8Array|null);
+
+                    /** Read weak */
+                    weak?: (boolean|null);
+
+                    /** Read maxAgeMs */
+                    maxAgeMs?: (number|null);
+
+                    /** Read conditions */
+                    conditions?: (boolean|null);
+
+                    /** Read paged */
+                    paged?: (boolean|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a Read. */
+                type $Shape = smalti.client.v1.Read.$Properties;
+            }
+
+            /**
+             * Properties of a Follow.
+             * @deprecated Use smalti.client.v1.Follow.$Properties instead.
+             */
+            interface IFollow extends smalti.client.v1.Follow.$Properties {
+            }
+
+            /** Represents a Follow. */
+            class Follow {
+
+                /**
+                 * Constructs a new Follow.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.client.v1.Follow.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Follow subject. */
+                subject: Uint8Array;
+
+                /** Follow merges. */
+                merges: boolean;
+
+                /** Follow contentOnly. */
+                contentOnly: boolean;
+
+                /** Follow index. */
+                index?: (number|null);
+
+                /** Follow ordinal. */
+                ordinal?: (number|null);
+
+                /** Follow credit. */
+                credit: number;
+
+                /**
+                 * Creates a new Follow instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Follow instance
+                 */
+                static create(properties: smalti.client.v1.Follow.$Shape): smalti.client.v1.Follow & smalti.client.v1.Follow.$Shape;
+                static create(properties?: smalti.client.v1.Follow.$Properties): smalti.client.v1.Follow;
+
+                /**
+                 * Encodes the specified Follow message. Does not implicitly {@link smalti.client.v1.Follow.verify|verify} messages.
+                 * @param message Follow message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.client.v1.Follow.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Follow message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.client.v1.Follow & smalti.client.v1.Follow.$Shape} Follow
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Follow & smalti.client.v1.Follow.$Shape;
+            }
+
+            namespace Follow {
+
+                /** Properties of a Follow. */
+                interface $Properties {
+
+                    /** Follow subject */
+                    subject?: (Uint8Array|null);
+
+                    /** Follow merges */
+                    merges?: (boolean|null);
+
+                    /** Follow contentOnly */
+                    contentOnly?: (boolean|null);
+
+                    /** Follow index */
+                    index?: (number|null);
+
+                    /** Follow ordinal */
+                    ordinal?: (number|null);
+
+                    /** Follow credit */
+                    credit?: (number|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a Follow. */
+                type $Shape = smalti.client.v1.Follow.$Properties;
+            }
+
+            /**
+             * Properties of a NodeFrame.
+             * @deprecated Use smalti.client.v1.NodeFrame.$Properties instead.
+             */
+            interface INodeFrame extends smalti.client.v1.NodeFrame.$Properties {
+            }
+
+            /** Represents a NodeFrame. */
+            class NodeFrame {
+
+                /**
+                 * Constructs a new NodeFrame.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.client.v1.NodeFrame.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** NodeFrame replies. */
+                replies: smalti.client.v1.Reply.$Properties[];
+
+                /** NodeFrame applied. */
+                applied: number;
+
+                /** NodeFrame time. */
+                time: number;
+
+                /** NodeFrame online. */
+                online: boolean;
+
+                /** NodeFrame caughtUp. */
+                caughtUp: number[];
+
+                /**
+                 * Creates a new NodeFrame instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns NodeFrame instance
+                 */
+                static create(properties: smalti.client.v1.NodeFrame.$Shape): smalti.client.v1.NodeFrame & smalti.client.v1.NodeFrame.$Shape;
+                static create(properties?: smalti.client.v1.NodeFrame.$Properties): smalti.client.v1.NodeFrame;
+
+                /**
+                 * Encodes the specified NodeFrame message. Does not implicitly {@link smalti.client.v1.NodeFrame.verify|verify} messages.
+                 * @param message NodeFrame message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.client.v1.NodeFrame.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a NodeFrame message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.client.v1.NodeFrame & smalti.client.v1.NodeFrame.$Shape} NodeFrame
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.NodeFrame & smalti.client.v1.NodeFrame.$Shape;
+            }
+
+            namespace NodeFrame {
+
+                /** Properties of a NodeFrame. */
+                interface $Properties {
+
+                    /** NodeFrame replies */
+                    replies?: (smalti.client.v1.Reply.$Properties[]|null);
+
+                    /** NodeFrame applied */
+                    applied?: (number|null);
+
+                    /** NodeFrame time */
+                    time?: (number|null);
+
+                    /** NodeFrame online */
+                    online?: (boolean|null);
+
+                    /** NodeFrame caughtUp */
+                    caughtUp?: (number[]|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a NodeFrame. */
+                type $Shape = {
+                  replies?: smalti.client.v1.Reply.$Shape[]|null;
+                  applied?: number|null;
+                  time?: number|null;
+                  online?: boolean|null;
+                  caughtUp?: number[]|null;
+                  $unknowns?: Uint8Array[];
+                };
+            }
+
+            /**
+             * Properties of a Reply.
+             * @deprecated Use smalti.client.v1.Reply.$Properties instead.
+             */
+            interface IReply extends smalti.client.v1.Reply.$Properties {
+            }
+
+            /** Represents a Reply. */
+            class Reply {
+
+                /**
+                 * Constructs a new Reply.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.client.v1.Reply.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Reply id. */
+                id: number;
+
+                /** Reply answer. */
+                answer?: (smalti.client.v1.Answer.$Properties|null);
+
+                /** Reply failure. */
+                failure?: (smalti.client.v1.Failure.$Properties|null);
+
+                /** Reply welcome. */
+                welcome?: (smalti.client.v1.Welcome.$Properties|null);
+
+                /** Reply change. */
+                change?: (smalti.client.v1.Change.$Properties|null);
+
+                /** Reply content. */
+                content?: (smalti.client.v1.Answer.$Properties|null);
+
+                /** Reply closing. */
+                closing?: (smalti.client.v1.Failure.$Properties|null);
+
+                /** Reply body. */
+                body?: ("answer"|"failure"|"welcome"|"change"|"content"|"closing");
+
+                /**
+                 * Creates a new Reply instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Reply instance
+                 */
+                static create(properties: smalti.client.v1.Reply.$Shape): smalti.client.v1.Reply & smalti.client.v1.Reply.$Shape;
+                static create(properties?: smalti.client.v1.Reply.$Properties): smalti.client.v1.Reply;
+
+                /**
+                 * Encodes the specified Reply message. Does not implicitly {@link smalti.client.v1.Reply.verify|verify} messages.
+                 * @param message Reply message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.client.v1.Reply.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Reply message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.client.v1.Reply & smalti.client.v1.Reply.$Shape} Reply
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Reply & smalti.client.v1.Reply.$Shape;
+            }
+
+            namespace Reply {
+
+                /** Properties of a Reply. */
+                interface $Properties {
+
+                    /** Reply id */
+                    id?: (number|null);
+
+                    /** Reply answer */
+                    answer?: (smalti.client.v1.Answer.$Properties|null);
+
+                    /** Reply failure */
+                    failure?: (smalti.client.v1.Failure.$Properties|null);
+
+                    /** Reply welcome */
+                    welcome?: (smalti.client.v1.Welcome.$Properties|null);
+
+                    /** Reply change */
+                    change?: (smalti.client.v1.Change.$Properties|null);
+
+                    /** Reply content */
+                    content?: (smalti.client.v1.Answer.$Properties|null);
+
+                    /** Reply closing */
+                    closing?: (smalti.client.v1.Failure.$Properties|null);
+
+                    /** Reply body */
+                    body?: ("answer"|"failure"|"welcome"|"change"|"content"|"closing");
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Narrowed shape of a Reply. */
+                type $Shape = {
+                  id?: number|null;
+                  answer?: smalti.client.v1.Answer.$Shape|null;
+                  failure?: smalti.client.v1.Failure.$Shape|null;
+                  welcome?: smalti.client.v1.Welcome.$Shape|null;
+                  change?: smalti.client.v1.Change.$Shape|null;
+                  content?: smalti.client.v1.Answer.$Shape|null;
+                  closing?: smalti.client.v1.Failure.$Shape|null;
+                  $unknowns?: Uint8Array[];
+                } & (
+                  ({ body?: undefined; answer?: null; failure?: null; welcome?: null; change?: null; content?: null; closing?: null }|{ body?: "answer"; answer: smalti.client.v1.Answer.$Shape; failure?: null; welcome?: null; change?: null; content?: null; closing?: null }|{ body?: "failure"; answer?: null; failure: smalti.client.v1.Failure.$Shape; welcome?: null; change?: null; content?: null; closing?: null }|{ body?: "welcome"; answer?: null; failure?: null; welcome: smalti.client.v1.Welcome.$Shape; change?: null; content?: null; closing?: null }|{ body?: "change"; answer?: null; failure?: null; welcome?: null; change: smalti.client.v1.Change.$Shape; content?: null; closing?: null }|{ body?: "content"; answer?: null; failure?: null; welcome?: null; change?: null; content: smalti.client.v1.Answer.$Shape; closing?: null }|{ body?: "closing"; answer?: null; failure?: null; welcome?: null; change?: null; content?: null; closing: smalti.client.v1.Failure.$Shape })
+                );
+            }
+
+            /**
+             * Properties of a Welcome.
+             * @deprecated Use smalti.client.v1.Welcome.$Properties instead.
+             */
+            interface IWelcome extends smalti.client.v1.Welcome.$Properties {
+            }
+
+            /** Represents a Welcome. */
+            class Welcome {
+
+                /**
+                 * Constructs a new Welcome.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.client.v1.Welcome.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Welcome version. */
+                version: number;
+
+                /** Welcome cluster. */
+                cluster: string;
+
+                /** Welcome maxCommandBytes. */
+                maxCommandBytes: number;
+
+                /**
+                 * Creates a new Welcome instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Welcome instance
+                 */
+                static create(properties: smalti.client.v1.Welcome.$Shape): smalti.client.v1.Welcome & smalti.client.v1.Welcome.$Shape;
+                static create(properties?: smalti.client.v1.Welcome.$Properties): smalti.client.v1.Welcome;
+
+                /**
+                 * Encodes the specified Welcome message. Does not implicitly {@link smalti.client.v1.Welcome.verify|verify} messages.
+                 * @param message Welcome message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.client.v1.Welcome.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Welcome message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.client.v1.Welcome & smalti.client.v1.Welcome.$Shape} Welcome
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Welcome & smalti.client.v1.Welcome.$Shape;
+            }
+
+            namespace Welcome {
+
+                /** Properties of a Welcome. */
+                interface $Properties {
+
+                    /** Welcome version */
+                    version?: (number|null);
+
+                    /** Welcome cluster */
+                    cluster?: (string|null);
+
+                    /** Welcome maxCommandBytes */
+                    maxCommandBytes?: (number|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a Welcome. */
+                type $Shape = smalti.client.v1.Welcome.$Properties;
+            }
+
+            /**
+             * Properties of an Answer.
+             * @deprecated Use smalti.client.v1.Answer.$Properties instead.
+             */
+            interface IAnswer extends smalti.client.v1.Answer.$Properties {
+            }
+
+            /** Represents an Answer. */
+            class Answer {
+
+                /**
+                 * Constructs a new Answer.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.client.v1.Answer.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Answer results. */
+                results: Uint8Array[];
+
+                /** Answer index. */
+                index: number;
+
+                /** Answer term. */
+                term: number;
+
+                /** Answer conditions. */
+                conditions: Uint8Array;
+
+                /** Answer more. */
+                more: boolean;
+
+                /**
+                 * Creates a new Answer instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Answer instance
+                 */
+                static create(properties: smalti.client.v1.Answer.$Shape): smalti.client.v1.Answer & smalti.client.v1.Answer.$Shape;
+                static create(properties?: smalti.client.v1.Answer.$Properties): smalti.client.v1.Answer;
+
+                /**
+                 * Encodes the specified Answer message. Does not implicitly {@link smalti.client.v1.Answer.verify|verify} messages.
+                 * @param message Answer message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.client.v1.Answer.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes an Answer message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.client.v1.Answer & smalti.client.v1.Answer.$Shape} Answer
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Answer & smalti.client.v1.Answer.$Shape;
+            }
+
+            namespace Answer {
+
+                /** Properties of an Answer. */
+                interface $Properties {
+
+                    /** Answer results */
+                    results?: (Uint8Array[]|null);
+
+                    /** Answer index */
+                    index?: (number|null);
+
+                    /** Answer term */
+                    term?: (number|null);
+
+                    /** Answer conditions */
+                    conditions?: (Uint8Array|null);
+
+                    /** Answer more */
+                    more?: (boolean|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of an Answer. */
+                type $Shape = smalti.client.v1.Answer.$Properties;
+            }
+
+            /**
+             * Properties of a Failure.
+             * @deprecated Use smalti.client.v1.Failure.$Properties instead.
+             */
+            interface IFailure extends smalti.client.v1.Failure.$Properties {
+            }
+
+            /** Represents a Failure. */
+            class Failure {
+
+                /**
+                 * Constructs a new Failure.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.client.v1.Failure.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Failure code. */
+                code: string;
+
+                /** Failure message. */
+                message: string;
+
+                /** Failure outcome. */
+                outcome: string;
+
+                /** Failure retryable. */
+                retryable: boolean;
+
+                /** Failure details. */
+                details: string;
+
+                /** Failure reason. */
+                reason?: (string|null);
+
+                /**
+                 * Creates a new Failure instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Failure instance
+                 */
+                static create(properties: smalti.client.v1.Failure.$Shape): smalti.client.v1.Failure & smalti.client.v1.Failure.$Shape;
+                static create(properties?: smalti.client.v1.Failure.$Properties): smalti.client.v1.Failure;
+
+                /**
+                 * Encodes the specified Failure message. Does not implicitly {@link smalti.client.v1.Failure.verify|verify} messages.
+                 * @param message Failure message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.client.v1.Failure.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Failure message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.client.v1.Failure & smalti.client.v1.Failure.$Shape} Failure
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Failure & smalti.client.v1.Failure.$Shape;
+            }
+
+            namespace Failure {
+
+                /** Properties of a Failure. */
+                interface $Properties {
+
+                    /** Failure code */
+                    code?: (string|null);
+
+                    /** Failure message */
+                    message?: (string|null);
+
+                    /** Failure outcome */
+                    outcome?: (string|null);
+
+                    /** Failure retryable */
+                    retryable?: (boolean|null);
+
+                    /** Failure details */
+                    details?: (string|null);
+
+                    /** Failure reason */
+                    reason?: (string|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a Failure. */
+                type $Shape = smalti.client.v1.Failure.$Properties;
+            }
+
+            /**
+             * Properties of a Change.
+             * @deprecated Use smalti.client.v1.Change.$Properties instead.
+             */
+            interface IChange extends smalti.client.v1.Change.$Properties {
+            }
+
+            /** Represents a Change. */
+            class Change {
+
+                /**
+                 * Constructs a new Change.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.client.v1.Change.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Change index. */
+                index: number;
+
+                /** Change ordinal. */
+                ordinal: number;
+
+                /** Change member. */
+                member?: (Uint8Array|null);
+
+                /** Change value. */
+                value?: (Uint8Array|null);
+
+                /**
+                 * Creates a new Change instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Change instance
+                 */
+                static create(properties: smalti.client.v1.Change.$Shape): smalti.client.v1.Change & smalti.client.v1.Change.$Shape;
+                static create(properties?: smalti.client.v1.Change.$Properties): smalti.client.v1.Change;
+
+                /**
+                 * Encodes the specified Change message. Does not implicitly {@link smalti.client.v1.Change.verify|verify} messages.
+                 * @param message Change message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.client.v1.Change.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Change message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.client.v1.Change & smalti.client.v1.Change.$Shape} Change
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Change & smalti.client.v1.Change.$Shape;
+            }
+
+            namespace Change {
+
+                /** Properties of a Change. */
+                interface $Properties {
+
+                    /** Change index */
+                    index?: (number|null);
+
+                    /** Change ordinal */
+                    ordinal?: (number|null);
+
+                    /** Change member */
+                    member?: (Uint8Array|null);
+
+                    /** Change value */
+                    value?: (Uint8Array|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a Change. */
+                type $Shape = smalti.client.v1.Change.$Properties;
+            }
+        }
+    }
+}

@@ -1,0 +1,97 @@
+import { type Clock, type Logger, type Random, SmaltiError, silentLogger, type Timer } from '@smalti/core';
+import type { ClientPlatform } from '../platform.ts';
+
+interface HostWebSocket {
+  binaryType: string;
+  onopen: (() => void) | null;
+  onmessage: ((event: { readonly data: unknown }) => void) | null;
+  onclose: (() => void) | null;
+  onerror: (() => void) | null;
+  send(data: Uint8Array): void;
+  close(): void;
+}
+
+/** The globals that browsers, Node.js, Bun and Deno share. */
+export interface Host {
+  readonly WebSocket?: new (url: string) => HostWebSocket;
+  readonly Date: { now(): number };
+  readonly performance: { now(): number };
+  readonly crypto: { getRandomValues(bytes: Uint8Array): Uint8Array };
+  readonly console: Logger;
+  setTimeout(fire: () => void, ms: number): unknown;
+  clearTimeout(timer: unknown): void;
+}
+
+/** The wall clock must gain this much on the monotonic clock in one step to count as a sleep. */
+const MIN_SLEEP_MS = 50;
+/** A long timer checks the clock at this interval, so that it fires soon after a sleep. */
+const TIMER_STEP_MS = 1_000;
+
+/**
+ * A monotonic clock that keeps running while a laptop sleeps or a serverless function is frozen. The host's own may stand still then, and a
+ * holder would wake up believing that its lease is valid. A wall clock that jumps ahead only ends a lease early.
+ */
+export class WakefulClock implements Clock {
+  readonly #host: Pick<Host, 'Date' | 'performance' | 'setTimeout' | 'clearTimeout'>;
+  #sleptMs = 0;
+  #wallLeadMs = Number.POSITIVE_INFINITY;
+
+  constructor(host: Pick<Host, 'Date' | 'performance' | 'setTimeout' | 'clearTimeout'>) {
+    this.#host = host;
+  }
+
+  now(): number {
+    const monotonic = this.#host.performance.now();
+    const lead = this.wallNow() - monotonic;
+    if (lead - this.#wallLeadMs > MIN_SLEEP_MS) this.#sleptMs += lead - this.#wallLeadMs;
+    this.#wallLeadMs = lead;
+    return monotonic + this.#sleptMs;
+  }
+
+  wallNow(): number {
+    return this.#host.Date.now();
+  }
+
+  setTimer(delayMs: number, fire: () => void): Timer {
+    const host = this.#host;
+    const due = this.now() + delayMs;
+    const check = (): void => {
+      const leftMs = due - this.now();
+      if (leftMs <= 0) fire();
+      else timer = host.setTimeout(check, Math.min(leftMs, TIMER_STEP_MS));
+    };
+    let timer = host.setTimeout(check, Math.min(Math.max(0, delayMs), TIMER_STEP_MS));
+    return { cancel: () => host.clearTimeout(timer) };
+  }
+}
+
+/** @throws SmaltiError `BAD_OPTION` if the host has no WebSocket. */
+export function hostPlatform(logger: Partial<Logger> | undefined): ClientPlatform {
+  const host = globalThis as unknown as Host;
+  const { WebSocket } = host;
+  if (WebSocket === undefined)
+    throw new SmaltiError(
+      'BAD_OPTION',
+      'connectSmalti needs a global WebSocket, which Node.js has from version 22',
+    );
+  const random: Random = {
+    next: () => Math.random(),
+    bytes: (length) => host.crypto.getRandomValues(new Uint8Array(length)),
+  };
+  const sink = logger ?? host.console;
+  return {
+    clock: new WakefulClock(host),
+    random,
+    logger: { ...silentLogger, warn: (message, fields) => sink.warn?.(message, fields) },
+    dial(url, events) {
+      const socket = new WebSocket(url);
+      socket.binaryType = 'arraybuffer';
+      socket.onopen = () => events.opened();
+      socket.onmessage = ({ data }) => events.received(new Uint8Array(data as ArrayBuffer));
+      // Some hosts report a refused connection only as an error.
+      socket.onclose = () => events.closed();
+      socket.onerror = () => events.closed();
+      return socket;
+    },
+  };
+}

@@ -1,0 +1,10 @@
+/* The entry point `@smalti/client/internal`: the protocol for the server, and the parts that the simulator drives. It may change in any release. */
+export { Connection } from './connection.ts';
+export { WakefulClock } from './host/host-platform.ts';
+export type { ClientPlatform, ClientSocket, SocketEvents } from './platform.ts';
+export * from './protocol/frames.ts';
+export * from './protocol/limits.ts';
+export { decodePlain, encodePlain } from './protocol/plain-value.ts';
+export { remoteBackend } from './remote-backend.ts';
+export { SmaltiClient } from './smalti-client.ts';
+export { tooManySubscriptions } from './subscriptions.ts';

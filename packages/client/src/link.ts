@@ -1,0 +1,284 @@
+import type { SmaltiError, Timer } from '@smalti/core';
+import type { ClientPlatform, ClientSocket } from './platform.ts';
+import {
+  decodeNodeFrame,
+  encodeClientFrame,
+  errorOf,
+  type NodeFrame,
+  type OutgoingRequest,
+  type Welcome,
+} from './protocol/frames.ts';
+import { FRAME_BYTES, PROTOCOL_VERSION } from './protocol/limits.ts';
+
+export interface LinkOptions {
+  readonly urls: readonly string[];
+  readonly password?: string | undefined;
+  /** The signature of a custom machine. */
+  readonly machine?: string | undefined;
+}
+
+/** How closely the link watches its node, in milliseconds. */
+export interface Vigilance {
+  /** The link pings a node that has been silent for this long. */
+  readonly pingMs: number;
+  /** The link leaves a node that does not answer a ping, or has no leader, for this long. */
+  readonly patienceMs: number;
+}
+
+export interface LinkEvents {
+  connected(): void;
+  disconnected(): void;
+  /** If it throws, the link moves to another node. */
+  received(frame: NodeFrame): void;
+  /** Is called at intervals of at most `pingMs`, also while the link is down. */
+  tick(): void;
+  vigilance(): Vigilance;
+}
+
+/** The time for a socket to open and for the node's welcome. */
+const HELLO_MS = 2_000;
+const MIN_BACKOFF_MS = 50;
+const MAX_BACKOFF_MS = 2_000;
+const MAX_TICK_MS = 1_000;
+/** Each node that was left for its silence doubles the time that the next one gets, up to this factor. A slow network needs that. */
+const MAX_SLOWNESS = 16;
+/** Another node cannot be expected to accept what one has refused with these codes. */
+const REFUSALS = new Set(['DENIED', 'VERSION_MISMATCH', 'WRONG_CLUSTER']);
+/** The size of a request besides its payload. */
+const REQUEST_BYTES = 48;
+
+/** The connection to one node at a time. It moves to the next address when its node fails, is silent or has no leader. */
+export class Link {
+  /** The highest log index that any node has reported. */
+  seen = 0;
+  /** The welcome of the current node; null while there is none. */
+  welcome: Welcome | null = null;
+  /** When a node that was online last sent a frame. */
+  confirmedAt = Number.NEGATIVE_INFINITY;
+  /** Why the last connection ended. */
+  trouble = 'no node has answered yet';
+  readonly #platform: ClientPlatform;
+  readonly #options: LinkOptions;
+  readonly #events: LinkEvents;
+  readonly #end = new AbortController();
+  #socket: ClientSocket | null = null;
+  /** Counts the connections, so that the events of an earlier one are ignored. */
+  #epoch = 0;
+  #urlAt: number;
+  #cluster = '';
+  /** The group time at local time 0; null while it is unknown. */
+  #timeOffset: number | null = null;
+  #outbox: OutgoingRequest[] = [];
+  #outboxBytes = 0;
+  #failures = 0;
+  #refusal: SmaltiError | null = null;
+  /** Waits for the next attempt, or for a welcome. */
+  #timer: Timer | null = null;
+  #ticker: Timer | null = null;
+  #tickMs = Number.POSITIVE_INFINITY;
+  /** Ticks are counted instead of time, so that a blocked event loop does not look like a silent node. */
+  #silentMs = 0;
+  #offlineMs: number | null = null;
+  #isPinged = false;
+  #slowness = 1;
+
+  constructor(platform: ClientPlatform, options: LinkOptions, events: LinkEvents) {
+    this.#platform = platform;
+    this.#options = options;
+    this.#events = events;
+    this.#urlAt = Math.floor(platform.random.next() * options.urls.length);
+  }
+
+  /** Aborts, with the reason, when the client is closed or the nodes have refused it. */
+  get ended(): AbortSignal {
+    return this.#end.signal;
+  }
+
+  get isUp(): boolean {
+    return this.welcome !== null;
+  }
+
+  get url(): string {
+    return this.#options.urls[this.#urlAt] as string;
+  }
+
+  /** Returns the group time, from the last frame and the local time since. */
+  time(): number | null {
+    return this.#timeOffset === null ? null : Math.floor(this.#timeOffset + this.#platform.clock.now());
+  }
+
+  start(): void {
+    this.#dial();
+    this.#scheduleTick();
+  }
+
+  /** Queues a request for the frame of this turn. It is dropped if the link is down, or goes down before the node has it. */
+  send(request: OutgoingRequest, payloadBytes = 0): void {
+    if (!this.isUp) return;
+    if (this.#outboxBytes + payloadBytes > FRAME_BYTES) this.#flush();
+    if (this.#outbox.length === 0) void Promise.resolve().then(() => this.#flush());
+    this.#outbox.push(request);
+    this.#outboxBytes += payloadBytes + REQUEST_BYTES;
+  }
+
+  /** Must be called when `pingMs` has become shorter. */
+  hurry(pingMs: number): void {
+    if (pingMs >= this.#tickMs || this.ended.aborted) return;
+    this.#silentMs = 0;
+    this.#scheduleTick();
+  }
+
+  /** Gives up the current node, and tries the next address. */
+  drop(trouble: string): void {
+    if (this.ended.aborted) return;
+    this.trouble = `${this.url}: ${trouble}`;
+    this.#hangUp();
+    const { urls } = this.#options;
+    this.#urlAt = (this.#urlAt + 1) % urls.length;
+    const rounds = Math.floor(this.#failures++ / urls.length);
+    if (this.#refusal !== null && this.#failures >= urls.length) {
+      this.close(this.#refusal);
+      return;
+    }
+    const backoffMs = this.#cluster === '' && rounds === 0 ? 0 : MIN_BACKOFF_MS * 2 ** rounds;
+    const delayMs = Math.min(MAX_BACKOFF_MS, backoffMs) * this.#platform.random.next();
+    this.#timer = this.#platform.clock.setTimer(delayMs, () => this.#dial());
+  }
+
+  close(reason: SmaltiError): void {
+    this.#flush();
+    this.#ticker?.cancel();
+    this.#hangUp();
+    this.#end.abort(reason);
+  }
+
+  #hangUp(): void {
+    const wasUp = this.isUp;
+    const socket = this.#socket;
+    this.#epoch++;
+    this.#timer?.cancel();
+    this.#socket = null;
+    this.welcome = null;
+    this.#outbox = [];
+    this.#outboxBytes = 0;
+    socket?.close();
+    if (wasUp) this.#events.disconnected();
+  }
+
+  #dial(): void {
+    const epoch = this.#epoch;
+    const current =
+      <Given extends unknown[]>(handle: (...given: Given) => void) =>
+      (...given: Given): void => {
+        if (epoch === this.#epoch) handle(...given);
+      };
+    this.#timer = this.#platform.clock.setTimer(HELLO_MS * this.#slowness, () => this.#dropSilent());
+    try {
+      this.#socket = this.#platform.dial(this.url, {
+        opened: current(() => this.#greet()),
+        received: current((bytes) => this.#receive(bytes)),
+        closed: current(() =>
+          this.drop(this.isUp ? 'the connection was lost' : 'the connection was refused'),
+        ),
+      });
+    } catch (error) {
+      this.drop(String(error));
+    }
+  }
+
+  #greet(): void {
+    const { password = '', machine = '' } = this.#options;
+    const versions = { minVersion: PROTOCOL_VERSION, maxVersion: PROTOCOL_VERSION };
+    const hello = { ...versions, password, machine, cluster: this.#cluster, seen: this.seen };
+    this.#socket?.send(encodeClientFrame([{ hello }]));
+  }
+
+  #flush(): void {
+    const requests = this.#outbox;
+    if (requests.length === 0) return;
+    this.#outbox = [];
+    this.#outboxBytes = 0;
+    this.#socket?.send(encodeClientFrame(requests));
+  }
+
+  #receive(bytes: Uint8Array): void {
+    try {
+      this.#handle(decodeNodeFrame(bytes));
+    } catch (error) {
+      this.drop(error instanceof Error ? error.message : String(error));
+    }
+  }
+
+  #handle(frame: NodeFrame): void {
+    const epoch = this.#epoch;
+    const wasUp = this.isUp;
+    const now = this.#platform.clock.now();
+    const welcome = frame.replies[0]?.welcome;
+    const closing = frame.replies.at(-1)?.closing;
+    if (!wasUp && welcome == null) {
+      const error = closing == null ? new Error('the node sent no welcome') : errorOf(closing);
+      if (REFUSALS.has(closing?.code ?? '')) this.#refusal = error as SmaltiError;
+      throw error;
+    }
+    // A node that installs a checkpoint can move back.
+    if (frame.applied < this.seen) throw new Error(closing?.message ?? 'the node is behind this client');
+    this.seen = frame.applied;
+    if (frame.time > 0) this.#timeOffset = frame.time - now;
+    if (frame.online) this.confirmedAt = now;
+    this.#offlineMs = frame.online ? null : wasUp ? (this.#offlineMs ?? 0) : 0;
+    this.#silentMs = 0;
+    this.#isPinged = false;
+    if (wasUp) this.#events.received(frame);
+    else if (welcome != null) this.#begin(welcome);
+    if (closing != null && epoch === this.#epoch) this.drop(closing.message);
+  }
+
+  #begin(welcome: Welcome): void {
+    this.#timer?.cancel();
+    this.welcome = welcome;
+    this.#cluster = welcome.cluster;
+    this.#failures = 0;
+    this.#refusal = null;
+    this.#events.connected();
+  }
+
+  /** Must be called when a call has succeeded with nothing left in flight, which shows that the network keeps up. */
+  keepsUp(): void {
+    this.#slowness = 1;
+  }
+
+  #dropSilent(): void {
+    // One silent node says nothing about the network.
+    this.#slowness = Math.min(MAX_SLOWNESS, this.#slowness * 2 ** (1 / this.#options.urls.length));
+    this.drop('the node does not answer');
+  }
+
+  #scheduleTick(): void {
+    this.#ticker?.cancel();
+    this.#tickMs = Math.min(MAX_TICK_MS, this.#events.vigilance().pingMs);
+    this.#ticker = this.#platform.clock.setTimer(this.#tickMs, () => {
+      if (this.isUp) this.#watch(this.#tickMs);
+      this.#events.tick();
+      if (!this.ended.aborted) this.#scheduleTick();
+    });
+  }
+
+  #watch(elapsedMs: number): void {
+    const { pingMs, patienceMs } = this.#events.vigilance();
+    this.#silentMs += elapsedMs;
+    if (this.#offlineMs !== null) this.#offlineMs += elapsedMs;
+    if (this.#isPinged) {
+      if (this.#silentMs >= patienceMs * this.#slowness) this.#dropSilent();
+    } else if (
+      this.#offlineMs !== null &&
+      this.#offlineMs >= patienceMs + pingMs &&
+      this.#options.urls.length > 1
+    ) {
+      this.drop('the node has no leader');
+    } else if (this.#silentMs >= (this.#offlineMs === null ? pingMs : 0)) {
+      this.#isPinged = true;
+      this.#silentMs = 0;
+      this.send({ ping: true });
+    }
+  }
+}

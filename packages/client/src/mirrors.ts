@@ -1,0 +1,210 @@
+import {
+  type FeedChange,
+  type FeedSubject,
+  type Mirror,
+  type MirrorOptions,
+  Notifier,
+  onAbort,
+  toText,
+} from '@smalti/collections/backend';
+import { type Clock, SmaltiError } from '@smalti/core';
+import { Fifo, type KvQuery, type KvResult } from '@smalti/keyspace/wire';
+import { DEFAULT_TIMEOUT_MS } from './calls.ts';
+import { RemoteFeed, type Subscriptions } from './subscriptions.ts';
+
+const DEFAULT_MAX_BYTES = 64 * 1024 * 1024;
+
+/** The local copy of one collection. It moves from one log index to the next, so it never shows a part of a write. */
+class Copy {
+  /** The copy includes the log up to this index; -1 until the first content has arrived. */
+  at = -1;
+  failure: SmaltiError | null = null;
+  /** The number of open mirrors. The copy may be as large as the largest of their limits. */
+  users = 0;
+  maxBytes = 0;
+  /** When the copy last was as new as a node that was online. */
+  confirmedAt = Number.NEGATIVE_INFINITY;
+  readonly changed = new Notifier();
+  readonly subject: FeedSubject;
+  readonly feed: RemoteFeed;
+  /** The stored texts by member. A string is at the member `''`. */
+  #members = new Map<string, string>();
+  #list: string[] = [];
+  #bytes = 0;
+  /** The result of the content query if it is an error, because the key holds another type. */
+  #error: KvResult | null = null;
+  /** The changes of a write of which more may follow. */
+  #pending = new Fifo<FeedChange>();
+
+  constructor(subscriptions: Subscriptions, subject: FeedSubject) {
+    this.subject = subject;
+    this.feed = new RemoteFeed(subscriptions, {
+      ...subject,
+      from: { index: 0 },
+      // The changes of a list do not say what has changed.
+      merges: subject.type === 'list',
+      contentOnly: subject.type === 'list',
+      checkSize: (bytes) => this.#sizeError(bytes),
+    });
+  }
+
+  /** Applies what the feed has received. */
+  update(): void {
+    if (this.failure !== null) return;
+    const { feed } = this;
+    try {
+      for (let event = feed.next(); event !== null; event = feed.next()) {
+        if (event === 'content') this.#replace(feed.content());
+        else this.#pending.add(event);
+      }
+      const { index, ordinal } = feed.position;
+      if (this.at >= 0) this.at = ordinal === Number.POSITIVE_INFINITY ? index : Math.max(this.at, index - 1);
+      while ((this.#pending.at(0)?.index ?? Number.POSITIVE_INFINITY) <= this.at)
+        this.#apply(this.#pending.shift() as FeedChange);
+      const error = this.#sizeError(this.#bytes);
+      if (error !== null) throw error;
+    } catch (error) {
+      if (!(error instanceof SmaltiError)) throw error;
+      this.failure = error;
+      this.#members = new Map();
+      this.#list = [];
+      feed.close();
+    }
+    this.changed.notify();
+  }
+
+  /** Answers the queries of `peek`. */
+  peek(query: KvQuery): KvResult | undefined {
+    if (this.failure !== null) throw this.failure;
+    if (this.#error !== null) return this.#error;
+    const { type } = this.subject;
+    const get = (member: string): string | null => this.#members.get(member) ?? null;
+    if (query.op === 'get' && type === 'string') return { kind: 'value', value: get('') };
+    if (query.op === 'hget' && type === 'hash') return { kind: 'values', values: query.fields.map(get) };
+    if (query.op === 'shas' && type === 'set') return { kind: 'values', values: query.members.map(get) };
+    if (query.op === 'lrange' && type === 'list')
+      return { kind: 'values', values: [this.#list.at(Number(query.from)) ?? null] };
+    return undefined;
+  }
+
+  #replace({ at, results }: ReturnType<RemoteFeed['content']>): void {
+    const texts: string[] = [];
+    this.#error = null;
+    for (const page of results()) {
+      if (page.kind === 'error') this.#error = page;
+      else if (page.kind === 'value' && page.value !== null) texts.push('', page.value);
+      else if (page.kind === 'values') for (const value of page.values) texts.push(value ?? '');
+    }
+    const { type } = this.subject;
+    this.at = at;
+    this.#pending = new Fifo();
+    this.#members = new Map();
+    this.#list = type === 'list' ? texts : [];
+    this.#bytes = 0;
+    if (type === 'set') for (const member of texts) this.#put(member, '');
+    else if (type !== 'list')
+      for (let i = 0; i < texts.length; i += 2) this.#put(texts[i] ?? '', texts[i + 1] ?? '');
+  }
+
+  #apply({ member, item }: FeedChange): void {
+    this.#error = null;
+    this.#put(member ?? '', item as string | null);
+  }
+
+  #put(member: string, text: string | null): void {
+    const old = this.#members.get(member);
+    if (old !== undefined) this.#bytes -= member.length + old.length;
+    if (text !== null) this.#bytes += member.length + text.length;
+    if (text === null) this.#members.delete(member);
+    else this.#members.set(member, text);
+  }
+
+  #sizeError(bytes: number): SmaltiError | null {
+    if (bytes <= this.maxBytes) return null;
+    const text = `the mirror of ${toText(this.subject.key)} exceeds ${this.maxBytes} bytes: raise maxBytes, or use get instead of peek`;
+    return new SmaltiError('OUT_OF_MEMORY', text);
+  }
+}
+
+/** The mirrors of a client. Mirrors of the same collection share one copy. */
+export class Mirrors {
+  readonly #subscriptions: Subscriptions;
+  readonly #clock: Clock;
+  /** By type and key. */
+  readonly #copies = new Map<string, Copy>();
+
+  constructor(subscriptions: Subscriptions, clock: Clock) {
+    this.#subscriptions = subscriptions;
+    this.#clock = clock;
+  }
+
+  async open(subject: FeedSubject, options: MirrorOptions): Promise<Mirror> {
+    const { signal, timeoutMs = DEFAULT_TIMEOUT_MS, maxBytes = DEFAULT_MAX_BYTES } = options;
+    const clock = this.#clock;
+    const name = `${subject.type} ${subject.key}`;
+    const known = this.#copies.get(name);
+    const copy = known?.failure === null ? known : new Copy(this.#subscriptions, subject);
+    this.#copies.set(name, copy);
+    copy.users++;
+    copy.maxBytes = Math.max(copy.maxBytes, maxBytes);
+    let isOpen = true;
+    const close = (): void => {
+      if (!isOpen) return;
+      isOpen = false;
+      if (--copy.users > 0) return;
+      copy.feed.close();
+      if (this.#copies.get(name) === copy) this.#copies.delete(name);
+    };
+    copy.update();
+    const isOver = (): boolean => copy.at >= 0 || copy.failure !== null || signal?.aborted === true;
+    await copy.changed.until(clock, isOver, timeoutMs, (wake) => onAbort([signal], wake));
+    if (copy.at < 0 || copy.failure !== null) {
+      close();
+      if (copy.failure !== null) throw copy.failure;
+      if (signal?.aborted) throw new SmaltiError('ABORTED', 'the call was aborted by its caller');
+      const text = `timed out after ${timeoutMs} ms waiting for the content of ${toText(subject.key)}`;
+      throw new SmaltiError('TIMEOUT', text, { retryable: true });
+    }
+    return {
+      get ageMs() {
+        return clock.now() - copy.confirmedAt;
+      },
+      close,
+      [Symbol.dispose]: close,
+    };
+  }
+
+  /** Must be called after each frame, and when the client has ended. */
+  update(): void {
+    const { link } = this.#subscriptions;
+    for (const copy of this.#copies.values()) {
+      copy.update();
+      if (copy.failure === null && copy.at >= link.seen) copy.confirmedAt = link.confirmedAt;
+    }
+  }
+
+  /** Returns true if every mirror that can be read includes the log up to this index. */
+  include(index: number): boolean {
+    for (const { at, failure } of this.#copies.values())
+      if (at >= 0 && at < index && failure === null) return false;
+    return true;
+  }
+
+  /** @throws SmaltiError `BAD_OPTION` if the key is not mirrored, or the error that has ended its mirror. */
+  peek(query: KvQuery): KvResult {
+    const key = 'key' in query ? query.key : '';
+    const copy = this.#copies.get(`${TYPES[query.op]} ${key}`);
+    const result = copy !== undefined && copy.at >= 0 ? copy.peek(query) : undefined;
+    if (result !== undefined) return result;
+    const text = `peek reads a local copy, and this client has none of ${toText(key)}: await mirror() first, or use get`;
+    throw new SmaltiError('BAD_OPTION', text);
+  }
+}
+
+/** The type of the collection that each query of `peek` reads. */
+const TYPES: Readonly<Record<string, FeedSubject['type']>> = {
+  get: 'string',
+  hget: 'hash',
+  shas: 'set',
+  lrange: 'list',
+};

@@ -1,0 +1,22 @@
+import type { Clock, Logger, Random } from '@smalti/core';
+
+/** A connection that carries binary messages. */
+export interface ClientSocket {
+  send(frame: Uint8Array): void;
+  close(): void;
+}
+
+/** A socket calls these in later turns. */
+export interface SocketEvents {
+  opened(): void;
+  received(frame: Uint8Array): void;
+  closed(): void;
+}
+
+/** The services that a client needs from its host. The simulator supplies its own. */
+export interface ClientPlatform {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  dial(url: string, events: SocketEvents): ClientSocket;
+}

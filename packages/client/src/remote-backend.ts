@@ -1,0 +1,163 @@
+import {
+  type CallOptions,
+  type Looked,
+  Notifier,
+  type Observation,
+  type ObservedQuery,
+  type Placed,
+  type ReadConsistency,
+  type RemoteBackend,
+} from '@smalti/collections/backend';
+import { SmaltiError } from '@smalti/core';
+import {
+  type KvCommand,
+  type KvCondition,
+  type KvQuery,
+  type KvResult,
+  kvResults,
+} from '@smalti/keyspace/wire';
+import { lostPages } from './calls.ts';
+import type { Connection } from './connection.ts';
+import type { Answer } from './protocol/frames.ts';
+import { decodePlain, encodePlain } from './protocol/plain-value.ts';
+import { RemoteFeed } from './subscriptions.ts';
+
+const NOTHING = new Uint8Array(0);
+
+/** Returns the backend on which the typed API of a client runs. */
+export function remoteBackend(connection: Connection): RemoteBackend {
+  const { link, subscriptions, mirrors, platform } = connection;
+  const read = async (
+    query: KvQuery,
+    consistency: ReadConsistency,
+    conditions: boolean,
+    options?: CallOptions,
+  ) =>
+    (await connection.read({ query: encode(query), conditions }, consistency, { operation: query }, options))
+      .answer;
+  return {
+    async execute(command, options) {
+      const kind = isRenewal(command) ? 'renewal' : 'write';
+      const { answer } = await connection.call(
+        { kind, payload: encode(command), operation: command },
+        options,
+      );
+      return placedOf(answer);
+    },
+    downgrades: true,
+    query: async (query, consistency, options) => placedOf(await read(query, consistency, false, options)),
+    async *pages(query, consistency, options) {
+      for await (const { result } of pagesOf(connection, query, consistency, false, options)) yield result;
+    },
+    peek: (query) => mirrors.peek(query),
+    view: {
+      async look(query, options) {
+        const consistency = options === undefined ? 'weak' : (options.consistency ?? 'strong');
+        const answer = await read(query, consistency, true, options);
+        return { result: placedOf(answer).result, conditions: conditionsOf(answer), at: answer.index };
+      },
+      lookPages: (query) => pagesOf(connection, query, 'weak', true),
+      async holds(conditions) {
+        const payload = encode(conditions);
+        const { answer } = await connection.call({
+          kind: 'weak',
+          payload,
+          request: { holds: payload },
+          operation: null,
+        });
+        return conditions.map((_, at) => answer.results[0]?.[at] === 1);
+      },
+      observe: (query) => observe(connection, query),
+      feed: (request) => new RemoteFeed(subscriptions, request),
+      mirror: (subject, options) => mirrors.open(subject, options),
+    },
+    clock: platform.clock,
+    random: platform.random,
+    logger: platform.logger,
+    ended: link.ended,
+    time: () => link.time(),
+    applied: () => link.seen,
+    reaches: (index, options) => connection.reaches(index, options),
+  };
+}
+
+/** A renewal is idempotent, and a late copy cannot revive a lease that has ended. So it needs no session. */
+function isRenewal(command: KvCommand): boolean {
+  return (
+    (command.op === 'acquire' && command.when === 'held') ||
+    (command.op === 'settle' && command.how === 'keep')
+  );
+}
+
+function encode(value: unknown): Uint8Array {
+  try {
+    return encodePlain(value);
+  } catch (cause) {
+    throw new SmaltiError('ENCODING', (cause as Error).message, { outcome: 'not-applied', cause });
+  }
+}
+
+function placedOf({ results, index, term }: Answer): Placed {
+  return { result: kvResults.decode(results[0] ?? NOTHING), at: { index, term } as Placed['at'] };
+}
+
+function conditionsOf({ conditions }: Answer): readonly KvCondition[] {
+  return conditions.length === 0 ? [] : (decodePlain(conditions) as KvCondition[]);
+}
+
+/** Fetches the pages of a result as the loop advances. The node holds their snapshot until the last one, or until the loop is left. */
+async function* pagesOf(
+  connection: Connection,
+  query: KvQuery,
+  consistency: ReadConsistency,
+  conditions: boolean,
+  options?: CallOptions,
+): AsyncIterable<Omit<Looked, 'at'>> {
+  const cancel = (id: number, { more }: Answer): void => {
+    if (more) connection.link.send({ id, cancel: true });
+  };
+  const read = { query: encode(query), conditions, paged: true };
+  const first = await connection.read(read, consistency, { operation: query, orphaned: cancel }, options);
+  const { epoch } = connection;
+  let { answer } = first;
+  try {
+    for (;;) {
+      for (const [at, page] of answer.results.entries())
+        yield { result: kvResults.decode(page), conditions: at === 0 ? conditionsOf(answer) : [] };
+      if (!answer.more) return;
+      if (epoch !== connection.epoch) throw lostPages();
+      const request = { nextPages: first.id };
+      ({ answer } = await connection.call(
+        { kind: 'page', payload: NOTHING, request, operation: null },
+        options,
+      ));
+    }
+  } finally {
+    cancel(first.id, answer);
+  }
+}
+
+function observe({ subscriptions }: Connection, query: ObservedQuery): Observation {
+  const changed = new Notifier();
+  let current: KvResult | undefined;
+  let failure: SmaltiError | null = null;
+  const id = subscriptions.add({
+    request: () => ({ observe: encode(query) }),
+    receive({ answer }) {
+      if (answer != null) current = placedOf(answer).result;
+      changed.notify();
+    },
+    fail(error) {
+      failure = error;
+      changed.notify();
+    },
+  });
+  return {
+    current() {
+      if (failure !== null) throw failure;
+      return current;
+    },
+    changed: changed.listen,
+    close: () => subscriptions.remove(id),
+  };
+}

@@ -1,0 +1,133 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  type CloseOptions,
+  Collections,
+  onAbort,
+  READ_OPTIONS,
+  type ReadOptions,
+  readOptions,
+} from '@smalti/collections/backend';
+import { type Codec, SmaltiError } from '@smalti/core';
+import type { CallsOf, MachineCommand, MachineDefinition, MachineQuery } from '@smalti/machine';
+import type { Connection } from './connection.ts';
+import type { Answer } from './protocol/frames.ts';
+import { remoteBackend } from './remote-backend.ts';
+
+/** A process's connection to a cluster, with the typed API. It stores no data and is no member. */
+export class SmaltiClient extends Collections implements AsyncDisposable {
+  /** Resolves with the reason if the nodes refuse this client for good, for example because its password was changed. */
+  readonly failed: Promise<SmaltiError>;
+  readonly #connection: Connection;
+
+  /** `connectSmalti` creates it. */
+  constructor(connection: object) {
+    super(remoteBackend(connection as Connection));
+    this.#connection = connection as Connection;
+    this.failed = failureOf(this.#connection);
+  }
+
+  /** Drains locks and jobs as {@link Collections.close} describes, waits for pending writes, and disconnects. */
+  override async close(options?: CloseOptions): Promise<void> {
+    await super.close(options);
+    await this.#connection.close();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+}
+
+/** The part of a state machine that a client needs. */
+export interface MachineCodecs<Command, Query, Result> {
+  readonly signature: string;
+  readonly commands: Codec<Command>;
+  readonly queries: Codec<Query>;
+  readonly results: Codec<Result>;
+}
+
+/** A connection to a cluster that runs a custom state machine. */
+export class MachineClient<Command, Query, Result> implements AsyncDisposable {
+  /** Resolves with the reason if the nodes refuse this client for good. */
+  readonly failed: Promise<SmaltiError>;
+  readonly #connection: Connection;
+  readonly #codecs: MachineCodecs<Command, Query, Result>;
+
+  /** `connectSmalti` creates it. */
+  constructor(connection: object, codecs: MachineCodecs<Command, Query, Result>) {
+    this.#connection = connection as Connection;
+    this.#codecs = codecs;
+    this.failed = failureOf(this.#connection);
+  }
+
+  /**
+   * Applies a command exactly once, and resolves with its result. Calls take effect in call order.
+   * @throws SmaltiError `REJECTED` if the machine rejects the command. For any error, `outcome` says whether the command was applied.
+   */
+  async execute(command: Command, options: CallOptions = {}): Promise<Result> {
+    const call = readOptions('a command', options, CALL_OPTIONS);
+    const payload = encode(this.#codecs.commands, command);
+    return this.#resultOf(await this.#connection.call({ kind: 'write', payload, operation: null }, call));
+  }
+
+  /** Runs a query on a node. By default the read is linearizable. */
+  async query(query: Query, options: ReadOptions = {}): Promise<Result> {
+    const { consistency = 'strong', ...call } = readOptions('a query', options, READ_OPTIONS);
+    const read = { query: encode(this.#codecs.queries, query) };
+    return this.#resultOf(await this.#connection.read(read, consistency, { operation: null }, call));
+  }
+
+  /** Waits for the commands in flight, and disconnects. */
+  close(): Promise<void> {
+    return this.#connection.close();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  #resultOf({ answer }: { readonly answer: Answer }): Result {
+    return this.#codecs.results.decode(answer.results[0]?.slice() ?? new Uint8Array(0));
+  }
+}
+
+/** A client of a machine from `defineMachine`. It has one typed function for each command and query. */
+export class DefinedClient<Commands, Queries> extends MachineClient<MachineCommand, MachineQuery, unknown> {
+  /** Each function validates its input, and then behaves like {@link execute}. */
+  readonly commands: CallsOf<Commands, CallOptions>;
+  /** Each function validates its input, and then behaves like {@link query}. */
+  readonly queries: CallsOf<Queries, ReadOptions>;
+
+  /** `connectSmalti` creates it. */
+  constructor(connection: object, machine: MachineDefinition<Commands, Queries>) {
+    super(connection, { signature: machine.signature, ...machine.codecs });
+    const commands = machine.commandNames.map((name) => [
+      name,
+      async (input: never, options?: CallOptions) => this.execute(machine.command(name, input), options),
+    ]);
+    const queries = machine.queryNames.map((name) => [
+      name,
+      async (input: never, options?: ReadOptions) => this.query(machine.query(name, input), options),
+    ]);
+    this.commands = Object.freeze(Object.fromEntries(commands));
+    this.queries = Object.freeze(Object.fromEntries(queries));
+  }
+}
+
+function encode<T>(codec: Codec<T>, value: T): Uint8Array {
+  try {
+    return codec.encode(value);
+  } catch (cause) {
+    const text = `the machine's codec rejected the call: ${(cause as Error).message}`;
+    throw new SmaltiError('ENCODING', text, { outcome: 'not-applied', cause });
+  }
+}
+
+function failureOf({ link }: Connection): Promise<SmaltiError> {
+  return new Promise((resolve) => {
+    onAbort([link.ended], (reason) => {
+      if ((reason as SmaltiError).code !== 'GROUP_CLOSED') resolve(reason as SmaltiError);
+    });
+  });
+}

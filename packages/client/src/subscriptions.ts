@@ -1,0 +1,238 @@
+import {
+  type Feed,
+  type FeedChange,
+  type FeedContent,
+  type FeedRequest,
+  type FeedStart,
+  type Listen,
+  Notifier,
+  onAbort,
+} from '@smalti/collections/backend';
+import { SmaltiError } from '@smalti/core';
+import { Fifo, type KvResult, kvResults, latin1Of } from '@smalti/keyspace/wire';
+import type { Link } from './link.ts';
+import { type Answer, type Change, errorOf, type OutgoingRequest, type Reply } from './protocol/frames.ts';
+import { changeBytes, END_OF_ENTRY, FEED_WINDOW_BYTES, MAX_SUBSCRIPTIONS } from './protocol/limits.ts';
+import { encodePlain } from './protocol/plain-value.ts';
+
+/** A request that lasts, and is repeated on every new connection. */
+export interface Subscription {
+  /** Returns the request for the current connection. */
+  request(): OutgoingRequest;
+  receive(reply: Reply): void;
+  /** The node has sent every change up to this log index. */
+  caughtUp?(index: number): void;
+  fail(error: SmaltiError): void;
+}
+
+/** The subscriptions of a client. */
+export class Subscriptions {
+  readonly link: Link;
+  readonly #nextId: () => number;
+  readonly #all = new Map<number, Subscription>();
+
+  constructor(link: Link, nextId: () => number) {
+    this.link = link;
+    this.#nextId = nextId;
+  }
+
+  get size(): number {
+    return this.#all.size;
+  }
+
+  /** Returns the id. The subscription fails at once if it cannot be made. */
+  add(subscription: Subscription): number {
+    const { link } = this;
+    const id = this.#nextId();
+    if (link.ended.aborted) subscription.fail(link.ended.reason);
+    else if (this.#all.size >= MAX_SUBSCRIPTIONS) subscription.fail(tooManySubscriptions());
+    else {
+      this.#all.set(id, subscription);
+      if (link.isUp) this.#send(id, subscription);
+    }
+    return id;
+  }
+
+  remove(id: number): void {
+    if (this.#all.delete(id)) this.link.send({ id, cancel: true });
+  }
+
+  connected(): void {
+    for (const [id, subscription] of this.#all) this.#send(id, subscription);
+  }
+
+  receive(reply: Reply): void {
+    const subscription = this.#all.get(reply.id);
+    if (reply.failure == null) subscription?.receive(reply);
+    else if (this.#all.delete(reply.id)) subscription?.fail(errorOf(reply.failure));
+  }
+
+  caughtUp(ids: readonly number[], index: number): void {
+    for (const id of ids) this.#all.get(id)?.caughtUp?.(index);
+  }
+
+  end(reason: SmaltiError): void {
+    const all = [...this.#all.values()];
+    this.#all.clear();
+    for (const subscription of all) subscription.fail(reason);
+  }
+
+  #send(id: number, subscription: Subscription): void {
+    const request = subscription.request();
+    this.link.send({ id, ...request }, (request.follow?.subject ?? request.observe)?.length ?? 0);
+  }
+}
+
+export function tooManySubscriptions(): SmaltiError {
+  const text = `a client can have at most ${MAX_SUBSCRIPTIONS} watches, mirrors, paged reads and waits at a time: end some, or use a second client`;
+  return new SmaltiError('OVERLOADED', text, { retryable: true });
+}
+
+interface Content {
+  readonly at: number;
+  readonly pages: readonly Uint8Array[];
+}
+
+/** Extends a feed request for mirrors. */
+export interface RemoteFeedRequest extends FeedRequest {
+  readonly contentOnly?: boolean;
+  /** Returns the error for a content of this size, or null if it may be that large. */
+  readonly checkSize?: (bytes: number) => SmaltiError | null;
+}
+
+/** A feed whose cursor is on a node. It buffers a window of changes, and resumes after the last one on any node. */
+export class RemoteFeed implements Feed, Subscription {
+  /** The feed has received every change up to here. */
+  position: FeedStart;
+  readonly #subscriptions: Subscriptions;
+  readonly #request: RemoteFeedRequest;
+  readonly #id: number;
+  readonly #changed = new Notifier();
+  readonly #events = new Fifo<FeedChange | Content>();
+  readonly #unlisten: () => void;
+  /** True if the node may choose the start. That holds only for a request that is sent in the call itself. */
+  #startsNow: boolean;
+  /** The pages of a content that is not complete yet. */
+  #pages: Uint8Array[] = [];
+  #pageBytes = 0;
+  #bufferedBytes = 0;
+  /** The credit that the node has left. */
+  #credit = 0;
+  #failure: SmaltiError | null = null;
+
+  constructor(subscriptions: Subscriptions, request: RemoteFeedRequest) {
+    this.#subscriptions = subscriptions;
+    this.#request = request;
+    this.position = request.from ?? { index: subscriptions.link.seen, ordinal: Number.POSITIVE_INFINITY };
+    this.#startsNow = request.from === null;
+    this.#id = subscriptions.add(this);
+    this.#startsNow = false;
+    this.#unlisten = onAbort([request.signal], () => subscriptions.remove(this.#id));
+  }
+
+  readonly changed: Listen = this.#changed.listen;
+
+  next(): FeedChange | 'content' | null {
+    for (;;) {
+      const event = this.#events.at(0);
+      if (event === undefined && this.#failure !== null) throw this.#failure;
+      if (event === undefined) return null;
+      if ('pages' in event) return 'content';
+      this.#take(bytesOf(event));
+      const following = this.#events.at(0);
+      if (!this.#request.merges || following === undefined || 'pages' in following) return event;
+    }
+  }
+
+  content(): FeedContent & { results(): Iterable<KvResult> } {
+    const content = this.#events.at(0) as Content;
+    this.#take(FEED_WINDOW_BYTES);
+    function* results(): Iterable<KvResult> {
+      for (const page of content.pages) yield kvResults.decode(page);
+    }
+    async function* pages(): AsyncIterable<KvResult> {
+      yield* results();
+    }
+    return { at: content.at, identity: content, pages, results };
+  }
+
+  close(): void {
+    this.#unlisten();
+    this.#subscriptions.remove(this.#id);
+  }
+
+  request(): OutgoingRequest {
+    const { key, type, content, merges, contentOnly = false } = this.#request;
+    const { index, ordinal } = this.position;
+    this.#pages = [];
+    this.#pageBytes = 0;
+    this.#credit = Math.max(0, FEED_WINDOW_BYTES - this.#bufferedBytes);
+    const start = { index, ordinal: ordinal === undefined ? null : Math.min(ordinal, END_OF_ENTRY) };
+    const subject = encodePlain({ key, type, content });
+    return {
+      follow: { subject, merges, contentOnly, credit: this.#credit, ...(this.#startsNow ? {} : start) },
+    };
+  }
+
+  receive({ change, content }: Reply): void {
+    if (change != null) this.#receiveChange(change);
+    else if (content != null) this.#receivePages(content);
+  }
+
+  caughtUp(index: number): void {
+    if (index >= this.position.index) this.position = { index, ordinal: Number.POSITIVE_INFINITY };
+  }
+
+  fail(error: SmaltiError): void {
+    this.#failure = error;
+    this.#changed.notify();
+  }
+
+  #receiveChange({ index, ordinal, member, value }: Change): void {
+    const change = { index, ordinal, type: this.#request.type, member: textOf(member), item: textOf(value) };
+    this.position = { index, ordinal };
+    this.#add(change, bytesOf(change));
+  }
+
+  #receivePages({ results, index, more }: Answer): void {
+    for (const page of results) {
+      this.#pages.push(page);
+      this.#pageBytes += page.length;
+    }
+    const error = this.#request.checkSize?.(this.#pageBytes) ?? null;
+    if (error !== null) {
+      this.#pages = [];
+      this.close();
+      this.fail(error);
+    }
+    if (more || error !== null) return;
+    this.position = { index, ordinal: Number.POSITIVE_INFINITY };
+    this.#add({ at: index, pages: this.#pages }, FEED_WINDOW_BYTES);
+    this.#pages = [];
+    this.#pageBytes = 0;
+  }
+
+  #add(event: FeedChange | Content, bytes: number): void {
+    this.#events.add(event);
+    this.#bufferedBytes += bytes;
+    this.#credit -= bytes;
+    this.#changed.notify();
+  }
+
+  #take(bytes: number): void {
+    this.#events.shift();
+    this.#bufferedBytes -= bytes;
+    const credit = FEED_WINDOW_BYTES - this.#bufferedBytes - this.#credit;
+    if (credit < FEED_WINDOW_BYTES / 2) return;
+    this.#credit += credit;
+    this.#subscriptions.link.send({ id: this.#id, credit });
+  }
+}
+
+function textOf(bytes: Uint8Array | null | undefined): string | null {
+  return bytes == null ? null : latin1Of(bytes, 0);
+}
+
+function bytesOf({ member, item }: FeedChange): number {
+  return changeBytes(member, item as string | null);
+}

@@ -1,0 +1,297 @@
+import { createHash, randomBytes } from 'node:crypto';
+import { MAX_CALLS_PER_LANE, type Read, type Write } from '@smalti/client/internal';
+import {
+  type ClientSessionId,
+  type CommandId,
+  type Cursor,
+  SmaltiError,
+  type Timer,
+  toClientSessionId,
+} from '@smalti/core';
+import { Fifo, type KvQuery, READ_BARRIER } from '@smalti/keyspace';
+import { type Gateway, gatewayOf, usesKeyspace } from '@smalti/node/internal';
+import type { Consistency, GroupHandle } from '@smalti/raft';
+import { callErrorOf, decodeCommand, decodeQuery, isNodeFault } from './call-codec.ts';
+import type { ClientContext, Outbox } from './client-context.ts';
+import type { ClientViews } from './client-views.ts';
+
+const SECRET_BYTES = 32;
+/** While calls wait, the group's capacity and the machine version are checked at this interval. */
+const POLL_MS = 10;
+/** A new group reaches the newest machine version within moments. A command waits this long for it. */
+const VERSION_WAIT_MS = 2_000;
+/** Bounds the answers that can arrive at once for a client that has stopped reading. */
+const MAX_READS_IN_FLIGHT = 256;
+/** A client has three lanes of calls. */
+const MAX_PENDING_CALLS = 3 * MAX_CALLS_PER_LANE;
+/** The errors of `Group.outcome` that are verdicts of the session table, and so the same on every node. */
+const VERDICTS: ReadonlySet<string> = new Set([
+  'REJECTED',
+  'COMMAND_SKIPPED',
+  'REPLY_GONE',
+  'SESSION_UNKNOWN',
+  'ENCODING',
+]);
+
+interface Waiting {
+  readonly bytes: number;
+  /** Returns false if the call has to wait. */
+  readonly start: () => boolean;
+}
+
+/**
+ * The commands and queries of one connection. Numbered writes and strong reads go through one handle in the order of their arrival.
+ *
+ * Only the session table settles a numbered write, because another node may have sent a copy of it. So a refusal becomes a fill, which uses
+ * the number up or finds the result of that copy. Any other failure ends the connection, and the client resends.
+ */
+export class ClientCalls {
+  /** The payload bytes of the calls that have not been started. */
+  waitingBytes = 0;
+  readonly #context: ClientContext;
+  readonly #outbox: Outbox;
+  readonly #views: ClientViews;
+  readonly #gateway: Gateway<unknown>;
+  readonly #handle: GroupHandle<unknown, unknown, unknown>;
+  readonly #ordered = new Fifo<Waiting>();
+  readonly #weak = new Fifo<Waiting>();
+  readonly #inFlight = { writes: 0, fills: 0, reads: 0, renewals: 0 };
+  #session: ClientSessionId | null = null;
+  /** The session that this connection has opened. No other connection may close it. */
+  #opened: ClientSessionId | null = null;
+  #opening: Timer | null = null;
+  #poll: Timer | null = null;
+  #isStopped = false;
+
+  constructor(context: ClientContext, outbox: Outbox, views: ClientViews) {
+    this.#context = context;
+    this.#outbox = outbox;
+    this.#views = views;
+    this.#gateway = gatewayOf<unknown>(context.service);
+    this.#handle = context.group.handle();
+  }
+
+  /** True while the verdict of a refused write is pending. Ending the connection before it would repeat the refusal for ever. */
+  get isFilling(): boolean {
+    return this.#inFlight.fills > 0;
+  }
+
+  openSession(id: number): void {
+    const { group, clock, sessions } = this.#context;
+    if (this.#opening !== null) throw protocolError('a session is already being opened');
+    const secret = randomBytes(SECRET_BYTES);
+    const open = async (): Promise<void> => {
+      this.#session = await group.openSession({ id: this.#sessionOf(secret) });
+      this.#opened = this.#session;
+      this.#opening = null;
+      this.#outbox.send({ id, answer: { results: [secret] } });
+    };
+    this.#opening = clock.setTimer(sessions.take(clock.now()), () => {
+      open().catch((error: unknown) => this.#outbox.end(callErrorOf(error)));
+    });
+  }
+
+  resumeSession(secret: Uint8Array): void {
+    if (secret.length !== SECRET_BYTES) throw protocolError(`a session secret has ${secret.length} bytes`);
+    this.#session = this.#sessionOf(secret);
+  }
+
+  /** A session that was opened elsewhere expires instead: a delayed copy of its opening entry could reopen it, and repeat its writes. */
+  goodbye(): void {
+    const { writes, fills } = this.#inFlight;
+    const session = this.#opened;
+    if (session === null || writes + fills + this.#ordered.size > 0) return;
+    this.#opened = null;
+    this.#session = null;
+    this.#context.group.closeSession?.(session);
+    this.#context.sessions.refund();
+  }
+
+  write(id: number, write: Write): void {
+    if (write.sequence === 0) {
+      this.#renew(id, write.command);
+      return;
+    }
+    if (this.#session === null) throw protocolError('a numbered write has no session');
+    if (!Number.isSafeInteger(write.sequence) || write.through >= write.sequence)
+      throw protocolError(`write ${write.sequence} acknowledges the replies through ${write.through}`);
+    const as = { session: this.#session, sequence: write.sequence };
+    const arrivedAt = this.#context.clock.now();
+    this.#add(this.#ordered, write.command.length, () => this.#submit(id, as, write, arrivedAt));
+  }
+
+  read(id: number, read: Read): void {
+    this.#add(read.weak ? this.#weak : this.#ordered, read.query.length, () => this.#ask(id, read));
+  }
+
+  /** Starts the waiting calls for which there is room. */
+  pump(): void {
+    for (const line of [this.#ordered, this.#weak]) {
+      for (let call = line.at(0); call !== undefined && !this.#isStopped && call.start(); call = line.at(0)) {
+        line.shift();
+        this.waitingBytes -= call.bytes;
+      }
+    }
+    if (this.#isStopped || this.#ordered.size + this.#weak.size === 0) return;
+    this.#poll ??= this.#context.clock.setTimer(POLL_MS, () => {
+      this.#poll = null;
+      this.pump();
+    });
+  }
+
+  /** Starts no further call. The writes in flight still settle. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#poll?.cancel();
+    this.#opening?.cancel();
+    void this.#handle.close();
+  }
+
+  /** A client presents a secret and never an id, because ids appear in logs and errors. */
+  #sessionOf(secret: Uint8Array): ClientSessionId {
+    const hash = createHash('sha256').update(
+      `smalti client session\0${this.#context.group.status().cluster}\0`,
+    );
+    return toClientSessionId(hash.update(secret).digest('hex').slice(0, 32));
+  }
+
+  #add(line: Fifo<Waiting>, bytes: number, start: () => boolean): void {
+    const { writes, fills, reads } = this.#inFlight;
+    if (this.#ordered.size + this.#weak.size + writes + fills + reads >= MAX_PENDING_CALLS)
+      throw protocolError(`more than ${MAX_PENDING_CALLS} calls are in flight`);
+    line.add({ bytes, start });
+    this.waitingBytes += bytes;
+  }
+
+  #submit(id: number, as: CommandId, write: Write, arrivedAt: number): boolean {
+    const { service, clock } = this.#context;
+    const gateway = this.#gateway;
+    if (this.#handle.hasRoom?.(write.command.length) === false) return false;
+    if (write.fill)
+      return this.#fill(id, as, new SmaltiError('ABORTED', 'the client has given the write up'));
+    let command: unknown;
+    try {
+      command = decodeCommand(service, write.command);
+    } catch (error) {
+      return this.#fill(id, as, callErrorOf(error));
+    }
+    const verdict = gateway.admitOrDowngrade(command);
+    if (verdict.refused === 'version' && clock.now() < arrivedAt + VERSION_WAIT_MS) return false;
+    // The writes in flight may need less memory than is reserved for them.
+    if (verdict.refused === 'memory' && this.#inFlight.writes > 0) return false;
+    if (verdict.refused !== null) return this.#fill(id, as, gateway.errorOf(verdict));
+    this.#inFlight.writes++;
+    this.#handle.submit(
+      verdict.command,
+      (error, executed) => {
+        this.#inFlight.writes--;
+        gateway.release(verdict);
+        if (executed !== null) this.#answer(id, executed.result, executed.at, 'unknown');
+        else if (error !== null) this.#failWrite(id, as, error);
+      },
+      { as, through: write.through, first: write.first },
+    );
+    return true;
+  }
+
+  #failWrite(id: number, as: CommandId, error: SmaltiError): void {
+    if (!isNodeFault(error)) this.#fill(id, as, error);
+    // The number may be unused, and later calls have already passed it.
+    if (isNodeFault(error) || error.code === 'COMMAND_TOO_LARGE') this.#outbox.end(error);
+  }
+
+  /** Uses the number up, and replies with `refusal` unless a copy of the write was applied. */
+  #fill(id: number, as: CommandId, refusal: SmaltiError): true {
+    const outbox = this.#outbox;
+    this.#inFlight.fills++;
+    this.#context.group.outcome(as).then(
+      (outcome) => {
+        this.#inFlight.fills--;
+        const { code, message, retryable, details, cause } = refusal;
+        if (outcome.applied) this.#answer(id, outcome.results[0], outcome.at, 'unknown');
+        else
+          outbox.fail(
+            id,
+            new SmaltiError(code, message, { outcome: 'not-applied', retryable, details, cause }),
+          );
+      },
+      (error: SmaltiError) => {
+        this.#inFlight.fills--;
+        if (VERDICTS.has(error.code)) outbox.fail(id, error);
+        else outbox.end(error);
+      },
+    );
+    return true;
+  }
+
+  #renew(id: number, bytes: Uint8Array): void {
+    const { service, renewals } = this.#context;
+    const command = decodeCommand(service, bytes);
+    if (this.#gateway.rules.priorityOf(command) !== 'renewal')
+      throw protocolError('only a lease renewal may have no sequence number');
+    if (this.#inFlight.renewals >= MAX_CALLS_PER_LANE)
+      throw protocolError(`more than ${MAX_CALLS_PER_LANE} lease renewals are in flight`);
+    this.#inFlight.renewals++;
+    void renewals
+      .execute(command)
+      .then(
+        ({ result, at }) => this.#answer(id, result, at, 'unknown'),
+        (error: unknown) => this.#fail(id, error),
+      )
+      .then(() => this.#inFlight.renewals--);
+  }
+
+  #ask(id: number, read: Read): boolean {
+    const { service } = this.#context;
+    if (this.#outbox.isCongested || this.#inFlight.reads >= MAX_READS_IN_FLIGHT) return false;
+    // A fill does not go through the handle, so the handle cannot order a read after it.
+    if (!read.weak && (this.isFilling || this.#handle.hasRoom?.(null) === false)) return false;
+    const { maxAgeMs } = read;
+    const consistency: Consistency = read.weak ? 'weak' : maxAgeMs == null ? 'strong' : { maxAgeMs };
+    let query: unknown;
+    try {
+      query = decodeQuery(service, read.query);
+    } catch (error) {
+      this.#fail(id, error);
+      return true;
+    }
+    const isLook = usesKeyspace(service) && (read.conditions || read.paged);
+    this.#inFlight.reads++;
+    this.#handle.ask(
+      isLook ? READ_BARRIER : query,
+      (error, answer) => {
+        this.#inFlight.reads--;
+        // The read may have passed a write that the client will resend.
+        if (this.#isStopped) return;
+        if (answer === null) this.#fail(id, error);
+        else if (isLook) this.#views.look(id, query as KvQuery, read);
+        else this.#answer(id, answer.result, answer.at, 'none');
+      },
+      { consistency },
+    );
+    return true;
+  }
+
+  #answer(id: number, result: unknown, { index, term }: Cursor, outcome: 'unknown' | 'none'): void {
+    let bytes: Uint8Array;
+    try {
+      bytes = this.#context.service.machine.results.encode(result);
+    } catch (error) {
+      const text = `the machine's codec rejected the result: ${callErrorOf(error).message}`;
+      this.#outbox.fail(id, new SmaltiError('ENCODING', text, { outcome }));
+      return;
+    }
+    this.#outbox.send({ id, answer: { results: [bytes], index, term } }, bytes.length);
+  }
+
+  #fail(id: number, thrown: unknown): void {
+    const error = callErrorOf(thrown);
+    if (isNodeFault(error)) this.#outbox.end(error);
+    else this.#outbox.fail(id, error);
+  }
+}
+
+/** Returns the error for a request that no correct client sends. It ends the connection. */
+export function protocolError(text: string): SmaltiError {
+  return new SmaltiError('ENCODING', `invalid request: ${text}`);
+}

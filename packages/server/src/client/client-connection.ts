@@ -1,0 +1,229 @@
+import {
+  decodeClientFrame,
+  encodeNodeFrame,
+  failureOf,
+  type Hello,
+  MAX_LANE_BYTES,
+  type OutgoingReply,
+  PROTOCOL_VERSION,
+  type Request,
+} from '@smalti/client/internal';
+import { SmaltiError } from '@smalti/core';
+import { usesKeyspace } from '@smalti/node/internal';
+import { callErrorOf } from './call-codec.ts';
+import { ClientCalls, protocolError } from './client-calls.ts';
+import type { ClientContext, Outbox } from './client-context.ts';
+import { ClientViews } from './client-views.ts';
+
+/** A node that is behind a new client has this long to catch up. */
+const CATCH_UP_MS = 1_000;
+/** No read or feed proceeds while this many bytes are unsent. */
+const CONGESTED_BYTES = 1024 * 1024;
+/** The connection ends if the answers to calls in flight exceed this. */
+const MAX_UNSENT_BYTES = 64 * 1024 * 1024;
+/** The size of a reply besides its payload. */
+const REPLY_BYTES = 32;
+
+/** The socket of a client. */
+export interface ClientPort {
+  readonly remoteAddress: string | undefined;
+  /** The bytes that the operating system has not accepted yet. */
+  readonly unsentBytes: number;
+  /** @param written is called when the frame has left this process. */
+  send(frame: Uint8Array, written: () => void): void;
+  /** Closes the socket after the frames that were sent. */
+  close(): void;
+  /** Runs `work` after the input of this turn of the event loop. */
+  defer(work: () => void): void;
+}
+
+/** The node's side of one client connection. It does no I/O of its own, and sends at most one frame per turn. */
+export class ClientConnection implements Outbox {
+  readonly #context: ClientContext;
+  readonly #port: ClientPort;
+  readonly #views: ClientViews;
+  readonly #calls: ClientCalls;
+  #state: 'new' | 'greeting' | 'open' | 'ending' | 'closed' = 'new';
+  #reason: SmaltiError | null = null;
+  #replies: OutgoingReply[] = [];
+  #replyBytes = 0;
+  #isDue = false;
+  /** The node's position is not revealed before the client has been authenticated. */
+  #isAuthenticated = false;
+
+  constructor(context: ClientContext, port: ClientPort) {
+    this.#context = context;
+    this.#port = port;
+    this.#views = new ClientViews(context, this);
+    this.#calls = new ClientCalls(context, this, this.#views);
+  }
+
+  /** True once the client has been authenticated, until the connection ends. */
+  get isOpen(): boolean {
+    return this.#state === 'open';
+  }
+
+  /** The memory of the calls that wait, and of the replies that are unsent. */
+  get heldBytes(): number {
+    return this.#calls.waitingBytes + this.#unsentBytes;
+  }
+
+  get isCongested(): boolean {
+    return this.#unsentBytes >= CONGESTED_BYTES;
+  }
+
+  receive(frame: Uint8Array): void {
+    if (this.#hasEnded) return;
+    try {
+      decodeClientFrame(frame, (request) => {
+        this.#serve(request);
+        return !this.#hasEnded;
+      });
+      this.#calls.pump();
+      // Each of the two lanes that can wait may exceed its limit by one call.
+      if (this.#calls.waitingBytes > 2 * (MAX_LANE_BYTES + this.#context.maxCommandBytes))
+        throw protocolError(`${this.#calls.waitingBytes} bytes of calls are in flight`);
+    } catch (error) {
+      this.end(callErrorOf(error));
+    }
+  }
+
+  send(reply: OutgoingReply, bytes = 0): void {
+    if (this.#state === 'closed' || this.#unsentBytes > MAX_UNSENT_BYTES) {
+      this.end(new SmaltiError('OVERLOADED', `more than ${MAX_UNSENT_BYTES} bytes of replies are unread`));
+      return;
+    }
+    this.#replies.push(reply);
+    this.#replyBytes += bytes + REPLY_BYTES;
+    this.wake();
+  }
+
+  fail(id: number, error: SmaltiError): void {
+    this.send({ id, failure: failureOf(error) }, error.message.length);
+  }
+
+  wake(): void {
+    if (this.#isDue || this.#state === 'closed') return;
+    this.#isDue = true;
+    this.#port.defer(() => this.#flush());
+  }
+
+  end(reason: SmaltiError): void {
+    this.wake();
+    if (this.#hasEnded) return;
+    this.#reason = reason;
+    this.#state = 'ending';
+    this.#release();
+  }
+
+  /** Must be called when the socket has closed. */
+  closed(): void {
+    if (!this.#hasEnded) this.#release();
+    this.#state = 'closed';
+  }
+
+  get #hasEnded(): boolean {
+    return this.#state === 'ending' || this.#state === 'closed';
+  }
+
+  get #unsentBytes(): number {
+    return this.#replyBytes + this.#port.unsentBytes;
+  }
+
+  #release(): void {
+    this.#calls.stop();
+    this.#views.close();
+  }
+
+  #serve(request: Request): void {
+    const { id } = request;
+    const [calls, views] = [this.#calls, this.#views];
+    if (this.#state === 'new' && request.hello != null) this.#greet(request.hello);
+    else if (!this.isOpen) throw protocolError('a client must send a hello, and wait for the welcome');
+    else if (request.write != null) calls.write(id, request.write);
+    else if (request.read != null) calls.read(id, request.read);
+    else if (request.ping != null) this.wake();
+    else if (request.openSession != null) calls.openSession(id);
+    else if (request.resumeSession != null) calls.resumeSession(request.resumeSession);
+    else if (request.goodbye != null) calls.goodbye();
+    else if (request.nextPages != null) views.nextPages(id, request.nextPages);
+    else if (request.holds != null) views.holds(id, request.holds);
+    else if (request.reach != null) views.reach(id, request.reach);
+    else if (request.observe != null) views.observe(id, request.observe);
+    else if (request.follow != null) views.follow(id, request.follow);
+    else if (request.credit != null) views.grant(id, request.credit);
+    else if (request.cancel != null) views.cancel(id);
+    else throw protocolError('its kind is unknown');
+  }
+
+  #greet(hello: Hello): void {
+    const { group, maxCommandBytes } = this.#context;
+    if (hello.minVersion > PROTOCOL_VERSION || hello.maxVersion < PROTOCOL_VERSION) {
+      const text = `the client supports protocol versions ${hello.minVersion} to ${hello.maxVersion}, and this node ${PROTOCOL_VERSION}: upgrade the older one`;
+      throw new SmaltiError('VERSION_MISMATCH', text);
+    }
+    this.#authenticate(hello);
+    this.#isAuthenticated = true;
+    this.#state = 'greeting';
+    const cluster = this.#checkCluster(hello);
+    group.when.reaches('applied', hello.seen, { timeoutMs: CATCH_UP_MS }).then(
+      () => {
+        if (this.#hasEnded) return;
+        this.#state = 'open';
+        this.send({ welcome: { version: PROTOCOL_VERSION, cluster, maxCommandBytes } });
+      },
+      () => this.end(new SmaltiError('OFFLINE', `the node has not applied log index ${hello.seen}`)),
+    );
+  }
+
+  #authenticate({ password }: Hello): void {
+    const { access } = this.#context;
+    if (access.keepsOut(this.#port.remoteAddress)) {
+      const text = 'this node runs in protected mode without a password, so it serves only local clients';
+      throw new SmaltiError('DENIED', text);
+    }
+    if (!access.needsPassword || access.isPassword(Buffer.from(password).toString('latin1'))) return;
+    const why = password === '' ? 'is missing' : 'is wrong';
+    throw new SmaltiError('DENIED', `the password ${why}: pass the option password to connectSmalti`);
+  }
+
+  /** Returns the cluster id, if the client expects this cluster and its machine. */
+  #checkCluster(hello: Hello): string {
+    const { service, group } = this.#context;
+    const { cluster } = group.status();
+    if (cluster === null) throw new SmaltiError('OFFLINE', 'the node belongs to no cluster yet');
+    if (hello.cluster !== '' && hello.cluster !== cluster) {
+      const text = `the node belongs to cluster ${cluster}, and this client to ${hello.cluster}: check the addresses, or connect again after a restore`;
+      throw new SmaltiError('WRONG_CLUSTER', text);
+    }
+    const { signature } = service.machine;
+    if (hello.machine === signature || (hello.machine === '' && usesKeyspace(service))) return cluster;
+    const text = `the node runs the state machine ${signature}, and the client expects ${hello.machine || 'the keyspace'}: pass the same option machine to both`;
+    throw new SmaltiError('VERSION_MISMATCH', text);
+  }
+
+  #flush(): void {
+    const { service, group } = this.#context;
+    this.#isDue = false;
+    if (this.#state === 'closed') return;
+    this.#calls.pump();
+    // A reply that is sent from here on would schedule an empty frame.
+    this.#isDue = true;
+    const caughtUp = this.#views.poll();
+    this.#isDue = false;
+    const replies = this.#replies;
+    const isHeldUp = this.isCongested || this.#views.hasMore;
+    this.#replies = [];
+    this.#replyBytes = 0;
+    const reason = this.#calls.isFilling ? null : this.#reason;
+    if (reason !== null) replies.push({ closing: failureOf(reason) });
+    const applied = group.status().applied.index;
+    const frame = { replies, caughtUp, applied, time: group.time ?? 0, online: service.online };
+    this.#port.send(encodeNodeFrame(this.#isAuthenticated ? frame : { replies }), () => {
+      if (isHeldUp) this.wake();
+    });
+    if (reason === null) return;
+    this.#state = 'closed';
+    this.#port.close();
+  }
+}

@@ -1,0 +1,275 @@
+import {
+  changeBytes,
+  END_OF_ENTRY,
+  encodePlain,
+  FEED_WINDOW_BYTES,
+  type Follow,
+  FRAME_BYTES,
+  MAX_SUBSCRIPTIONS,
+  type Read,
+  tooManySubscriptions,
+} from '@smalti/client/internal';
+import { conditionsOn, type FeedStart, LocalFeed, observedKeys } from '@smalti/collections/backend';
+import { SmaltiError } from '@smalti/core';
+import { type KvMachine, type KvQuery, type KvResult, kvResults, textOf } from '@smalti/keyspace';
+import { usesKeyspace } from '@smalti/node/internal';
+import { callErrorOf, decodeConditions, decodeQuery, decodeSubject } from './call-codec.ts';
+import type { ClientContext, Outbox } from './client-context.ts';
+
+/** Bounds the work of one part of a large result, whose pages may be nearly empty. */
+const MAX_PAGES_PER_PART = 16;
+const NO_VALUES: KvResult = { kind: 'values', values: [] };
+
+/** A request that lasts until it is cancelled or its connection ends. */
+interface Subscription {
+  /** Sends the pending replies. Returns true for a feed that has sent all its changes. */
+  poll?(): boolean;
+  grant?(credit: number): void;
+  readonly pages?: Pages;
+  close(): void;
+}
+
+/** The result of a query, encoded part by part from one snapshot. */
+class Pages {
+  readonly index: number;
+  readonly close: () => void;
+  readonly #pages: Iterator<KvResult>;
+
+  constructor(result: ReturnType<KvMachine['read']>, index: number) {
+    this.index = index;
+    this.#pages = (result.kind === 'stream' ? result.pages() : [result])[Symbol.iterator]();
+    this.close = result.kind === 'stream' ? () => result.release() : () => {};
+  }
+
+  next(): { readonly part: { results: Uint8Array[]; index: number; more: boolean }; readonly bytes: number } {
+    const part = { results: [] as Uint8Array[], index: this.index, more: true };
+    let bytes = 0;
+    while (part.more && bytes < FRAME_BYTES && part.results.length < MAX_PAGES_PER_PART) {
+      const page = this.#pages.next();
+      part.more = page.done !== true;
+      if (page.done === true) break;
+      const encoded = kvResults.encode(page.value);
+      part.results.push(encoded);
+      bytes += encoded.length;
+    }
+    return { part, bytes };
+  }
+}
+
+/** Serves the requests of one connection that read this node's copy of the keyspace: feeds, observations, conditions and paged reads. */
+export class ClientViews {
+  /** True if the last {@link poll} has sent only a part of a collection. */
+  hasMore = false;
+  readonly #context: ClientContext;
+  readonly #outbox: Outbox;
+  readonly #all = new Map<number, Subscription>();
+
+  constructor(context: ClientContext, outbox: Outbox) {
+    this.#context = context;
+    this.#outbox = outbox;
+  }
+
+  /** Answers a query together with its conditions, or with its first pages. */
+  look(id: number, query: KvQuery, { conditions, paged }: Read): void {
+    this.#guard(id, () => {
+      const machine = this.#machine;
+      const { index, term } = this.#context.group.status().applied;
+      const taken = conditions ? encodePlain(conditionsOn(query, machine)) : null;
+      const pages = new Pages(paged ? machine.read(query) : machine.query(query), index);
+      const { part, bytes } = pages.next();
+      if (!paged) part.more = false;
+      if (part.more) this.#add(id, { pages, close: pages.close });
+      else pages.close();
+      if (conditions && part.results.length === 0) part.results.push(kvResults.encode(NO_VALUES));
+      this.#outbox.send({ id, answer: { ...part, term, conditions: taken } }, bytes);
+    });
+  }
+
+  nextPages(id: number, readId: number): void {
+    this.#guard(id, () => {
+      const pages = this.#all.get(readId)?.pages;
+      if (pages === undefined) throw new SmaltiError('LINK_LOST', 'the paged read has ended; read again');
+      const { part, bytes } = pages.next();
+      if (!part.more) this.cancel(readId);
+      this.#outbox.send({ id, answer: part }, bytes);
+    });
+  }
+
+  holds(id: number, bytes: Uint8Array): void {
+    this.#guard(id, () => {
+      const machine = this.#machine;
+      const verdicts = Uint8Array.from(decodeConditions(bytes), (each) => Number(machine.holds(each)));
+      this.#outbox.send({ id, answer: { results: [verdicts], index: this.#applied() } }, verdicts.length);
+    });
+  }
+
+  reach(id: number, index: number): void {
+    this.#guard(id, () => {
+      const cancelled = new AbortController();
+      this.#add(id, { close: () => cancelled.abort() });
+      // The wait fails only if it is cancelled, or if the group ends, which ends the connection.
+      this.#context.group.when.reaches('applied', index, { signal: cancelled.signal }).then(
+        () => this.#outbox.send({ id, answer: { index } }),
+        () => {},
+      );
+    });
+  }
+
+  observe(id: number, bytes: Uint8Array): void {
+    this.#guard(id, () => {
+      const machine = this.#machine;
+      const query = decodeQuery(this.#context.service, bytes) as KvQuery;
+      const keys = observedKeys(query);
+      if (keys.length === 0) throw new SmaltiError('BAD_OPTION', `the query ${query.op} cannot be observed`);
+      let isDue = true;
+      const wake = (): void => {
+        isDue = true;
+        this.#outbox.wake();
+      };
+      const unfollows = keys.map((key) => machine.systemChanges.follow(key, wake));
+      this.#add(id, {
+        poll: () => {
+          if (!isDue || this.#outbox.isCongested) return false;
+          isDue = false;
+          const result = kvResults.encode(machine.query(query));
+          this.#outbox.send({ id, answer: { results: [result] } }, result.length);
+          return false;
+        },
+        close() {
+          for (const unfollow of unfollows) unfollow();
+        },
+      });
+    });
+  }
+
+  follow(id: number, follow: Follow): void {
+    this.#guard(id, () => this.#add(id, this.#feedOf(id, follow)));
+  }
+
+  grant(id: number, credit: number): void {
+    this.#all.get(id)?.grant?.(credit);
+    this.#outbox.wake();
+  }
+
+  cancel(id: number): void {
+    this.#all.get(id)?.close();
+    this.#all.delete(id);
+  }
+
+  /** Sends the pending replies of all subscriptions. Returns the ids of the feeds that have sent every change. */
+  poll(): number[] {
+    const caughtUp: number[] = [];
+    this.hasMore = false;
+    for (const [id, subscription] of this.#all) {
+      this.#guard(id, () => {
+        if (subscription.poll?.() === true) caughtUp.push(id);
+      });
+    }
+    return caughtUp;
+  }
+
+  close(): void {
+    for (const id of this.#all.keys()) this.cancel(id);
+  }
+
+  get #machine(): KvMachine {
+    const { service } = this.#context;
+    if (usesKeyspace(service)) return service.machine;
+    throw new SmaltiError(
+      'BAD_OPTION',
+      'this request needs the built-in keyspace, but this node runs a custom machine',
+    );
+  }
+
+  #applied(): number {
+    return this.#context.group.status().applied.index;
+  }
+
+  #feedOf(id: number, follow: Follow): Subscription {
+    const machine = this.#machine;
+    const outbox = this.#outbox;
+    const subject = decodeSubject(follow.subject);
+    const feed = new LocalFeed(
+      {
+        changes: machine.changes,
+        applied: () => this.#applied(),
+        reaches: (index, options) => this.#context.group.when.reaches('applied', index, options),
+        peek: (query) => machine.query(query),
+      },
+      { ...subject, merges: follow.merges, from: startOf(follow) },
+    );
+    feed.changed(() => outbox.wake());
+    const { contentOnly } = follow;
+    let { credit } = follow;
+    let content: Pages | null = null;
+    const poll = (): boolean => {
+      while (!outbox.isCongested) {
+        if (content !== null) {
+          const { part, bytes } = content.next();
+          outbox.send({ id, content: part }, bytes);
+          // The next part follows in another turn, so that a large collection does not block the node.
+          this.hasMore ||= part.more;
+          if (part.more) return false;
+          content.close();
+          content = null;
+        }
+        if (credit <= 0) return false;
+        const change = feed.next();
+        if (change === null) return !feed.isWaiting;
+        if (change === 'content' || contentOnly) {
+          content = new Pages(machine.read(subject.content), feed.content().at);
+          credit -= FEED_WINDOW_BYTES;
+          continue;
+        }
+        const { index, ordinal, member, item } = change;
+        const value = item === null ? null : textOf(item);
+        const bytes = changeBytes(member, value);
+        credit -= bytes;
+        outbox.send(
+          { id, change: { index, ordinal, member: bytesOf(member), value: bytesOf(value) } },
+          bytes,
+        );
+      }
+      return false;
+    };
+    return {
+      poll,
+      grant(more) {
+        credit += more;
+      },
+      close() {
+        content?.close();
+        feed.close();
+      },
+    };
+  }
+
+  #add(id: number, subscription: Subscription): void {
+    this.cancel(id);
+    this.#all.set(id, subscription);
+    if (this.#all.size > MAX_SUBSCRIPTIONS) throw tooManySubscriptions();
+    this.#outbox.wake();
+  }
+
+  /** Runs a step of a request. If it throws, only that request fails, unless the group has ended. */
+  #guard(id: number, step: () => void): void {
+    try {
+      step();
+    } catch (thrown) {
+      const error = callErrorOf(thrown);
+      this.cancel(id);
+      if (this.#context.renewals.ended.aborted) this.#outbox.end(error);
+      else this.#outbox.fail(id, error);
+    }
+  }
+}
+
+function startOf({ index, ordinal }: Follow): FeedStart | null {
+  if (index == null) return null;
+  if (ordinal == null) return { index };
+  return { index, ordinal: ordinal >= END_OF_ENTRY ? Number.POSITIVE_INFINITY : ordinal };
+}
+
+function bytesOf(text: string | null): Uint8Array | null {
+  return text === null ? null : Buffer.from(text, 'latin1');
+}

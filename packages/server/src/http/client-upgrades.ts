@@ -1,0 +1,88 @@
+import { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import type { Logger } from '@smalti/core';
+import type { Access, NodeService } from '@smalti/node/internal';
+import type { ClientEndpoint } from '../client/client-endpoint.ts';
+import { HttpError } from './http-error.ts';
+import { rawAnswer } from './raw-answer.ts';
+
+/** Equals `CLIENT_PATH` of `@smalti/client`, which is not loaded before a client connects. */
+const CLIENT_PATH = '/client';
+
+/**
+ * A request that is an upgrade only at the path of clients. Node.js would otherwise pass every request with an `Upgrade` header to the listener
+ * for upgrades, such as the offers of HTTP/2 that `curl --http2` and Java send with ordinary requests.
+ */
+export class UpgradableRequest extends IncomingMessage {
+  declare offersUpgrade: boolean;
+
+  get upgrade(): boolean {
+    return this.offersUpgrade && (this.url === CLIENT_PATH || this.method === 'CONNECT');
+  }
+
+  set upgrade(offered: boolean | null) {
+    this.offersUpgrade = offered === true;
+  }
+}
+
+/** Checks the origin of WebSocket requests, and passes them to the client endpoint, which is loaded for the first one. */
+export class ClientUpgrades {
+  readonly #service: NodeService;
+  readonly #logger: Logger;
+  readonly #access: Access;
+  readonly #maxCommandBytes: number;
+  readonly #origins: ReadonlySet<string>;
+  #endpoint: ClientEndpoint | null = null;
+  #isDraining = false;
+
+  constructor(
+    service: NodeService,
+    logger: Logger,
+    access: Access,
+    limits: { readonly maxValueBytes: number; readonly allowedOrigins?: readonly string[] },
+  ) {
+    this.#service = service;
+    this.#logger = logger;
+    this.#access = access;
+    this.#maxCommandBytes = limits.maxValueBytes;
+    this.#origins = new Set(limits.allowedOrigins);
+  }
+
+  accept(request: IncomingMessage, socket: Socket, head: Buffer): void {
+    socket.on('error', () => socket.destroy());
+    this.#upgrade(request, socket, head).catch((error: unknown) => {
+      if (error instanceof HttpError) return void socket.end(rawAnswer(error), () => socket.destroy());
+      this.#logger.error('a client could not be served', { error });
+      socket.destroy();
+    });
+  }
+
+  drain(): void {
+    this.#isDraining = true;
+    this.#endpoint?.drain();
+  }
+
+  close(): void {
+    this.#endpoint?.close();
+  }
+
+  async #upgrade(request: IncomingMessage, socket: Socket, head: Buffer): Promise<void> {
+    // Browsers let any page open a WebSocket to any host. Other clients send no origin.
+    const { origin } = request.headers;
+    if (origin !== undefined && !this.#origins.has(origin)) {
+      const text = `pages from ${origin} may not connect: add the origin to --allowed-origins`;
+      throw new HttpError(403, 'FOREIGN_PAGE', text, 'not-applied');
+    }
+    const { ClientEndpoint } = await import('../client/client-endpoint.ts');
+    const { group } = this.#service;
+    if (group === null || this.#isDraining || this.#endpoint?.isServing === false)
+      throw new HttpError(
+        503,
+        'OFFLINE',
+        'this node is starting or stopping: try another node',
+        'not-applied',
+      );
+    this.#endpoint ??= new ClientEndpoint(this.#service, group, this.#access, this.#maxCommandBytes);
+    this.#endpoint.upgrade(request, socket, head);
+  }
+}
