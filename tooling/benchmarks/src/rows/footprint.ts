@@ -18,7 +18,7 @@ const server = createServer().listen(0, '127.0.0.1');
 await once(server, 'listening');
 const listen = '127.0.0.1:' + server.address().port;
 await once(server.close(), 'close');
-const smalti = await openSmalti({ data: 'data', listen, key: 'the key of a benchmark' });
+const smalti = await openSmalti({ data: 'data-' + process.pid, listen, key: 'the key of a benchmark' });
 await new Promise((resolve) => setTimeout(resolve, Number(process.argv[2])));
 console.log(JSON.stringify({ ms, cpuUs: user + system, rss: process.memoryUsage.rss() }));
 await smalti.close();`;
