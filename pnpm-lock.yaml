@@ -1543,6 +1543,9 @@ importers:
       '@smalti/storage-memory':
         specifier: workspace:^
         version: link:../../packages/storage-memory
+      '@smalti/storage-sqlite':
+        specifier: workspace:^
+        version: link:../../packages/storage-sqlite
       '@smalti/storage-wal':
         specifier: workspace:^
         version: link:../../packages/storage-wal

@@ -3,18 +3,23 @@ import { type AnyStrategy, type ChildMessage, childCodec, type Machine } from '.
 import { AutoSyncProvider } from './provider.ts';
 import { AutoSyncSession } from './session.ts';
 
-/** The options of `autoSync`. They do not affect the group id, so the nodes of a group may differ in them. */
+/** The options of `autoSync`. They do not affect the group id. */
 export interface AutoSyncOptions {
   /**
    * How this node's sessions choose a strategy: the one that transfers the fewest bytes, or the first one that is possible. Default:
    * `cheapest`.
    */
   readonly choose?: 'cheapest' | 'first';
+  /**
+   * The name of the combined strategy, which must be the same on all nodes. Children are addressed by position, so to change them in a
+   * running group, add a second combination under another name, and remove the first in a later rolling restart. Default: `auto-sync`.
+   */
+  readonly name?: string;
 }
 
 /**
  * Combines several sync strategies into one that chooses between them by estimated cost. Every node serves all of them. The combined
- * signature includes each child's, so nodes with different children belong to different groups.
+ * signature includes each child's, so nodes with different children cannot use it together.
  *
  * @param strategies the children in order of preference, which breaks ties. The order does not affect the group id.
  * @throws SmaltiError `BAD_OPTION` for no strategies, more than 16, duplicate names, or an unknown `choose`.
@@ -30,7 +35,7 @@ export interface AutoSyncOptions {
  */
 export function autoSync(
   strategies: readonly AnyStrategy[],
-  { choose = 'cheapest' }: AutoSyncOptions = {},
+  { choose = 'cheapest', name = 'auto-sync' }: AutoSyncOptions = {},
 ): StateSync<Machine, ChildMessage> {
   if (choose !== 'cheapest' && choose !== 'first') {
     throw new SmaltiError(
@@ -47,6 +52,7 @@ export function autoSync(
   }
   const sorted = [...strategies].sort((a, b) => (a.name < b.name ? -1 : 1));
   const order = strategies.map((strategy) => sorted.indexOf(strategy));
+  const installs = strategies.some((each) => each.installs === true);
   return {
     descriptor: {
       name: '@smalti/auto-sync',
@@ -54,7 +60,8 @@ export function autoSync(
       contract: 'state-sync',
       contractVersion: 1,
     },
-    name: 'auto-sync',
+    name,
+    ...(installs || strategies.every((each) => each.installs === false) ? { installs } : {}),
     wireVersions: {
       min: Math.max(...sorted.map(({ wireVersions }) => wireVersions.min)),
       max: Math.max(...sorted.map(({ wireVersions }) => wireVersions.max)),

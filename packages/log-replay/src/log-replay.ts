@@ -31,6 +31,7 @@ export function logReplay(options: LogReplayOptions = {}): StateSync<AnyStateMac
     name: 'log-replay',
     wireVersions: { min: 1, max: 1 },
     signature: 'smalti/log-replay/1',
+    installs: false,
     messages: () => entryCodec,
     createProvider: () => new LogReplayProvider(settings),
     createSession: (context) => new LogReplaySession(settings, context),

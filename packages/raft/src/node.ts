@@ -25,9 +25,11 @@ import {
   contactsOf,
   groupsOf,
   namedPeers,
+  namingSignatures,
 } from './api/join-options.ts';
-import { checkStrategies } from './catch-up/strategy-codecs.ts';
+import { checkStrategies, requireInstalling } from './catch-up/strategy-codecs.ts';
 import { type Restored, restore } from './checkpoints/restore.ts';
+import { refuseHiddenLog, refuseOtherMachine } from './founding/hidden-log.ts';
 import { StoredClusters } from './founding/stored-clusters.ts';
 import { GroupFacade } from './group/group.ts';
 import { GroupRuntime } from './group/runtime.ts';
@@ -71,12 +73,13 @@ class Node implements SmaltiNode {
   readonly #marks: DirectoryMarks;
   /** Resolves when the rollback mark for this start is on disk, or could not be written. */
   #marked: Promise<void> | null = null;
+  #hasWarnedOfOtherLog = false;
   /** Serializes the opening and closing of logs. */
   #line: Promise<unknown> = Promise.resolve();
 
   constructor(options: NodeOptions) {
     this.#options = options;
-    this.#clusters = new StoredClusters(options.store);
+    this.#clusters = new StoredClusters(options.store, options.platform.hasher);
     const { clock, random } = options.platform;
     const everyMs = options.markEveryMs ?? MARK_EVERY_MS;
     if (!(everyMs > 0 && everyMs < Number.POSITIVE_INFINITY)) {
@@ -157,11 +160,20 @@ class Node implements SmaltiNode {
     const limits = limitsOf(join.limits, transport.maxMessageBytes);
     const checkpoints = join.checkpoints === undefined ? null : checkpointsOf(join.checkpoints, store);
     if (checkpoints?.cutsLog === false) platform.logger.warn(LOG_STAYS);
-    if (!store.groups.includes(slot)) await this.#clusters.look((id) => this.#groups.has(id));
+    refuseOtherMachine(join, slot, this.#marks.recipes);
+    const isNew = !store.groups.includes(slot);
+    if (isNew) await this.#checkOtherLogs(join, slot);
+    // The `group` option proves nothing about the signatures, but a derived id does.
+    const { group: _, ...derivedOnly } = join;
+    const signatures = { machine: join.machine.signature, strategies: namingSignatures(join) };
+    if (this.#groupsOf(derivedOnly).includes(slot)) this.#marks.derived(slot, signatures);
     this.#marked ??= new Promise((resolve) => this.#marks.begin(resolve));
     const log = await settled<GroupLog>((done) => store.openGroup(slot, done));
     let restored: Restored;
     try {
+      // An earlier start may have created the empty log, and then stopped because of another log.
+      if (!isNew && log.last.index === 0) await this.#clusters.look((id) => this.#groups.has(id));
+      if (join.namedBy !== undefined && log.base.index > 0) requireInstalling(join.sync);
       restored = await this.#restore(log, checkpoints, join.machine);
       await this.#marked;
       if (this.#fault !== null) throw this.#fault;
@@ -180,6 +192,7 @@ class Node implements SmaltiNode {
       machine: join.machine,
       preparer: join.preparer,
       sync: join.sync,
+      namedBy: signatures.strategies,
       keys: acceptedKeys(join.keys),
       groups,
       named,
@@ -224,6 +237,22 @@ class Node implements SmaltiNode {
     }
     platform.meter.joined?.(facade);
     return facade;
+  }
+
+  /** Reads the store's other logs before a new one is created. @throws SmaltiError `STORAGE_FOREIGN`. */
+  async #checkOtherLogs(join: GroupNames, slot: GroupId): Promise<void> {
+    await this.#clusters.look((id) => this.#groups.has(id));
+    const other = refuseHiddenLog(join, slot, {
+      closed: this.#clusters.initialized.filter((id) => !this.#groups.has(id)),
+      recipes: this.#marks.recipes,
+      derive: (names) => this.#groupsOf(names),
+    });
+    if (other === null || this.#hasWarnedOfOtherLog) return;
+    this.#hasWarnedOfOtherLog = true;
+    this.#options.platform.logger.warn(
+      `creating an empty log for group ${slot}, although the store holds group ${other}. If they are meant to be the same group, ` +
+        'restore its key, state machine signature and sync strategies',
+    );
   }
 
   /** Loads the state from which a joined group starts. */

@@ -34,6 +34,7 @@ export function snapshotSync(
     name: 'snapshot-sync',
     wireVersions: { min: 1, max: 1 },
     signature: 'smalti/snapshot-sync/1',
+    installs: true,
     messages: () => messageCodec,
     createProvider: () => new SnapshotSyncProvider(settings),
     createSession: (context) => new SnapshotSyncSession(settings, context),

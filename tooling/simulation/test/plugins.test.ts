@@ -104,3 +104,20 @@ it('couriers read what others of them say, and nothing else', () => {
   for (const message of messages) expect(courierCodec.decode(courierCodec.encode(message))).toEqual(message);
   expect(() => courierCodec.decode(Uint8Array.of(9, 1))).toThrow();
 });
+
+it('a group keeps its guarantees while a rolling restart adds, changes and removes a strategy', async () => {
+  const plan = draw('rolling', { nodes: 3, lengthMs: 5_000 });
+  const settings = { ...plan.settings, founding: 'first', windowBytes: 1, quiet: false } as const;
+  const faults = [['relay/1'], ['relay/2'], []].flatMap((added, round) =>
+    ['n1', 'n2', 'n3'].map((target, i) => ({
+      at: 600 + 450 * (3 * round + i),
+      fault: 'other strategies',
+      particulars: { target, added },
+      forMs: 0,
+    })),
+  );
+  const outcome = await runPlan({ ...plan, settings, faults });
+  expect(outcome.violation).toBeNull();
+  expect(outcome.counts.faults['other strategies']).toBe(9);
+  expect(outcome.counts.sessions).toBeGreaterThan(0);
+});

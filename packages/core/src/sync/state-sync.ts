@@ -34,10 +34,16 @@ export interface StateSync<Machine extends AnyStateMachine, Message> {
   /** The inclusive range of message versions that the strategy supports. Two peers use the highest version they share. */
   readonly wireVersions: { readonly min: number; readonly max: number };
   /**
-   * Identifies the meaning of the strategy's messages and of the state it serves. It is part of the GroupId, so nodes with different
-   * signatures never bond. Do not include batch sizes, timeouts or preferences.
+   * Identifies the meaning of the strategy's messages and of the state it serves. Two nodes use a strategy together only if its name and
+   * signature are equal on both. By default the signature is also part of the GroupId. Do not include batch sizes, timeouts or
+   * preferences. If a running group is to change from one signature to another, change the name too, because markers carry only the name.
    */
   readonly signature: string;
+  /**
+   * True if a session can catch up from peers whose logs are compacted, by installing a checkpoint. False if it needs their entries. A node
+   * does not compact its log while a member lacks all of its strategies that declare true. Default: unknown.
+   */
+  readonly installs?: boolean;
   /**
    * Returns the message codec for one of the `wireVersions`. Called once per version. The codec decodes bytes from peers, so it must throw
    * on anything it could not have encoded.

@@ -9,7 +9,7 @@ import { autopilot, type JoinOptions, type Order } from '@smalti/raft';
 import type { NodePlugins } from '../plugins/index.ts';
 import type { AllSettings } from '../settings/index.ts';
 import { NO_ADDRESS } from './portless.ts';
-import { strategies } from './strategies.ts';
+import { BUILT_IN_SIGNATURE, strategies } from './strategies.ts';
 
 /**
  * Chunks average 16 KiB, and values of up to 32 KiB share a chunk with others. Writing, fetching, storing and reading a chunk has a fixed
@@ -43,6 +43,7 @@ export function joinOptions(
     keys,
     machine,
     sync: strategies(plugins, settings.sync),
+    namedBy: [{ signature: BUILT_IN_SIGNATURE }],
     peers: alone ? { [self]: settings.advertise ?? (settings.listen || NO_ADDRESS) } : settings.peers,
     bootstrap,
     join,

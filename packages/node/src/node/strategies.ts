@@ -3,7 +3,7 @@ import { logReplay } from '@smalti/log-replay';
 import type { AnyStateSync } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import type { NodePlugins } from '../plugins/index.ts';
-import type { SyncChoice } from '../settings/index.ts';
+import { type SyncChoice, UsageError } from '../settings/index.ts';
 
 /**
  * The signature of the built-in strategies. A node's group id is derived from it whichever strategies are configured, so that they can
@@ -17,11 +17,18 @@ export const BUILT_IN_SIGNATURE = 'smalti/auto-sync/1(smalti/log-replay/1 smalti
  */
 export function strategies(plugins: NodePlugins, choice: SyncChoice = 'auto'): readonly AnyStateSync[] {
   const given = (plugins.given.strategies ?? []).map((each) => (typeof each === 'function' ? each() : each));
-  const builtIn = [logReplay(), snapshotSync()].map(
-    (strategy: AnyStateSync) => given.find(({ name }) => name === strategy.name) ?? strategy,
-  );
-  const added = given.filter((strategy) => !builtIn.includes(strategy));
-  plugins.use('strategies', [...added, ...builtIn]);
+  const builtIn = [logReplay(), snapshotSync()].map((strategy: AnyStateSync) => configured(strategy, given));
   const ordered = choice === 'snapshot' ? builtIn.toReversed() : builtIn;
-  return [...added, autoSync(ordered, { choose: choice === 'auto' ? 'cheapest' : 'first' })];
+  const combined = configured(autoSync(ordered, { choose: choice === 'auto' ? 'cheapest' : 'first' }), given);
+  const added = given.filter((strategy) => strategy !== combined && !builtIn.includes(strategy));
+  plugins.use('strategies', [...added, ...builtIn]);
+  return [...added, combined];
+}
+
+/** Returns the configured strategy that replaces a built-in one, or else the built-in one. @throws UsageError. */
+function configured(builtIn: AnyStateSync, given: readonly AnyStateSync[]): AnyStateSync {
+  const strategy = given.find(({ name }) => name === builtIn.name) ?? builtIn;
+  if (strategy.signature === builtIn.signature) return strategy;
+  const rule = `has the name of a built-in strategy, but the signature ${strategy.signature}; give it another name`;
+  throw new UsageError('plugins.strategies', strategy.name, rule);
 }

@@ -124,11 +124,23 @@ function factoryKind<Given>(
   return { contract, check };
 }
 
+function strategyOf(create: () => unknown, position: number): unknown {
+  try {
+    const strategy = create();
+    // A promise is reported as invalid, and its rejection must not end the process first.
+    if (strategy instanceof Promise) strategy.catch(() => {});
+    return strategy;
+  } catch (error) {
+    const rule = `must be a sync strategy, or a function that returns one: it threw ${String(error)}`;
+    throw new RangeError(`item ${position} ${rule}`, { cause: error });
+  }
+}
+
 /** Creates the strategies that are given as functions, so that a mistake is reported before the node touches its directory. */
 function checkStrategies(value: unknown): readonly (AnyStateSync | (() => AnyStateSync))[] {
   if (!Array.isArray(value)) throw new RangeError('must be a list of sync strategies, such as [mirror()]');
   const strategies = value.map((each: unknown, position) => {
-    const strategy: unknown = typeof each === 'function' ? each() : each;
+    const strategy: unknown = typeof each === 'function' ? strategyOf(each as () => unknown, position) : each;
     const descriptor = descriptorOf(strategy);
     if (descriptor === undefined) {
       throw new RangeError(

@@ -67,6 +67,7 @@ export interface GroupNames {
   readonly group?: GroupId;
   readonly machine: Pick<AnyStateMachine, 'signature'>;
   readonly sync: readonly Pick<AnyStateSync, 'signature'>[];
+  readonly namedBy?: readonly Pick<AnyStateSync, 'signature'>[];
   readonly validators?: readonly string[];
 }
 
@@ -86,10 +87,15 @@ export interface JoinOptions<Command, Query, Result> {
   /** Replaces certain commands by their effects while this node leads. Default: none. */
   readonly preparer?: CommandPreparer<Command>;
   /**
-   * The strategies by which a lagging node catches up; at least one. Every node of the group must have all of them, and serves peers with
-   * each. The order only determines which this node tries first. Their signatures are part of the group id.
+   * The strategies by which a lagging node catches up; at least one. The node serves peers with each, and tries them in this order,
+   * starting with those that a connected peer serves too. Their signatures are part of the group id, unless `namedBy` is given.
    */
   readonly sync: readonly AnyStateSync[];
+  /**
+   * The strategies whose signatures the group id is derived from. Default: `sync`. Set it on all nodes to the strategies that the group was
+   * bootstrapped with, and `sync` can change by a rolling restart.
+   */
+  readonly namedBy?: readonly Pick<AnyStateSync, 'signature'>[];
   /** The signatures of the validators that decide who may join. They are part of the group id. */
   readonly validators?: readonly string[];
   /**

@@ -41,10 +41,26 @@ function withoutLineEnd(key: Uint8Array): Uint8Array | null {
   return text.every((byte) => byte >= FIRST_PRINTED && byte <= LAST_PRINTED) ? text : null;
 }
 
+/**
+ * Returns the signatures of the strategies that the group id is derived from.
+ * @throws SmaltiError `BAD_OPTION`.
+ */
+export function namingSignatures({ sync, namedBy }: GroupNames): string[] {
+  if (
+    namedBy !== undefined &&
+    !(Array.isArray(namedBy) && namedBy.every((each) => typeof each?.signature === 'string'))
+  ) {
+    const text =
+      "option namedBy must be a list of strategies, or of objects such as { signature: 'smalti/log-replay/1' }";
+    throw new SmaltiError('BAD_OPTION', text, { details: { option: 'namedBy' } });
+  }
+  return (namedBy ?? sync).map(({ signature }) => signature);
+}
+
 /** Returns the ids that the group may have: the `group` option first, then those derived from the keys, in order. */
 export function groupsOf(join: GroupNames, network: NetworkId, hasher: Hasher): GroupId[] {
-  const { keys, machine, sync, validators = [] } = join;
-  const strategies = sync.map((strategy) => strategy.signature);
+  const { keys, machine, validators = [] } = join;
+  const strategies = namingSignatures(join);
   if (keys.length === 0 || keys.length > MAX_KEYS) {
     throw new SmaltiError('BAD_OPTION', `keys has ${keys.length} keys, but must have 1 to ${MAX_KEYS}`);
   }

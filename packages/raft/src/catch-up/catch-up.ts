@@ -41,6 +41,8 @@ export class CatchUp {
   readonly #counters: SyncCounters;
   #episode: Episode | null = null;
   #session: HostedSession | null = null;
+  /** The strategies in the order in which the current round tries them. */
+  #order: readonly Way[] = [];
   /** The next strategy to try, and whether it is due. */
   #next = 0;
   #due = false;
@@ -136,7 +138,16 @@ export class CatchUp {
     return this.#due && this.#heardLeader() !== null;
   }
 
-  #begin(): void {
+  /** A strategy that no peer serves is tried last. It is not skipped, because it may read an archive and need no peer. */
+  #begin(waitedMs = 0): void {
+    const { peers, port } = this.#host;
+    const { heartbeatMs, electionMs } = port.timing;
+    if (waitedMs < electionMs && peers.awaitsOffers()) {
+      this.#pause = port.platform.clock.setTimer(heartbeatMs, () => this.#begin(waitedMs + heartbeatMs));
+      return;
+    }
+    const isServed = ({ codecs }: Way): number => Number(peers.serving(codecs.offer).length > 0);
+    this.#order = this.#ways.toSorted((a, b) => isServed(b) - isServed(a));
     this.#next = 0;
     this.#due = this.#ways.length > 0;
     if (this.#due) this.#host.wake();
@@ -145,7 +156,7 @@ export class CatchUp {
   #attempt(): void {
     this.#due = false;
     const episode = this.#episode;
-    const way = this.#ways[this.#next];
+    const way = this.#order[this.#next];
     if (episode === null || way === undefined) return;
     this.#next += 1;
     this.#counters.sessions += 1;

@@ -109,7 +109,11 @@ export class HostedSession {
   #makeContext(writes: SessionWrites): SyncSessionContext<AnyStateMachine, unknown> {
     const engineSession = this.#engineSession;
     const requests = this.#requests;
+    const [{ peers }, { offer }] = [this.#host, this.#codecs];
     return contextOf(this.#instance, this.#host, this.#codecs, {
+      get bonds() {
+        return peers.serving(offer);
+      },
       snapshots: this.#openSnapshots(),
       leader: () => this.#surroundings.leader(),
       get position() {

@@ -1,4 +1,4 @@
-import type { PeerId } from '@smalti/core';
+import type { PeerId, PeerIdentity } from '@smalti/core';
 import { MAX_STRATEGIES } from './bounds.ts';
 import type { LimitedWarnings } from './limited-warnings.ts';
 import type { SyncOffer, SyncPort } from './port.ts';
@@ -14,6 +14,15 @@ interface Known {
   readonly told: Set<string>;
 }
 
+/** The strategies of this node. */
+export interface OwnStrategies {
+  readonly offers: readonly SyncOffer[];
+  /** The names of those that the group id is derived from. A peer of a release up to 0.2.0 has these, and no others. */
+  readonly naming: ReadonlySet<string>;
+  /** The names of those that declare `installs`. */
+  readonly installing: ReadonlySet<string>;
+}
+
 /**
  * Negotiates each strategy's wire version with each peer, and sends messages in that version. Both sides send their offers when a bond
  * starts. A node that still lacks them when it has a message to send requests them.
@@ -21,10 +30,12 @@ interface Known {
 export class PeerVersions {
   readonly #port: SyncPort;
   readonly #warnings: LimitedWarnings;
-  readonly #own: readonly SyncOffer[];
+  readonly #own: OwnStrategies;
   readonly #peers = new Map<PeerId, Known>();
+  /** The peers whose last offers had none of this node's installing strategies. A member stays in the set while it is disconnected. */
+  readonly #needEntries = new Set<PeerId>();
 
-  constructor(port: SyncPort, warnings: LimitedWarnings, own: readonly SyncOffer[]) {
+  constructor(port: SyncPort, warnings: LimitedWarnings, own: OwnStrategies) {
     this.#port = port;
     this.#warnings = warnings;
     this.#own = own;
@@ -32,11 +43,12 @@ export class PeerVersions {
 
   bonded(peer: PeerId): void {
     this.#peers.set(peer, { offers: null, askedAt: Number.NEGATIVE_INFINITY, told: new Set() });
-    this.#port.offer(peer, this.#own, false);
+    this.#port.offer(peer, this.#own.offers, false);
   }
 
   unbonded(peer: PeerId): void {
     this.#peers.delete(peer);
+    if (this.#needEntries.has(peer) && !this.#port.isMember(peer)) this.#needEntries.delete(peer);
   }
 
   /** Records a peer's offers, and ignores invalid ones. */
@@ -47,7 +59,53 @@ export class PeerVersions {
       .slice(0, MAX_STRATEGIES)
       .filter(({ strategy, min, max }) => isStrategyName(strategy) && isVersionRange(min, max));
     known.offers = new Map(legal.map((offer) => [offer.strategy, offer]));
-    if (ask) this.#port.offer(sender, this.#own, false);
+    const installing = this.#own.offers.filter(({ strategy }) => this.#own.installing.has(strategy));
+    if (installing.length === 0 || installing.some((own) => this.#sameOffer(known, own) !== undefined))
+      this.#needEntries.delete(sender);
+    else this.#needEntries.add(sender);
+    if (ask) this.#port.offer(sender, this.#own.offers, false);
+  }
+
+  /** Returns a member that could not catch up if this node compacted its log. A member that never sent its offers does not count. */
+  memberNeedingEntries(): PeerId | undefined {
+    return [...this.#needEntries].find((peer) => this.#port.isMember(peer));
+  }
+
+  /** Returns the connected peers that serve the strategy, and those whose offers have not arrived yet. */
+  serving(own: SyncOffer): readonly PeerIdentity[] {
+    return this.#port.bonds().filter(({ id }) => {
+      const known = this.#peers.get(id);
+      return known?.offers == null || this.#highestVersion(known, own) !== null;
+    });
+  }
+
+  /** Returns true if it is not yet known whether a peer serves a strategy that not every node has. The missing offers are requested. */
+  awaitsOffers(): boolean {
+    if (this.#own.offers.every(({ strategy }) => this.#own.naming.has(strategy))) return false;
+    const unknown = [...this.#peers].filter(([, { offers }]) => offers === null);
+    for (const [peer, known] of unknown) this.#ask(peer, known);
+    return unknown.length > 0;
+  }
+
+  /** Returns true if the peer's strategy of this name has the same signature. Earlier releases send without checking that. */
+  sharesSignature(peer: PeerId, own: SyncOffer): boolean {
+    return this.#isSame(own, this.#peers.get(peer)?.offers?.get(own.strategy)?.signature);
+  }
+
+  #isSame(own: SyncOffer, signature: string | undefined): boolean {
+    return signature === undefined ? this.#own.naming.has(own.strategy) : signature === own.signature;
+  }
+
+  #sameOffer({ offers }: Known, own: SyncOffer): SyncOffer | undefined {
+    const theirs = offers?.get(own.strategy);
+    return theirs !== undefined && this.#isSame(own, theirs.signature) ? theirs : undefined;
+  }
+
+  #highestVersion(known: Known, own: SyncOffer): number | null {
+    const theirs = this.#sameOffer(known, own);
+    if (theirs === undefined) return null;
+    const highest = Math.min(theirs.max, own.max);
+    return highest >= Math.max(theirs.min, own.min) ? highest : null;
   }
 
   /**
@@ -82,22 +140,31 @@ export class PeerVersions {
       this.#ask(peer, known);
       return null;
     }
-    const theirs = known.offers.get(own.strategy);
-    const highest = Math.min(theirs?.max ?? 0, own.max);
-    if (theirs !== undefined && highest >= Math.max(theirs.min, own.min)) return highest;
-    if (!known.told.has(own.strategy)) {
+    const version = this.#highestVersion(known, own);
+    if (version === null && !known.told.has(own.strategy)) {
       known.told.add(own.strategy);
-      const there = theirs === undefined ? 'no version of it' : `${theirs.min} to ${theirs.max}`;
-      const text = `${own.strategy}: ${peer} supports ${there}, but this node supports ${own.min} to ${own.max}: upgrade the older one`;
-      this.#warnings.warn(`versions ${own.strategy} ${peer}`, text, { strategy: own.strategy, peer });
+      this.#logMismatch(peer, own, this.#sameOffer(known, own));
     }
-    return null;
+    return version;
+  }
+
+  #logMismatch(peer: PeerId, { strategy, min, max }: SyncOffer, theirs: SyncOffer | undefined): void {
+    if (theirs === undefined) {
+      // This is normal during a rolling restart that adds or removes the strategy.
+      this.#port.platform.logger.info(`${peer} does not serve the sync strategy ${strategy}`, {
+        strategy,
+        peer,
+      });
+      return;
+    }
+    const text = `${strategy}: ${peer} supports versions ${theirs.min} to ${theirs.max}, and this node ${min} to ${max}: upgrade the older one`;
+    this.#warnings.warn(`versions ${strategy} ${peer}`, text, { strategy, peer });
   }
 
   #ask(peer: PeerId, known: Known): void {
     const now = this.#port.platform.clock.now();
     if (now - known.askedAt < this.#port.timing.electionMs) return;
     known.askedAt = now;
-    this.#port.offer(peer, this.#own, true);
+    this.#port.offer(peer, this.#own.offers, true);
   }
 }

@@ -74,6 +74,8 @@ export interface SyncOffer {
   readonly strategy: string;
   readonly min: number;
   readonly max: number;
+  /** Releases up to 0.2.0 send none. */
+  readonly signature?: string | undefined;
 }
 
 /**
@@ -106,6 +108,8 @@ export interface SyncPort extends Pick<GroupContext, 'platform' | 'wake' | 'fail
   leads(): boolean;
   /** Returns the connected peers, sorted by id. */
   bonds(): readonly PeerIdentity[];
+  /** Returns true if the newest configuration includes this node id. */
+  isMember(peer: PeerId): boolean;
   /** Sends on the bulk lane. Returns false without a bond, or if the send buffer is full. */
   send(to: PeerId, envelope: SyncEnvelope): boolean;
   /** Sends this node's offers on the control lane. With `ask`, the peer replies with its own. */

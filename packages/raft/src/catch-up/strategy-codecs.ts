@@ -62,6 +62,16 @@ export function checkStrategies(strategies: readonly AnyStateSync[]): void {
   }
 }
 
+/** Checks the strategies of a group whose log is compacted. @throws SmaltiError `BAD_OPTION` if all of them need the whole log. */
+export function requireInstalling(strategies: readonly AnyStateSync[]): void {
+  if (strategies.some(({ installs }) => installs !== false)) return;
+  const names = strategies.map(({ name }) => name);
+  bad(
+    `the log is compacted, so ${names.join(', ')} cannot serve a node that lags far behind; keep snapshotSync() in sync`,
+    { names },
+  );
+}
+
 /** Caches a strategy's name and message codecs. */
 export class StrategyCodecs {
   readonly name: string;
@@ -72,7 +82,7 @@ export class StrategyCodecs {
   constructor(strategy: AnyStateSync) {
     const { min, max } = strategy.wireVersions;
     this.name = strategy.name;
-    this.offer = Object.freeze({ strategy: this.name, min, max });
+    this.offer = Object.freeze({ strategy: this.name, min, max, signature: strategy.signature });
     for (let version = min; version <= max; version++) {
       const codec = strategy.messages(version);
       if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function') {

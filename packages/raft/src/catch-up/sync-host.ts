@@ -27,6 +27,8 @@ export interface SyncHostOptions {
    * data. Default 30,000.
    */
   readonly stallMs?: number;
+  /** The signatures that the group id is derived from. Default: those of all strategies. */
+  readonly namedBy?: readonly string[];
 }
 
 /** The default of `stallMs`, in milliseconds. */
@@ -47,6 +49,9 @@ export class SyncHost {
   readonly #counters = new SyncCounters();
   readonly #providers = new Map<string, HostedProvider>();
   readonly #catchUp: CatchUp;
+  readonly #needsWholeLog: boolean;
+  /** The names of absent strategies whose entries have been logged as ignored. */
+  readonly #absent = new Set<string>();
   /** Engine events that wait for the end of the turn, because a strategy must never run during an engine step. */
   #events: SyncSessionEvent[] = [];
   /** The entries that strategies have fed in this turn. */
@@ -73,7 +78,14 @@ export class SyncHost {
     this.#warnings = new LimitedWarnings(port.platform.clock, port.platform.logger);
     const ways = strategies.map((strategy) => ({ strategy, codecs: new StrategyCodecs(strategy) }));
     const offers = Object.freeze(ways.map(({ codecs }) => codecs.offer));
-    this.#peers = new PeerVersions(port, this.#warnings, offers);
+    const namesOf = (select: (strategy: AnyStateSync) => boolean) =>
+      new Set(strategies.filter(select).map(({ name }) => name));
+    this.#peers = new PeerVersions(port, this.#warnings, {
+      offers,
+      naming: namesOf(({ signature }) => options.namedBy?.includes(signature) ?? true),
+      installing: namesOf(({ installs }) => installs === true),
+    });
+    this.#needsWholeLog = strategies.every(({ installs }) => installs === false);
     const host: HostContext = {
       port,
       gate: this.#gate,
@@ -140,6 +152,10 @@ export class SyncHost {
       this.#drop(sender, sender, `is for strategy ${name}, which this node does not have`);
       return;
     }
+    if (!this.#peers.sharesSignature(sender, provider.offer)) {
+      this.#drop(sender, `${sender} ${strategy}`, `is of a strategy ${strategy} with another signature`);
+      return;
+    }
     const { min, max } = provider.offer;
     if (version >= min && version <= max) provider.receive(sender, envelope);
     else
@@ -167,8 +183,10 @@ export class SyncHost {
         provider.marker(Uint8Array.from(bytes), at);
         return;
       }
-      const text = `ignoring entry ${at.index}: it is for strategy ${strategy}, which this node does not have`;
-      this.#warnings.warn('fed unknown', text, { strategy, index: at.index });
+      if (this.#absent.has(strategy)) return;
+      this.#absent.add(strategy);
+      const text = `ignoring the entries of the sync strategy ${strategy}, which this node does not have`;
+      this.#port.platform.logger.info(text, { strategy, index: at.index });
     } catch (error) {
       const text = `ignoring strategy entry ${at.index}, which cannot be decoded: ${reasonOf(error)}`;
       this.#warnings.warn('fed', text, { index: at.index });
@@ -204,11 +222,18 @@ export class SyncHost {
   /** Returns the index up to which all strategies allow compaction, or null if they allow none. */
   safeToPrune(): Index | null {
     // Strategies must not be called re-entrantly.
-    if (this.#closed || this.#gate.held) return null;
+    if (this.#closed || this.#gate.held || this.#needsWholeLog) return null;
     const prefixes = [...this.#providers.values()]
       .map((provider) => provider.safeToPrune())
       .filter((through) => through !== null);
     if (prefixes.length === 0) return null;
+    const peer = this.#peers.memberNeedingEntries();
+    if (peer !== undefined) {
+      const text = `the log is not compacted, because ${peer} has no sync strategy that can install this node's checkpoints`;
+      this.#warnings.warn('needs entries', text, { peer });
+      // Unlike null, 0 makes the pruner ask again.
+      return 0 as Index;
+    }
     return Math.min(...prefixes, this.#port.committed().index) as Index;
   }
 

@@ -1,11 +1,11 @@
 import {
   type ClusterId,
-  decodeGenesis,
-  EntryKind,
+  type Entry,
+  Framer,
   type GroupId,
   type GroupLog,
+  type Hasher,
   type LogStore,
-  payloadOf,
 } from '@smalti/core';
 import { settled } from '../group/settled.ts';
 
@@ -15,36 +15,53 @@ import { settled } from '../group/settled.ts';
  */
 export class StoredClusters {
   readonly #store: LogStore;
+  readonly #hasher: Hasher;
   /** These are functions because an open group may learn its cluster later. */
-  readonly #known = new Map<GroupId, () => ClusterId | null>();
+  readonly #joined = new Map<GroupId, () => ClusterId | null>();
+  /**
+   * A configuration entry of each other log, or null for an empty log. A compacted log may lack the genesis entry, which names the cluster,
+   * but the checksum of every entry covers the cluster id.
+   */
+  readonly #samples = new Map<GroupId, Entry | null>();
 
-  constructor(store: LogStore) {
+  constructor(store: LogStore, hasher: Hasher) {
     this.#store = store;
+    this.#hasher = hasher;
   }
 
   opened(slot: GroupId, clusterNow: () => ClusterId | null): void {
-    this.#known.set(slot, clusterNow);
+    this.#samples.delete(slot);
+    this.#joined.set(slot, clusterNow);
   }
 
   closed(slot: GroupId): void {
-    const cluster = this.#known.get(slot)?.() ?? null;
-    this.#known.set(slot, () => cluster);
+    const cluster = this.#joined.get(slot)?.() ?? null;
+    this.#joined.set(slot, () => cluster);
   }
 
-  /** Reads the cluster ids of the logs that are not open. Those for which `passed` is true are about to be opened, and are skipped. */
+  /** Reads the logs that are not open. Those for which `passed` is true are about to be opened, and are skipped. */
   async look(passed: (slot: GroupId) => boolean): Promise<void> {
     for (const slot of this.#store.groups) {
-      if (this.#known.has(slot) || passed(slot)) continue;
+      if (this.#joined.has(slot) || this.#samples.has(slot) || passed(slot)) continue;
       const log = await settled<GroupLog>((done) => this.#store.openGroup(slot, done));
-      const [birth] = log.configurations;
-      const genesis = birth?.kind === EntryKind.genesis ? decodeGenesis(payloadOf(birth)) : null;
-      this.#known.set(slot, () => genesis?.cluster ?? null);
+      this.#samples.set(slot, log.configurations[0] ?? null);
       await settled((done) => log.close(done));
     }
   }
 
+  /** The groups whose logs are known to have entries. */
+  get initialized(): readonly GroupId[] {
+    return this.#store.groups.filter(
+      (slot) => (this.#joined.get(slot)?.() ?? this.#samples.get(slot)) != null,
+    );
+  }
+
   /** Returns true if the store has this cluster's log under a group id other than `own`. */
   holds(cluster: ClusterId, own: GroupId): boolean {
-    return [...this.#known].some(([slot, known]) => slot !== own && known() === cluster);
+    const framer = new Framer(cluster, this.#hasher);
+    return (
+      [...this.#joined].some(([slot, known]) => slot !== own && known() === cluster) ||
+      [...this.#samples].some(([slot, entry]) => slot !== own && entry !== null && framer.verify(entry))
+    );
   }
 }

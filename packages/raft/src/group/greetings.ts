@@ -14,14 +14,20 @@ export class Greetings {
   readonly #wire: Pick<PeerWire, 'sendControl'>;
   readonly #own: () => Pick<Greeting, 'founders' | 'ephemeral'>;
   readonly #marks: Pick<GroupMarks, 'greeting'>;
+  readonly #machine: string;
   readonly #heard = new WeakMap<Bond, Greeting>();
 
-  /** @param own returns the fields that describe this node. */
+  /**
+   * @param own returns the fields that describe this node.
+   * @param machine the signature of this node's state machine.
+   */
   constructor(
     wire: Pick<PeerWire, 'sendControl'>,
     own: () => Pick<Greeting, 'founders' | 'ephemeral'>,
     marks: Pick<GroupMarks, 'greeting'>,
+    machine: string,
   ) {
+    this.#machine = machine;
     this.#marks = marks;
     this.#wire = wire;
     this.#own = own;
@@ -30,15 +36,28 @@ export class Greetings {
   /** @returns true if the peer will send a greeting too. Older releases do not. */
   greet(bond: Bond): boolean {
     if (bond.protocol < GREETING_SINCE) return false;
-    const greeting = { type: 'greeting', ...this.#marks.greeting(bond), ...this.#own() } as const;
-    if (!this.#wire.sendControl(bond, greeting))
-      bond.close('LINK_LOST', 'the send buffer had no space for a hello message');
+    const greeting = {
+      type: 'greeting',
+      ...this.#marks.greeting(bond),
+      ...this.#own(),
+      machine: this.#machine,
+    } as const;
+    if (!this.#wire.sendControl(bond, greeting)) bond.close('LINK_LOST', 'there was no room for a greeting');
     return true;
   }
 
-  /** @returns false if the peer has already sent a greeting. */
+  /** @returns false if the peer has already sent a greeting, or runs another state machine, which ends the bond. */
   received(bond: Bond, greeting: Greeting): boolean {
     if (this.#heard.has(bond)) return false;
+    // The group id covers the signature, but the `group` option overrides the id.
+    const { machine = this.#machine } = greeting;
+    if (machine !== this.#machine) {
+      bond.close(
+        'UNKNOWN_GROUP',
+        `the state machines differ: ${bond.peer.id} runs ${machine.slice(0, 200)}, and its peer ${this.#machine}`,
+      );
+      return false;
+    }
     this.#heard.set(bond, greeting);
     return true;
   }

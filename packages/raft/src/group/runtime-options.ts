@@ -34,6 +34,8 @@ export interface RuntimeOptions {
   readonly machine: AnyStateMachine;
   readonly preparer?: CommandPreparer<unknown> | undefined;
   readonly sync: readonly AnyStateSync[];
+  /** The signatures of the strategies that the group id is derived from. */
+  readonly namedBy: readonly string[];
   readonly keys: readonly Uint8Array[];
   /** The candidate group ids: the `group` option first, then those derived from the keys. */
   readonly groups: readonly GroupId[];

@@ -120,7 +120,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     this.questions = new MemberQuestions(this, this.bonds, this.wire);
     this.presences = new Presences(this, this.bonds, options.timing.heartbeatMs);
     const greeting = () => ({ founders: this.ownCluster.founders, ephemeral: options.ephemeral });
-    this.greetings = new Greetings(this.wire, greeting, this.marks);
+    this.greetings = new Greetings(this.wire, greeting, this.marks, machine.signature);
     this.retry = new Retry(clock, options.timing.heartbeatMs / 2, () => this.release());
     this.nodeState = new NodeState(this.events, log.last);
     this.backlog = new Backlog(clock, limits);
@@ -354,7 +354,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     const replica = new Replica(this, born, restored, lastStamp);
     this.replica = replica;
     try {
-      this.sync = new SyncHost(options.sync, syncPortOf(this, replica));
+      this.sync = new SyncHost(options.sync, syncPortOf(this, replica), { namedBy: options.namedBy });
     } catch (error) {
       this.fail(cannotBegin(error));
       return;

@@ -1,4 +1,4 @@
-import { EntryKind, type GroupLog, type Index, type LogView } from '@smalti/core';
+import { EntryKind, type GroupLog, type Index, type LogView, membersOf } from '@smalti/core';
 import { DrivenSession } from '../catch-up/engine-session.ts';
 import type { SyncPort } from '../catch-up/port.ts';
 import type { GroupComponents, ReplicaComponents } from './components.ts';
@@ -37,6 +37,7 @@ export function syncPortOf(
     leader: () => nodeState.leader ?? nodeState.lastLeader,
     leads: () => group.consensus.leads,
     bonds: () => bonds.byId,
+    isMember: (peer) => membersOf(driver.configuration).some(({ id }) => id === peer),
     send: (to, envelope) => {
       const bond = bonds.of(to);
       return bond !== undefined && wire.sendBulk(bond, { type: 'sync', ...envelope });

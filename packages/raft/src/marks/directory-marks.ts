@@ -8,7 +8,16 @@ import {
   type Timer,
   toHex,
 } from '@smalti/core';
-import { type DirectoryMark, decodeMarks, encodeMarks, type MarkRecord, withBirth } from './mark-record.ts';
+import {
+  type DirectoryMark,
+  decodeMarks,
+  encodeMarks,
+  isRecipeOf,
+  type MarkRecord,
+  type Recipe,
+  withBirth,
+  withRecipe,
+} from './mark-record.ts';
 
 const NONCE_BYTES = 8;
 
@@ -110,6 +119,18 @@ export class DirectoryMarks {
       (each) => each.length === birth.length && each.every((byte, i) => byte === birth[i]),
     );
     if (!isKept) this.#change({ ...this.#record, births: withBirth(births, birth) });
+  }
+
+  get recipes(): readonly Recipe[] {
+    return this.#record.recipes ?? [];
+  }
+
+  /** Stores the signatures that a group's id was derived from. Before `begin`, they are written together with the first mark. */
+  derived(group: GroupId, signatures: Omit<Recipe, 'groups'>): void {
+    if (this.recipes.some((recipe) => isRecipeOf(recipe, group))) return;
+    const record = { ...this.#record, recipes: withRecipe(this.recipes, group, signatures) };
+    if (this.#timer === null) this.#record = record;
+    else this.#change(record);
   }
 
   /** The newest mark that may be sent, or null. */

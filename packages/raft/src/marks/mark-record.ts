@@ -29,6 +29,16 @@ export interface MarkRecord {
   readonly sure: readonly GroupId[] | null;
   /** The groups' genesis entries. A compacted log lacks them, and all checkpoints of a group share a single copy. */
   readonly births: readonly Uint8Array[];
+  /** What the groups' ids were derived from. An earlier release drops these, so a group may have none. */
+  readonly recipes?: readonly Recipe[];
+}
+
+/** The signatures from which the ids of some groups were derived. */
+export interface Recipe {
+  readonly machine: string;
+  readonly strategies: readonly string[];
+  /** The first 8 bytes of each group's id, in hex. */
+  readonly groups: readonly string[];
 }
 
 /** The maximum number of own marks, and of other directories whose mark is remembered. */
@@ -36,6 +46,9 @@ const MAX_OWN_MARKS = 1024;
 const MAX_PEER_MARKS = 1024;
 /** The maximum bytes of genesis entries, of which the newest are kept. The whole record is rewritten for each mark. */
 const MAX_GENESIS_BYTES = 64 * 1024;
+/** The maximum number of recipes, of which the newest are kept. */
+const MAX_RECIPES = 64;
+const PREFIX_BYTES = 8;
 const VERSION = 1;
 const NONCE_BYTES = 8;
 const GROUP_BYTES = 32;
@@ -54,7 +67,23 @@ export function withBirth(births: readonly Uint8Array[], birth: Uint8Array): rea
   return kept;
 }
 
-export function encodeMarks({ own, known, sure, births }: MarkRecord): Uint8Array {
+export function isRecipeOf({ groups }: Recipe, group: GroupId): boolean {
+  return groups.includes(group.slice(0, 2 * PREFIX_BYTES));
+}
+
+/** Adds a group to the recipe with these signatures, which is created if necessary. */
+export function withRecipe(
+  recipes: readonly Recipe[],
+  group: GroupId,
+  signatures: Omit<Recipe, 'groups'>,
+): readonly Recipe[] {
+  const keyOf = ({ machine, strategies }: typeof signatures) => JSON.stringify([machine, strategies]);
+  const same = recipes.find((recipe) => keyOf(recipe) === keyOf(signatures));
+  const groups = [...(same?.groups ?? []), group.slice(0, 2 * PREFIX_BYTES)];
+  return [...recipes.filter((recipe) => recipe !== same), { ...signatures, groups }].slice(-MAX_RECIPES);
+}
+
+export function encodeMarks({ own, known, sure, births, recipes = [] }: MarkRecord): Uint8Array {
   const writer = new ByteWriter(1024);
   writer.varint(VERSION);
   const list = own.slice(-MAX_OWN_MARKS);
@@ -67,6 +96,13 @@ export function encodeMarks({ own, known, sure, births }: MarkRecord): Uint8Arra
   for (const group of sure ?? []) writer.raw(fromHex(group));
   writer.varint(births.length);
   for (const frame of births) writer.bytes(frame);
+  if (recipes.length > 0) writer.varint(recipes.length);
+  for (const { machine, strategies, groups } of recipes) {
+    writer.text(machine).varint(strategies.length);
+    for (const signature of strategies) writer.text(signature);
+    writer.varint(groups.length);
+    for (const prefix of groups) writer.raw(fromHex(prefix));
+  }
   return writer.finish();
 }
 
@@ -90,7 +126,17 @@ export function decodeMarks(bytes: Uint8Array): MarkRecord {
     const births = Array.from({ length: reader.remaining > 0 ? reader.varint() : 0 }, () =>
       reader.bytes().slice(),
     );
-    return { own, known, sure: groups === 0 ? null : sure, births };
+    // Records from release 0.2.0 end here.
+    const recipes = Array.from({ length: reader.remaining > 0 ? reader.varint() : 0 }, () =>
+      readRecipe(reader),
+    );
+    return {
+      own,
+      known,
+      sure: groups === 0 ? null : sure,
+      births,
+      ...(recipes.length > 0 ? { recipes } : {}),
+    };
   } catch (error) {
     if (error instanceof DecodeError) return NO_MARKS;
     throw error;
@@ -105,6 +151,14 @@ export function decodeMarks(bytes: Uint8Array): MarkRecord {
 export function wentBack(record: Uint8Array, group: GroupId): boolean {
   const { sure } = decodeMarks(record);
   return sure !== null && !sure.includes(group);
+}
+
+function readRecipe(reader: ByteReader): Recipe {
+  return {
+    machine: reader.text(),
+    strategies: Array.from({ length: reader.varint() }, () => reader.text()),
+    groups: Array.from({ length: reader.varint() }, () => toHex(reader.raw(PREFIX_BYTES))),
+  };
 }
 
 function writeMark(writer: ByteWriter, { number, nonce }: DirectoryMark): void {

@@ -376,12 +376,12 @@ describe('fed data', () => {
     expect(sync.overlaps).toEqual([]);
   });
 
-  it('is ignored with a warning if the strategy is unknown or the payload is invalid', () => {
+  it('is ignored and logged if the strategy is unknown or the payload is invalid', () => {
     const world = new World([new Scripted('a')]);
     world.host.fed(encodeFed('other', new Uint8Array(1)), cursor(1, 3));
     world.host.fed(new Uint8Array([200]), cursor(1, 4));
-    expect(world.texts('warn')).toHaveLength(2);
-    expect(world.texts('warn')[0]).toContain('entry 3: it is for strategy other');
+    expect(world.texts('warn')).toEqual([expect.stringContaining('entry 4')]);
+    expect(world.texts('info')).toEqual([expect.stringContaining('entries of the sync strategy other')]);
     expect(codeOf(() => decodeFed(new Uint8Array([1, 32, 0])))).toBe('DecodeError');
     expect(codeOf(() => decodeFed(new Uint8Array([...encodeFed('a', new Uint8Array(1)), 0])))).toBe(
       'DecodeError',

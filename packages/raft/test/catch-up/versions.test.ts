@@ -20,7 +20,9 @@ describe('wire versions', () => {
   it('are sent when a bond starts', () => {
     const { world } = setup();
     world.bond('n2');
-    expect(world.offers).toEqual([{ to: 'n2', offers: [{ strategy: 'replay', ...RANGE }], ask: false }]);
+    expect(world.offers).toEqual([
+      { to: 'n2', offers: [{ strategy: 'replay', ...RANGE, signature: 'test/replay/1' }], ask: false },
+    ]);
   });
 
   it.each([
@@ -37,19 +39,20 @@ describe('wire versions', () => {
   });
 
   it.each([
-    ['older', offerOf(1, 1)],
-    ['newer', offerOf(5, 6)],
-    ['of another strategy', offerOf(2, 4, 'other')],
-    ['not to be', offerOf(4, 2)],
-    ['none', []],
-  ])('that are %s are not used, and told of once for a bond', (_, offers) => {
+    ['older', offerOf(1, 1), 'warn'],
+    ['newer', offerOf(5, 6), 'warn'],
+    ['of another strategy', offerOf(2, 4, 'other'), 'info'],
+    ['not to be', offerOf(4, 2), 'info'],
+    ['none', [], 'info'],
+  ])('that are %s are not used, and told of once for a bond', (_, offers, level) => {
     const { world, send } = setup();
     world.bond('n2', offers);
     expect(send('n2')).toBe(false);
     expect(send('n2')).toBe(false);
     expect(world.sent).toEqual([]);
-    expect(world.texts('warn')).toHaveLength(1);
-    expect(world.texts('warn')[0]).toMatch(/^replay: n2 supports .*, but this node supports 2 to 4/);
+    const text =
+      level === 'warn' ? /^replay: n2 supports .*, and this node 2 to 4/ : /^n2 does not serve .* replay/;
+    expect(world.texts(level)).toEqual([expect.stringMatching(text)]);
   });
 
   it('are requested once per election timeout while unknown', async () => {
@@ -76,7 +79,7 @@ describe('wire versions', () => {
     world.host.offered(peer('n2'), offerOf(1, 3), true);
     expect(world.offers.at(-1)).toEqual({
       to: 'n2',
-      offers: [{ strategy: 'replay', ...RANGE }],
+      offers: [{ strategy: 'replay', ...RANGE, signature: 'test/replay/1' }],
       ask: false,
     });
   });

@@ -1,14 +1,19 @@
 import {
+  EntryKind,
+  Framer,
   type GroupLog,
+  type Index,
   type LogStore,
   type MemberKey,
+  type StoreCallback,
+  type Term,
   type Transport,
   toClusterId,
   toGroupId,
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
-import { Simulation } from '@smalti/simulator';
+import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { listenMsOf } from '../../src/api/defaults.ts';
 import { Birth, type Born } from '../../src/founding/birth.ts';
@@ -98,9 +103,22 @@ describe('a node without connected peers', () => {
 
 it('a directory is known to have the log of a cluster when its group is closed', () => {
   const cluster = toClusterId('c'.repeat(32));
-  const clusters = new StoredClusters({} as LogStore);
+  const clusters = new StoredClusters({} as LogStore, simHasher);
   const [slot, other] = [GROUP, toGroupId('cd'.repeat(32))];
   clusters.opened(slot, () => cluster);
   clusters.closed(slot);
   expect([clusters.holds(cluster, other), clusters.holds(cluster, slot)]).toEqual([true, false]);
+});
+
+it('a directory is known to have the log of a cluster although the genesis entry is compacted', async () => {
+  const cluster = toClusterId('c'.repeat(32));
+  const draft = { kind: EntryKind.configuration, payload: new Uint8Array(4) };
+  const configurations = new Framer(cluster, simHasher).seal([draft], 40 as Index, 3 as Term, 1);
+  const log = { configurations, close: (done: StoreCallback) => done(null) };
+  const store = { groups: [GROUP], openGroup: (_: unknown, done: StoreCallback<unknown>) => done(null, log) };
+  const clusters = new StoredClusters(store as unknown as LogStore, simHasher);
+  await clusters.look(() => false);
+  const other = toGroupId('cd'.repeat(32));
+  expect(clusters.holds(cluster, other)).toBe(true);
+  expect(clusters.holds(toClusterId('d'.repeat(32)), other)).toBe(false);
 });

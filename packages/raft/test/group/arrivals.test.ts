@@ -99,7 +99,12 @@ it('late messages on a replaced bond are ignored, as is a second greeting', () =
   const heard: string[] = [];
   const hear = (what: string) => () => heard.push(what);
   const bonds = new Bonds();
-  const greetings = new Greetings({} as never, () => ({ founders: [] }), {} as never);
+  const greetings = new Greetings(
+    {} as never,
+    () => ({ founders: [] }),
+    {} as never,
+    'example.com/machine/1',
+  );
   const bodies = [{ type: 'greeting' }, { type: 'forward' }];
   const parts = {
     health: { over: false },

@@ -306,6 +306,9 @@ export namespace smalti {
                 /** Greeting founders. */
                 founders: string[];
 
+                /** Greeting machine. */
+                machine: string;
+
                 /** Greeting ephemeral. */
                 ephemeral: boolean;
 
@@ -352,6 +355,9 @@ export namespace smalti {
 
                     /** Greeting founders */
                     founders?: (string[]|null);
+
+                    /** Greeting machine */
+                    machine?: (string|null);
 
                     /** Greeting ephemeral */
                     ephemeral?: (boolean|null);
@@ -2504,6 +2510,9 @@ export namespace smalti {
                 /** SyncOffer max. */
                 max: number;
 
+                /** SyncOffer signature. */
+                signature: string;
+
                 /**
                  * Creates a new SyncOffer instance using the specified properties.
                  * @param [properties] Properties to set
@@ -2544,6 +2553,9 @@ export namespace smalti {
 
                     /** SyncOffer max */
                     max?: (number|null);
+
+                    /** SyncOffer signature */
+                    signature?: (string|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

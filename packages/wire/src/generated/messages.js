@@ -421,6 +421,7 @@ export const smalti = $root.smalti = (() => {
                 Greeting.prototype.knownNonce = $util.newBuffer([]);
                 Greeting.prototype.term = 0;
                 Greeting.prototype.founders = $util.emptyArray;
+                Greeting.prototype.machine = "";
                 Greeting.prototype.ephemeral = false;
 
                 Greeting.create = function(properties) {
@@ -445,6 +446,8 @@ export const smalti = $root.smalti = (() => {
                             writer.uint32(34).string(message.founders[i]);
                     if (message.ephemeral != null && $Object.hasOwnProperty.call(message, "ephemeral") && message.ephemeral !== false)
                         writer.uint32(40).bool(message.ephemeral);
+                    if (message.machine != null && $Object.hasOwnProperty.call(message, "machine") && message.machine !== "")
+                        writer.uint32(322).string(message.machine);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -511,6 +514,15 @@ export const smalti = $root.smalti = (() => {
                                 if (!(message.founders && message.founders.length))
                                     message.founders = [];
                                 message.founders.push(reader.stringVerify());
+                                continue;
+                            }
+                        case 40: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.machine = value;
+                                else
+                                    delete message.machine;
                                 continue;
                             }
                         case 5: {
@@ -3740,6 +3752,7 @@ export const smalti = $root.smalti = (() => {
                 SyncOffer.prototype.strategy = "";
                 SyncOffer.prototype.min = 0;
                 SyncOffer.prototype.max = 0;
+                SyncOffer.prototype.signature = "";
 
                 SyncOffer.create = function(properties) {
                     return new SyncOffer(properties);
@@ -3758,6 +3771,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(16).uint32(message.min);
                     if (message.max != null && $Object.hasOwnProperty.call(message, "max") && message.max !== 0)
                         writer.uint32(24).uint32(message.max);
+                    if (message.signature != null && $Object.hasOwnProperty.call(message, "signature") && message.signature !== "")
+                        writer.uint32(34).string(message.signature);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -3816,6 +3831,15 @@ export const smalti = $root.smalti = (() => {
                                     message.max = value;
                                 else
                                     delete message.max;
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.signature = value;
+                                else
+                                    delete message.signature;
                                 continue;
                             }
                         }

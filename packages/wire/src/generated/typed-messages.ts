@@ -266,6 +266,7 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         known: raw.knownMark > 0 ? { number: raw.knownMark, nonce: toHex(raw.knownNonce) as string } : null,
         term: raw.term as Term,
         founders: raw.founders,
+        machine: raw.machine || undefined,
         ephemeral: raw.ephemeral || undefined,
       };
     }
@@ -363,7 +364,7 @@ export function writeGroupMessage(body: GroupMessage, cluster: number, writer: W
     case 'checkpoint-report':
       return smalti.group.v1.CheckpointReport.encode({ marker: body.cut?.marker, root: bytesOf(body.cut?.root), format: body.format, machine: body.machine, wanted: body.wanted, failedIndex: body.failed?.index, failedTerm: body.failed?.term, failedChecksum: body.failed?.checksum } as object, writer.uint32(194).fork()).ldelim();
     case 'greeting':
-      return smalti.group.v1.Greeting.encode({ knownMark: body.known?.number, knownNonce: bytesOf(body.known?.nonce), term: body.term, founders: body.founders, ephemeral: body.ephemeral } as object, writer.uint32(242).fork()).ldelim();
+      return smalti.group.v1.Greeting.encode({ knownMark: body.known?.number, knownNonce: bytesOf(body.known?.nonce), term: body.term, founders: body.founders, machine: body.machine, ephemeral: body.ephemeral } as object, writer.uint32(242).fork()).ldelim();
     case 'mark':
       return smalti.group.v1.Mark.encode({ number: body.number, nonce: bytesOf(body.nonce), of: body.of } as object, writer.uint32(250).fork()).ldelim();
     case 'memory':
@@ -388,6 +389,8 @@ export interface Greeting {
    * already belongs to a cluster, or has no configured peers.
    */
   readonly founders: readonly string[];
+  /** The signature of the sender's state machine. Releases up to 0.2.0 leave it empty. */
+  readonly machine?: string | undefined;
   /** Since version 3: true if the sender's data directory does not outlive its process. */
   readonly ephemeral?: boolean | undefined;
 }
@@ -698,10 +701,12 @@ export interface SyncOffer {
   readonly strategy: string;
   readonly min: number;
   readonly max: number;
+  /** Releases up to 0.2.0 leave it empty: they have exactly the strategies that the group id is derived from. */
+  readonly signature?: string | undefined;
 }
 
 function readSyncOffer(raw: smalti.group.v1.SyncOffer): SyncOffer {
-  return { strategy: raw.strategy, min: raw.min, max: raw.max };
+  return { strategy: raw.strategy, min: raw.min, max: raw.max, signature: raw.signature || undefined };
 }
 
 /** The genesis entry (index 1), for a node that does not have it yet. */

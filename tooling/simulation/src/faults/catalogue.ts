@@ -32,6 +32,7 @@ import { noRoomToCatchUp } from './no-room-to-catch-up.ts';
 import { oldProgram } from './old-program.ts';
 import { olderDirectory } from './older-directory.ts';
 import { oneWayCut } from './one-way-cut.ts';
+import { otherStrategies } from './other-strategies.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { powerLoss } from './power-loss.ts';
@@ -160,6 +161,7 @@ export function faultOf(name: string): Fault {
     ...OF_UPGRADES,
     ...OF_BUGS,
     ...OF_PLUGINS,
+    otherStrategies,
     slowLeader,
   ].find((each) => each.name === name);
   if (fault === undefined) throw new Error(`no fault is called ${name}`);

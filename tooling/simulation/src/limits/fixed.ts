@@ -96,6 +96,8 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'what a directory is protected by: with fewer marks an older copy of it passes for the newest': [
     'raft/mark-record',
   ],
+  'bounds the search for the log of a program that changed its strategies without namedBy, which no run does':
+    ['raft/hidden-log'],
   'bounds a discovery plugin, which no run has': ['core/discovery', 'raft/discovered-addresses'],
   'bounds the preparation of commands, which only the scenarios of scripts have': [
     'raft/prepared-round',

@@ -16,6 +16,7 @@ import { olderDirectories } from './older-directories.ts';
 import { reads } from './reads.ts';
 import { sessions } from './sessions.ts';
 import { skips } from './skips.ts';
+import { strategies } from './strategies.ts';
 import { versions } from './versions.ts';
 
 /** All planted bugs, taken from other systems and from the literature. To add one, extend one of these lists. */
@@ -32,6 +33,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...sessions,
   ...limits,
   ...catchUp,
+  ...strategies,
   ...members,
   ...founding,
   ...checkpoints,

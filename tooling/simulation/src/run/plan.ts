@@ -4,6 +4,7 @@ import { confusedNode } from '../faults/confused-node.ts';
 import { crowdedLines } from '../faults/crowded-lines.ts';
 import type { Fault, Particulars } from '../faults/fault.ts';
 import { oldProgram } from '../faults/old-program.ts';
+import { otherStrategies } from '../faults/other-strategies.ts';
 import { slowLeader } from '../faults/slow-leader.ts';
 import { surrounded } from '../faults/surrounded.ts';
 import { unheardAnswers } from '../faults/unheard-answers.ts';
@@ -200,6 +201,10 @@ const QUIET = 1 / 6;
 const CONFUSED = 1 / 6;
 const CONFUSED_TIMES = 4;
 
+/** The share of runs in which nodes are restarted with other strategies, and the number of such restarts. */
+const OTHER_STRATEGIES = 1 / 8;
+const OTHER_STRATEGIES_TIMES = 12;
+
 /** The fraction of runs with third-party sync strategies, and how many times they misbehave. */
 const PLUGINS = 1 / 8;
 const UNRULY_TIMES = 10;
@@ -266,6 +271,9 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
   const isSolitary = !isAlone && !isQuiet && lone.chance(IS_SOLITARY);
   const solitary = isSolitary ? drawOften(lone, lone.pick(SOLITARY), SOLITARY_TIMES, run) : [];
   const isSpared = isQuiet || isSolitary;
+  const rolling = new SimRandom(`other strategies ${seed}`);
+  const isRolled = !isAlone && !isSpared && rolling.chance(OTHER_STRATEGIES);
+  const rolled = isRolled ? drawOften(rolling, otherStrategies, OTHER_STRATEGIES_TIMES, run) : [];
   const reluctance = new SimRandom(`reluctant ${seed}`);
   const reluctant = reluctance.chance(RELUCTANT) ? { reluctant: reluctance.pick(founders) } : {};
   const staged = isAlone || isSpared ? [] : drawStaged(seed, idsOf({ nodes, others: OTHERS }), lengthMs);
@@ -317,7 +325,19 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
   );
   const total = on.reduce((sum, { weight = 1 }) => sum + weight, 0);
   const everyMs = random.between(300, 2_500);
-  const faults = [upgrade, lasting, staged, solitary, crowded, unheard, old, confused, unruly, wrong].flat();
+  const faults = [
+    upgrade,
+    lasting,
+    staged,
+    solitary,
+    crowded,
+    unheard,
+    old,
+    confused,
+    unruly,
+    wrong,
+    rolled,
+  ].flat();
   for (
     let at = random.between(0, everyMs);
     at < lengthMs && on.length > 0;

@@ -1,6 +1,7 @@
 import type { SmaltiError } from '@smalti/core';
 import type { Group, SmaltiNode } from '@smalti/raft';
 import type { SimNode } from '@smalti/simulator';
+import type { AddedStrategy } from './added-strategies.ts';
 import { addressAfter } from './addresses.ts';
 import type { KvCommand, KvMachine, KvResult } from './kv-machine.ts';
 import type { ObservedSnapshots } from './observed-snapshots.ts';
@@ -44,6 +45,8 @@ export class Member {
   removed = false;
   /** A configuration mistake for the next start only. */
   mistake: Mistake | null = null;
+  /** The strategies that the node has besides those that name the group. */
+  addedStrategies: readonly AddedStrategy[] = [];
   /** How many times the node has moved to a new address. */
   moves = 0;
   /** The peer addresses that the node was given at startup, if any. */

@@ -19,6 +19,7 @@ import { snapshotSync } from '@smalti/snapshot-sync';
 import { type Hub, memoryHub } from '@smalti/transport-memory';
 import { Truth } from '../observe/truth.ts';
 import type { WatchMaker } from '../observe/watch.ts';
+import { addedStrategy } from './added-strategies.ts';
 import { byAddress } from './addresses.ts';
 import { Budget } from './budget.ts';
 import { Confusion } from './confusion.ts';
@@ -312,12 +313,21 @@ export class World {
       return;
     }
     const { windowBytes, maxAppendBytes, leases = false } = this.settings;
+    const added = member.addedStrategies.map((signature) =>
+      addedStrategy(signature, (other) =>
+        this.truth.violate(
+          'a strategy receives only its own messages',
+          `${id}: ${signature} received one of ${other}`,
+        ),
+      ),
+    );
     const flags = this.#flagsOf(member);
     member.told = flags.join ?? [];
     const joining = node.join({
       keys: [KEY],
       machine,
-      sync,
+      sync: [...added, ...sync],
+      namedBy: sync,
       ...flags,
       preference: this.#preferenceOf(member),
       policy: this.settings.autopilot ? autopilot(AUTOPILOT) : null,

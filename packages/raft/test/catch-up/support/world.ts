@@ -90,6 +90,7 @@ export class World {
       leader: () => this.leader,
       leads: () => this.leads,
       diverged: () => this.diverged,
+      isMember: (id) => id !== 'stranger',
       bonds: () => this.#bonds.map(identity),
       send: (to, envelope) => {
         if (!this.room || !this.#bonds.includes(to)) return false;

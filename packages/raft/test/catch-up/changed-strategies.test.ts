@@ -1,0 +1,102 @@
+import { type Index, textCodec } from '@smalti/core';
+import { describe, expect, it } from 'vitest';
+import { Scripted } from './support/strategy.ts';
+import { peer, World } from './support/world.ts';
+
+const offer = (strategy: string, signature = `test/${strategy}/1`) => ({
+  strategy,
+  min: 1,
+  max: 1,
+  signature,
+});
+/** The offer of a release that sends no signatures. */
+const releasedOffer = (strategy: string) => ({ strategy, min: 1, max: 1 });
+
+/** A node that prefers `added`, in a group whose id is derived from `base`. */
+function setup() {
+  const [added, base] = [new Scripted('added'), new Scripted('base')];
+  return { added, base, world: new World([added, base], { namedBy: [base.signature] }) };
+}
+
+describe('a strategy that not every node has', () => {
+  it('is tried first if a peer serves it, and its session sees only such peers', async () => {
+    const { world, added, base } = setup();
+    world.bond('n2', [offer('base')]);
+    world.bond('n3', [offer('added'), offer('base')]);
+    world.open();
+    await world.run();
+    expect(added.cx.bonds.map(({ id }) => id)).toEqual(['n3']);
+    expect(base.contexts).toEqual([]);
+  });
+
+  it.each([
+    ['no peer has it', [offer('base')]],
+    ["the peer's has another signature", [offer('added', 'test/added/2'), offer('base')]],
+    ['the peer is of a release that cannot have it', [releasedOffer('added'), releasedOffer('base')]],
+  ])('does not delay catching up if %s', async (_, offers) => {
+    const { world, added, base } = setup();
+    world.bond('n2', offers);
+    world.open();
+    await world.run();
+    expect([added.contexts.length, base.contexts.length]).toEqual([0, 1]);
+    expect(added.providerCx?.sendTo(peer('n2'), 'hello')).toBe(false);
+    expect(world.texts('warn')).toEqual([]);
+  });
+
+  it('is not tried before the offers have arrived', async () => {
+    const { world, added, base } = setup();
+    world.bond('n2');
+    world.open();
+    await world.run(30);
+    expect(world.offers.at(-1)).toMatchObject({ to: 'n2', ask: true });
+    world.host.offered(peer('n2'), [offer('base')], false);
+    await world.run(20);
+    expect([added.contexts.length, base.contexts.length]).toEqual([0, 1]);
+  });
+
+  it('is tried after an election timeout if the offers never arrive', async () => {
+    const { world, added } = setup();
+    world.bond('n2');
+    world.open();
+    await world.run(101);
+    expect(added.contexts).toHaveLength(1);
+  });
+
+  it('receives no message from a strategy with the same name and another signature', async () => {
+    const { world, added } = setup();
+    world.bond('n2', [offer('added', 'test/added/2')]);
+    world.bond('n3', [offer('added')]);
+    for (const sender of ['n2', 'n3'])
+      world.host.received(peer(sender), { strategy: 'added', version: 1, bytes: textCodec.encode('1:hi') });
+    await world.run();
+    expect(added.count('provider receive')).toBe(1);
+    expect(world.texts('warn')).toEqual([expect.stringMatching(/of n2 was dropped.*another signature/)]);
+  });
+});
+
+describe('log compaction', () => {
+  const allowing = (name: string, installs: boolean) =>
+    Object.assign(new Scripted(name, { provider: { safeToPrunePrefix: () => 2 as Index } }), { installs });
+
+  it('waits for a member that cannot install a checkpoint, also while it is disconnected', () => {
+    const world = new World([allowing('snapshot', true), allowing('replay', false)]);
+    world.bond('n2', [offer('replay')]);
+    expect(world.host.safeToPrune()).toBe(0);
+    world.unbond('n2');
+    expect(world.host.safeToPrune()).toBe(0);
+    expect(world.texts('warn')[0]).toContain('not compacted, because n2 has no sync strategy');
+    world.bond('n2', [offer('snapshot')]);
+    expect(world.host.safeToPrune()).toBe(2);
+  });
+
+  it('waits neither for a node that is not a member nor for one that sent no offers', () => {
+    const world = new World([allowing('snapshot', true)]);
+    world.bond('stranger', [offer('replay')]);
+    world.bond('n2');
+    expect(world.host.safeToPrune()).toBe(2);
+  });
+
+  it('never happens if every strategy needs the entries', () => {
+    expect(new World([allowing('replay', false)]).host.safeToPrune()).toBeNull();
+  });
+});

@@ -1,0 +1,19 @@
+import { ADDED_STRATEGIES, type AddedStrategy } from '../world/added-strategies.ts';
+import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
+
+/** Restarts a node with other added sync strategies. A run has many of these, which add and remove strategies as a rolling restart does. */
+export const otherStrategies: Fault = {
+  name: 'other strategies',
+  draw: (random, nodes) => ({
+    target: drawTarget(random, nodes),
+    added: random.pick([[], ...ADDED_STRATEGIES.map((each) => [each]), ['relay/1', 'archive/1']]),
+  }),
+  strike: (world, particulars) => {
+    const member = targetOf(world, particulars);
+    if (member.live === null || member.heldDown) return null;
+    member.addedStrategies = particulars.added as readonly AddedStrategy[];
+    world.kill(member);
+    world.boot(member);
+    return nothing;
+  },
+};
