@@ -42,7 +42,8 @@ export class Greetings {
       ...this.#own(),
       machine: this.#machine,
     } as const;
-    if (!this.#wire.sendControl(bond, greeting)) bond.close('LINK_LOST', 'there was no room for a greeting');
+    if (!this.#wire.sendControl(bond, greeting))
+      bond.close('LINK_LOST', 'the send buffer had no space for a hello message');
     return true;
   }
 

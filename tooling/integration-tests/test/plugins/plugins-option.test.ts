@@ -28,7 +28,7 @@ async function start(name: string, plugins: Plugins): Promise<number> {
     data: join(scratch, name),
     plugins: { transport, ...plugins },
   });
-  const starts = smalti.map<string, number>('counts');
+  const starts = smalti.map<number>('counts');
   const count = ((await starts.get('starts')) ?? 0) + 1;
   await starts.set('starts', count);
   return count;
