@@ -176,7 +176,7 @@ async function tryScenario(scenario: Scenario): Promise<void> {
   for (let i = 0; i < WRITES; i++) await first.call(`key-${i}`, noteOf(i));
 
   const lagging = new NodeProcess(scenario, 3);
-  await lagging.logged('session of my-sync is done');
+  await lagging.logged('my-sync sync session finished');
   await lagging.ready();
   await expectAll(lagging);
   const { plugins } = (await (await fetch(`http://${lagging.http}/status`)).json()) as {

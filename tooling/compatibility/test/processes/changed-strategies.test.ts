@@ -50,6 +50,6 @@ it('a group with the data of 0.2.0 gains and loses a strategy under load, and no
 
   expect(await group.verify()).toBeGreaterThan(100);
   // The first node had no peer with the strategy, and the last one had two.
-  expect(nodes[0]?.said).not.toMatch(/session of relay/);
-  expect(nodes[2]?.said).toMatch(/session of relay is done/);
+  expect(nodes[0]?.said).not.toMatch(/relay sync session/);
+  expect(nodes[2]?.said).toMatch(/relay sync session finished/);
 });
