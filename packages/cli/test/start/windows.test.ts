@@ -64,7 +64,7 @@ describe('a node without signals', () => {
     import { existsSync } from 'node:fs';
     import { IpcRehearsal } from '${source}';
     process.on('message', () => process.send({ type: 'waiting', why: 'pausing' }));
-    new IpcRehearsal({}).listen();
+    new IpcRehearsal({ machine: { signature: 'none' } }).listen();
     process.on('message', () => process.connected && process.send({ type: 'waiting', why: 'resumed: ' + existsSync(process.argv[1]) }, () => {}));
     process.on('disconnect', () => process.exit(0));`;
 
