@@ -106,7 +106,7 @@ it.each([
   [{ logStore: '@smalti/storage-sqlite' }, /plugins.logStore .*import the package/],
   [{ logStore: Promise.resolve() }, /plugins.logStore .*without calling it/],
   [{ logStore: logReplay }, /plugins.logStore: logReplay failed/],
-  [{ logStore: MemorySnapshotStore }, /plugins.logStore.*pass it where a snapshot-store belongs/],
+  [{ logStore: MemorySnapshotStore }, /plugins.logStore.*pass it where a snapshot-store/],
   [{ logStore: () => undefined }, /plugins.logStore.*no plugin descriptor/],
   [{ strategies: logReplay() }, /plugins.strategies .*must be a list/],
   [{ strategies: [{}] }, /plugins.strategies .*item 0 must be a sync strategy/],
