@@ -1,0 +1,110 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { THOROUGH } from '@smalti/config/thorough';
+import { afterAll, expect, it } from 'vitest';
+import { DnsServer } from '../../processes/dns-server.ts';
+import { http } from '../../processes/http.ts';
+import { freePort, freePorts } from '../../processes/ports.ts';
+import { runToEnd } from '../../processes/program.ts';
+import { SmaltiProgram, withPrograms } from '../../processes/smalti-programs.ts';
+import { until } from '../../processes/until.ts';
+
+const ROOT = resolve(import.meta.dirname, '../../../..');
+const SECRETS = { SMALTI_KEY: 'a group key for this test', SMALTI_TOKEN: 'the-admin-token-of-this-test' };
+const home = mkdtempSync(join(tmpdir(), 'smalti-deployment-'));
+mkdirSync(join(home, 'node_modules'));
+symlinkSync(join(ROOT, 'packages/smalti'), join(home, 'node_modules/smalti'));
+const children: ChildProcess[] = [];
+const dns = new DnsServer(await freePort());
+
+afterAll(async () => {
+  for (const child of children) child.kill('SIGKILL');
+  await dns.stop();
+  rmSync(home, { recursive: true, force: true, maxRetries: 5 });
+});
+
+/** Returns the program under this heading of docs/deployment.md. */
+function example(heading: string): string {
+  const [, section = ''] = readFileSync(join(ROOT, 'docs/deployment.md'), 'utf8').split(`\n## ${heading}\n`);
+  return /```js\n(.*?)```/s.exec(section)?.[1] ?? '';
+}
+
+function run(program: string, env: Record<string, string>) {
+  const file = join(home, `${children.length}.mjs`);
+  writeFileSync(file, program);
+  const child = spawn(process.execPath, [file], {
+    env: { ...process.env, ...SECRETS, ...env },
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  children.push(child);
+  const exited = once(child, 'exit').then(([code]) => code);
+  return Object.assign(new SmaltiProgram('', child), { exited });
+}
+
+it('one process keeps its data across a restart', async () => {
+  for (const starts of ['1', '2']) {
+    const program = run(example('One process'), { DATA: join(home, 'one') });
+    expect([await program.line(), await program.exited]).toEqual([starts, 0]);
+  }
+});
+
+it('the workers of node:cluster are clients of the primary', async () => {
+  const env = { DATA: join(home, 'primary'), HTTP: `127.0.0.1:${await freePort()}` };
+  const program = run(example('pm2 or `node:cluster`'), env);
+  expect([await program.line(), await program.exited]).toEqual(['2', 0]);
+});
+
+it('three members get ready, and exit on SIGTERM', async () => {
+  await withPrograms(example('Three VMs'), 3, async (programs) => {
+    expect(await Promise.all(programs.map((each) => each.line()))).toEqual(['ready', 'ready', 'ready']);
+    for (const each of programs) each.signal('SIGTERM');
+    expect(await Promise.all(programs.map((each) => each.end()))).toEqual([0, 0, 0]);
+  });
+});
+
+it('a serverless function puts a job', async () => {
+  const [HTTP, SMALTI_PASSWORD] = [`127.0.0.1:${await freePort()}`, 'a password for this test'];
+  const worker = `import { openSmalti } from 'smalti';
+    const smalti = await openSmalti({ http: process.env.HTTP, password: process.env.SMALTI_PASSWORD });
+    console.log('ready');
+    console.log((await smalti.queue('mails').take()).value.to);`;
+  const node = run(worker, { HTTP, SMALTI_PASSWORD });
+  await node.line();
+  const call = `${example('Serverless functions')}\nawait handler({ to: 'ada' });`;
+  expect(await run(call, { SMALTI_URLS: `ws://${HTTP}`, SMALTI_PASSWORD }).exited).toBe(0);
+  expect(await node.line()).toBe('ada');
+});
+
+it('ephemeral members form a cluster, and in a thorough run a removed one joins again with its old directory', async () => {
+  const service = '_smalti._tcp.app.test';
+  const ports = await freePorts(8);
+  const httpOf = (replica: number): string => `127.0.0.1:${ports[4 + replica]}`;
+  const start = (replica: number) =>
+    run(example('Autoscaled containers'), {
+      DATA: join(home, `replica-${replica}`),
+      LISTEN: `127.0.0.1:${ports[replica]}`,
+      HTTP: httpOf(replica),
+      DISCOVER: `dns://127.0.0.1:${dns.port}/${service}`,
+    });
+  const members = async (): Promise<number> =>
+    JSON.parse((await http(httpOf(1), '/status?digest=none')).body).members.length;
+  await dns.servePorts(service, ports.slice(0, 3));
+  const first = [0, 1, 2].map(start);
+  for (const i of [0, 1, 2])
+    await until('a replica listens', async () => (await http(httpOf(i), '/status?digest=none')).status === 200);
+  const init = await runToEnd(['init', '--http', httpOf(0)], { log: join(home, 'init.log'), env: SECRETS });
+  expect(init.code, init.said).toBe(0);
+  expect((await Promise.all(first.map((each) => each.line()))).sort()).toEqual(['1', '2', '3']);
+
+  if (!THOROUGH) return;
+
+  first[0]?.signal('SIGKILL');
+  await dns.servePorts(service, ports.slice(0, 4));
+  expect(await start(3).line()).toBe('4');
+  await until('the killed replica is removed', async () => (await members()) === 3, 60_000);
+  expect(await start(0).line()).toBe('5');
+  expect(await members()).toBe(4);
+});
