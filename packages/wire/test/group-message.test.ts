@@ -146,6 +146,13 @@ const EXAMPLES = {
     wanted: 801,
     failed: { index: 650, term: 9, checksum: 0xfedcba98 },
   },
+  presence: {
+    type: 'presence',
+    leaving: true,
+    discovered: ['n1@00ff', 'n2@ff00'],
+    permitted: true,
+    observer: false,
+  },
 } satisfies {
   readonly [T in GroupMessage['type']]: { readonly type: T } & Omit<
     Plain<Extract<GroupMessage, { readonly type: T }>>,

@@ -99,7 +99,7 @@ describe('a blocked XREADGROUP', () => {
 it('a large XRANGE is computed only as fast as the client reads, while others are served', async () => {
   const add = { op: 'xadd', key: 's', generate: 'auto', id: 0n, create: true, trim: null } as const;
   for (let left = 2_000; left > 0; left--)
-    group.machine.apply({ ...add, fields: ['f', 'v'.repeat(20_000)] }, group);
+    group.machine.apply({ ...add, fields: ['f', 'v'.repeat(20_000)] }, { time: group.machine.time });
   const release = vi.spyOn(KvStream.prototype, 'release');
   const replies = run('XRANGE s - +');
   const [reader] = clients;

@@ -94,7 +94,10 @@ it('ephemeral members form a cluster, and in a thorough run a removed one joins 
   await dns.servePorts(service, ports.slice(0, 3));
   const first = [0, 1, 2].map(start);
   for (const i of [0, 1, 2])
-    await until('a replica listens', async () => (await http(httpOf(i), '/status?digest=none')).status === 200);
+    await until(
+      'a replica listens',
+      async () => (await http(httpOf(i), '/status?digest=none')).status === 200,
+    );
   const init = await runToEnd(['init', '--http', httpOf(0)], { log: join(home, 'init.log'), env: SECRETS });
   expect(init.code, init.said).toBe(0);
   expect((await Promise.all(first.map((each) => each.line()))).sort()).toEqual(['1', '2', '3']);
