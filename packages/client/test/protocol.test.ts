@@ -63,3 +63,8 @@ it.each([
 it('refuses a plain value that is nested too deeply', () => {
   expect(() => decodePlain(encodePlain([[[[[[[[[[1]]]]]]]]]]))).toThrow(/nested deeper/);
 });
+
+it('refuses an object that could pass for a string of any length', () => {
+  const query = encodePlain({ op: 'mget', keys: [{ length: Number.POSITIVE_INFINITY }] });
+  expect(() => decodePlain(query)).toThrow(DecodeError);
+});

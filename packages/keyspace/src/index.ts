@@ -17,6 +17,7 @@ export { kvResults } from './machine/result-codec.ts';
 export { MAX_HASH } from './machine/scan-order.ts';
 export type { Right, Touches } from './machine/touches.ts';
 export { conditionBytes } from './machine/transaction-codec.ts';
+export { MAX_ANSWER_BYTES } from './machine/turn.ts';
 export type {
   KvCommand,
   KvCondition,

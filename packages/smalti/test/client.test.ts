@@ -191,6 +191,12 @@ describe('a client', PATIENT, () => {
     expect(() => client.map('unmirrored').peek('a')).toThrow(/mirror\(\)/);
   });
 
+  it('is refused a subscription with a huge name, and keeps working', async () => {
+    const watched = take(client.cell('x'.repeat(20_000)).watch(), 1);
+    await expect(watched).rejects.toThrow(/limit|at most/);
+    expect(await client.cell('after a refusal').get()).toBeUndefined();
+  });
+
   it('completes its pending writes when it closes', async () => {
     const brief = await connect();
     const written = brief.cell('closing').set(1);

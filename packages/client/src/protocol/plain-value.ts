@@ -108,7 +108,8 @@ function read(reader: Latin1Reader, left: { parts: number }, depth: number): unk
       const object: Record<string, unknown> = {};
       for (let count = reader.varint(); count > 0; count--) {
         const name = reader.field();
-        if (name === '__proto__') throw new DecodeError('a field is named __proto__', 0);
+        // With a `length`, an object could pass for a string of any size in the keyspace's encoder.
+        if (name === '__proto__' || name === 'length') throw new DecodeError(`a field is named ${name}`, 0);
         object[name] = read(reader, left, depth + 1);
       }
       return object;

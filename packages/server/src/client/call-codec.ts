@@ -1,8 +1,20 @@
 import { decodePlain } from '@smalti/client/internal';
 import { BARRIER, type FeedSubject } from '@smalti/collections/backend';
 import { type Codec, RejectCommand, SmaltiError } from '@smalti/core';
-import { type KvCommand, type KvCondition, type KvQuery, kvCommands, kvQueries } from '@smalti/keyspace';
+import {
+  type KvCommand,
+  type KvCondition,
+  type KvQuery,
+  type KvResult,
+  kvCommands,
+  kvQueries,
+  kvResults,
+  MAX_ANSWER_BYTES,
+} from '@smalti/keyspace';
 import { type NodeService, usesKeyspace } from '@smalti/node/internal';
+
+/** A node keeps the request of a subscription for as long as that lasts. It names one collection, lock or queue. */
+const MAX_SUBSCRIPTION_BYTES = 16 * 1024;
 
 const FEED_TYPES: ReadonlySet<unknown> = new Set(['string', 'hash', 'list', 'set', 'zset']);
 
@@ -56,12 +68,35 @@ export function decodeConditions(bytes: Uint8Array): readonly KvCondition[] {
   });
 }
 
+export function decodeObserved(service: NodeService, bytes: Uint8Array): KvQuery {
+  decoded('subscription', () => checkSubscriptionSize(bytes));
+  return decodeQuery(service, bytes) as KvQuery;
+}
+
 export function decodeSubject(bytes: Uint8Array): FeedSubject {
   return decoded('subscription', () => {
+    checkSubscriptionSize(bytes);
     const { key, type, content } = decodePlain(bytes) as FeedSubject;
     if (typeof key !== 'string' || !FEED_TYPES.has(type)) throw new RangeError('it names no collection');
     return { key, type, content: normalized(kvQueries, content) };
   });
+}
+
+function checkSubscriptionSize({ length }: Uint8Array): void {
+  if (length > MAX_SUBSCRIPTION_BYTES)
+    throw new RangeError(`it has ${length} bytes, and the limit is ${MAX_SUBSCRIPTION_BYTES}`);
+}
+
+/**
+ * Encodes a result of the keyspace. A query can name one large value many times, so its result is measured before it is copied.
+ * @throws SmaltiError `ENCODING` if the result is too large.
+ */
+export function encodeKvResult(result: KvResult): Uint8Array {
+  const bytes =
+    result.kind === 'values' ? result.values.reduce((sum, each) => sum + (each?.length ?? 0), 0) : 0;
+  if (bytes <= MAX_ANSWER_BYTES) return kvResults.encode(result);
+  const text = `the result has ${bytes} bytes, and the limit is ${MAX_ANSWER_BYTES}: read fewer values at once`;
+  throw new SmaltiError('ENCODING', text, { outcome: 'none' });
 }
 
 /** The codec validates every field, and drops unknown ones. */

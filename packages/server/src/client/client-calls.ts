@@ -8,10 +8,10 @@ import {
   type Timer,
   toClientSessionId,
 } from '@smalti/core';
-import { Fifo, type KvQuery, READ_BARRIER } from '@smalti/keyspace';
+import { Fifo, type KvQuery, type KvResult, READ_BARRIER } from '@smalti/keyspace';
 import { type Gateway, gatewayOf, usesKeyspace } from '@smalti/node/internal';
 import type { Consistency, GroupHandle } from '@smalti/raft';
-import { callErrorOf, decodeCommand, decodeQuery, isNodeFault } from './call-codec.ts';
+import { callErrorOf, decodeCommand, decodeQuery, encodeKvResult, isNodeFault } from './call-codec.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
 import type { ClientViews } from './client-views.ts';
 
@@ -60,6 +60,8 @@ export class ClientCalls {
   /** The session that this connection has opened. No other connection may close it. */
   #opened: ClientSessionId | null = null;
   #opening: Timer | null = null;
+  /** True while the opening of a session waits for its turn. */
+  #isOpeningDelayed = false;
   #poll: Timer | null = null;
   #isStopped = false;
 
@@ -86,7 +88,9 @@ export class ClientCalls {
       this.#opening = null;
       this.#outbox.send({ id, answer: { results: [secret] } });
     };
+    this.#isOpeningDelayed = true;
     this.#opening = clock.setTimer(sessions.take(clock.now()), () => {
+      this.#isOpeningDelayed = false;
       open().catch((error: unknown) => this.#outbox.end(callErrorOf(error)));
     });
   }
@@ -117,10 +121,13 @@ export class ClientCalls {
       throw protocolError(`write ${write.sequence} acknowledges the replies through ${write.through}`);
     const as = { session: this.#session, sequence: write.sequence };
     const arrivedAt = this.#context.clock.now();
+    // The bytes are copied because a view would keep its whole frame in memory while the call waits.
+    write.command = new Uint8Array(write.command);
     this.#add(this.#ordered, write.command.length, () => this.#submit(id, as, write, arrivedAt));
   }
 
   read(id: number, read: Read): void {
+    read.query = new Uint8Array(read.query);
     this.#add(read.weak ? this.#weak : this.#ordered, read.query.length, () => this.#ask(id, read));
   }
 
@@ -144,6 +151,8 @@ export class ClientCalls {
     this.#isStopped = true;
     this.#poll?.cancel();
     this.#opening?.cancel();
+    if (this.#isOpeningDelayed) this.#context.sessions.refund();
+    this.#isOpeningDelayed = false;
     void this.#handle.close();
   }
 
@@ -186,6 +195,8 @@ export class ClientCalls {
       (error, executed) => {
         this.#inFlight.writes--;
         gateway.release(verdict);
+        // The replies to earlier reads are dropped after a stop. The client must resend this write too, to notice that it overtook them.
+        if (executed !== null && this.#isStopped) return;
         if (executed !== null) this.#answer(id, executed.result, executed.at, 'unknown');
         else if (error !== null) this.#failWrite(id, as, error);
       },
@@ -275,7 +286,10 @@ export class ClientCalls {
   #answer(id: number, result: unknown, { index, term }: Cursor, outcome: 'unknown' | 'none'): void {
     let bytes: Uint8Array;
     try {
-      bytes = this.#context.service.machine.results.encode(result);
+      const { service } = this.#context;
+      bytes = usesKeyspace(service)
+        ? encodeKvResult(result as KvResult)
+        : service.machine.results.encode(result);
     } catch (error) {
       const text = `the machine's codec rejected the result: ${callErrorOf(error).message}`;
       this.#outbox.fail(id, new SmaltiError('ENCODING', text, { outcome }));

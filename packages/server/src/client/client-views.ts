@@ -13,7 +13,13 @@ import { conditionsOn, type FeedStart, LocalFeed, observedKeys } from '@smalti/c
 import { SmaltiError } from '@smalti/core';
 import { type KvMachine, type KvQuery, type KvResult, kvResults, textOf } from '@smalti/keyspace';
 import { usesKeyspace } from '@smalti/node/internal';
-import { callErrorOf, decodeConditions, decodeQuery, decodeSubject } from './call-codec.ts';
+import {
+  callErrorOf,
+  decodeConditions,
+  decodeObserved,
+  decodeSubject,
+  encodeKvResult,
+} from './call-codec.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
 
 /** Bounds the work of one part of a large result, whose pages may be nearly empty. */
@@ -48,7 +54,7 @@ class Pages {
       const page = this.#pages.next();
       part.more = page.done !== true;
       if (page.done === true) break;
-      const encoded = kvResults.encode(page.value);
+      const encoded = encodeKvResult(page.value);
       part.results.push(encoded);
       bytes += encoded.length;
     }
@@ -118,7 +124,7 @@ export class ClientViews {
   observe(id: number, bytes: Uint8Array): void {
     this.#guard(id, () => {
       const machine = this.#machine;
-      const query = decodeQuery(this.#context.service, bytes) as KvQuery;
+      const query = decodeObserved(this.#context.service, bytes);
       const keys = observedKeys(query);
       if (keys.length === 0) throw new SmaltiError('BAD_OPTION', `the query ${query.op} cannot be observed`);
       let isDue = true;
