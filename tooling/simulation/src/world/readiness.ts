@@ -1,3 +1,4 @@
+import type { Term } from '@smalti/core';
 import type { Group } from '@smalti/raft';
 import type { KvCommand, KvResult } from './kv-machine.ts';
 
@@ -8,17 +9,29 @@ import type { KvCommand, KvResult } from './kv-machine.ts';
 export class Readiness {
   ready = false;
 
-  /** @param cameOnline called each time the node comes online. */
-  constructor(group: Group<KvCommand, string, KvResult>, cameOnline: () => void) {
-    void this.#follow(group, cameOnline);
+  /** @param cameOnline called each time the node comes online, with the term in which it did. */
+  constructor(group: Group<KvCommand, string, KvResult>, cameOnline: (term: Term) => void) {
+    void this.#follow(group);
+    this.#reportOnline(group, cameOnline).catch(() => {});
   }
 
-  async #follow({ when }: Group<KvCommand, string, KvResult>, cameOnline: () => void): Promise<void> {
+  /** The term comes from the events, because the status may show a later one by the time a promise's callback runs. */
+  async #reportOnline(
+    group: Group<KvCommand, string, KvResult>,
+    cameOnline: (term: Term) => void,
+  ): Promise<void> {
+    let { term } = group.status();
+    for await (const event of group.events()) {
+      if (event.type === 'role' || event.type === 'leader') term = event.term;
+      else if (event.type === 'online' && event.online) cameOnline(term);
+    }
+  }
+
+  async #follow({ when }: Group<KvCommand, string, KvResult>): Promise<void> {
     try {
       for (;;) {
         await when.online();
         this.ready = true;
-        cameOnline();
         await when.offline();
         this.ready = false;
       }

@@ -9,6 +9,7 @@ import {
   type StateSync,
   silentLogger,
   silentMeter,
+  type Term,
   toNetworkId,
 } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
@@ -346,7 +347,7 @@ export class World {
         this.starting -= 1;
         if (member.mistake !== null) this.#expectEnd(member, current);
         Object.assign(member, { condition: 'up', group, machine, node, checkpoints: kept });
-        const cameOnline = (): void => this.truth.online(id, group.status());
+        const cameOnline = (term: Term): void => this.truth.online(id, { ...group.status(), term });
         member.readiness = id === this.#askedWhetherReady ? new Readiness(group, cameOnline) : null;
         this.tell(`${id} is up`);
       },
