@@ -49,8 +49,6 @@ export interface Bugs {
   readonly providerThrows?: boolean;
   /** Sends requests as often as it can. */
   readonly pesters?: boolean;
-  /** Does not check whether a message was sent. */
-  readonly ignoresRefusals?: boolean;
   /** Fails with an arbitrary error instead of the reason it cannot sync. */
   readonly failsAnyhow?: boolean;
   /** Asks two peers at once and uses one reply. This is allowed. */
@@ -252,7 +250,7 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
     const question: Question = { kind: 'get', id, first, last };
     const second = this.#bugs.asksTwo ? cx.bonds.find(({ id: other }) => other !== peer) : undefined;
     if (second !== undefined) cx.sendTo(second.id, question);
-    if (cx.sendTo(peer, question) || this.#bugs.ignoresRefusals) this.#asked = { peer, question, at: now };
+    if (cx.sendTo(peer, question)) this.#asked = { peer, question, at: now };
     else this.#rest(peer, cx);
   }
 

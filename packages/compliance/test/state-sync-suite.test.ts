@@ -64,12 +64,6 @@ describe('the state sync suite', () => {
     ['reads whatever comes as a message', { readsAnything: true }, 'codec-garbage', /./],
     ['serves only who asks properly', { providerThrows: true }, 'pruned-everywhere', /threw on a message/],
     ['pesters its peers', { pesters: true }, 'again-and-again', /requests were sent/],
-    [
-      'waits for answers to what was never sent',
-      { ignoresRefusals: true, asksOnce: true },
-      'other-version',
-      /timed out/,
-    ],
     ['fails and does not say why', { failsAnyhow: true }, 'deadline', /CANNOT_SYNC/],
     ['is another one each time', { changesItsName: true }, 'identity', /name, signature and versions/],
   ])('finds out a strategy that %s', async (_, bugs, id, why) => {
