@@ -149,7 +149,7 @@ const EXAMPLES = {
   presence: {
     type: 'presence',
     leaving: true,
-    discovered: ['n1@00ff', 'n2@ff00'],
+    discovered: [`n1@${'ab'.repeat(16)}`, `n2@${'cd'.repeat(16)}`],
     permitted: true,
     observer: false,
   },
@@ -199,6 +199,7 @@ describe('group messages', () => {
         "memory": "0defbeadde82023108808080800c1080808080101a236e33403066306630663066306630663066306630663066306630663066306630663066",
         "pre-vote": "0defbeadde3206080410051803",
         "pre-vote-reply": "0defbeadde3a0408041001",
+        "presence": "0defbeaddec2024e080112236e3140616261626162616261626162616261626162616261626162616261626162616212236e324063646364636463646364636463646364636463646364636463646364636463641801",
         "question": "0defbeadde8a0206080712020102",
         "question-reply": "0defbeadde9202050807120103",
         "read-index": "0defbeadde52040804104d",

@@ -226,7 +226,7 @@ describe('the tests find', () => {
         return answer;
       },
     }));
-    expect(verdict(engine)).toMatch(/is done before|which is not on its disk|on its disk is/);
+    expect(verdict(engine)).toMatch(/finished before|which is not on its disk|on its disk is/);
   });
 
   it('a ceiling that any leader raises', async () => {
