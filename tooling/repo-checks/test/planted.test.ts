@@ -109,7 +109,7 @@ describe('packages', () => {
     );
   });
 
-  it('have files that import each other in a cycle, though it be for a type, but for raft', () => {
+  it('have no import cycles between files, and in raft not even for types', () => {
     const typed = `import type { Group } from '../group/group.ts';`;
     const cyclic = house({ 'packages/raft/src/catch-up/host.ts': typed });
     expect(found(cyclic)).toContainEqual(
@@ -121,7 +121,9 @@ describe('packages', () => {
       'packages/core/src/index.ts': `export { term } from './term.ts';`,
       'packages/core/src/term.ts': `export { term } from './index.ts';`,
     };
-    expect(found(house(elsewhere))).toEqual([]);
+    expect(found(house(elsewhere))).toEqual([expect.stringContaining('imports form a cycle')]);
+    const forTypes = { ...elsewhere, 'packages/core/src/term.ts': `import type { Term } from './index.ts';` };
+    expect(found(house(forTypes))).toEqual([]);
   });
 
   it('have a row in the table', () => {
