@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
 import { Operator, tokenFlags } from '../../processes/operator.ts';
 import { SteadyWrites } from '../../processes/steady-writes.ts';
-import { until } from '../../processes/until.ts';
 
 interface Summary {
   readonly cluster: string;
@@ -53,20 +52,17 @@ describe('a group that is backed up from a follower', () => {
     expect(founded.group).toBe(last.group);
     expect(founded.cluster).not.toBe(last.cluster);
 
-    // This node has the old group's key and the address of one of its nodes.
+    // This node has the old group's key and the address of one of its nodes. As a sole voter, it would grant the same locks as they do.
     const stranger = old.node('n3');
     first.launch(['--bootstrap', '--peers', `n1=${first.listen},${stranger.id}=${stranger.listen}`]);
+    expect((await first.ended).code).toBe(1);
+    expect(first.said).toMatch(/WRONG_CLUSTER .*belongs to another cluster/);
+
+    first.launch(['--bootstrap']);
     await first.ready();
     const [alone] = await fresh.agree([first]);
-    expect(alone?.cluster).toBe(founded.cluster);
-    expect(alone?.digest?.sha256).toBe(before?.digest?.sha256);
+    expect(alone).toMatchObject({ cluster: founded.cluster, digest: { sha256: before?.digest?.sha256 } });
     expect(alone?.committed).toBeGreaterThan(founded.index);
-    const refused = await until('they refuse each other', async () => {
-      const { refusals, bonds } = await first.status();
-      expect(bonds).toEqual([]);
-      return refusals.find(({ code }) => code === 'WRONG_CLUSTER');
-    });
-    expect(refused.code).toBe('WRONG_CLUSTER');
 
     await first.kill();
     first.launch(['--bootstrap']);

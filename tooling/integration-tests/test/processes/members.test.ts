@@ -33,7 +33,7 @@ it('1, 3, 5, 3, 1 nodes under load, by commands alone: no write fails, and none 
   // Join through a node that did not bootstrap the group and need not be its leader.
   join(cluster, 'n2', 'n4', 'n5');
   await operator.sees('n1 voter, n2 voter, n3 voter, n4 voter, n5 voter');
-  expect(await operator.does('transfer', 'n5')).toMatch(/^n5 leads\n/);
+  expect(await operator.does('transfer', 'n5')).toMatch(/^n5 is the leader\n/);
   await load.more(200);
 
   // One of them is the leader. It transfers leadership first, and is then notified like the other.

@@ -48,7 +48,10 @@ it('H49: two of three nodes are gone for good: a new cluster has all that the th
   await Promise.all([first, third].map((node) => node.kill()));
   first.wipe();
   const early = await operator.run([...recover, '--yes', 'anything'], []);
-  expect([early.code, early.error]).toEqual([1, expect.stringMatching(/ALREADY_BORN .*n2 runs\. With n3/)]);
+  expect([early.code, early.error]).toEqual([
+    1,
+    expect.stringMatching(/ALREADY_BORN .*n2 is running\. Together with n3/),
+  ]);
   await second.kill();
 
   // The third node reports what it has, and changes nothing without confirmation.
