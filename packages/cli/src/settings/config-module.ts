@@ -30,7 +30,7 @@ export async function withConfigModule(flags: Flags, environment: Environment = 
     throw new UsageError(where, file, `cannot be imported: ${String(error)}`);
   }
   if (typeof config !== 'object' || config === null || Array.isArray(config)) {
-    const rule = 'must have an object as its default export: export default { plugins: { … } }';
+    const rule = 'must have an object as its default export: export default { machine, plugins }';
     throw new UsageError(where, file, rule);
   }
   // A module may write `keyFile` for `key-file`.
