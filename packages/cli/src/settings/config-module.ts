@@ -59,7 +59,7 @@ export async function withNodeConfig(
   };
 }
 
-/** What a command that opens a data directory takes from the node's configuration. */
+/** The node settings that a command needs to open a data directory. */
 export interface OfflineSettings {
   readonly plugins?: Plugins;
   readonly machine?: MachineFactory;

@@ -37,7 +37,7 @@ const evaluate = operation({
 
 /** Returns the row of `effects`. @param step encodes a command of the operation table. */
 function effectsRow(step: Field<{ readonly op: string }>) {
-  /** What a script did on the leader. The machine replays `steps` before it calls `run`. */
+  /** The effects of a script that ran on the leader. The machine replays `steps` before it calls `run`. */
   return operation({
     op: 'effects',
     number: 202,

@@ -96,7 +96,7 @@ const xpendingrange = listQuery({
   },
 });
 
-/** Describes a stream. With `full`, that includes its groups and so many of their entries, where 0 means all. */
+/** Describes a stream. With `full`, it includes the groups and a limited number of their entries; a limit of 0 means all. */
 const xinfo = listQuery({
   op: 'xinfo',
   number: 190,

@@ -23,7 +23,7 @@ const ONES_IN_BYTE = Uint8Array.from(
   (_, byte) => byte.toString(2).replaceAll('0', '').length,
 );
 
-/** What to do with a field, the value or increment, and what happens if the result does not fit. */
+/** One operation on a bit field, with its value or increment and its overflow mode. */
 const action = tuple(oneOf(['get', 'set', 'incrby']), bitField, integer, oneOf(['wrap', 'sat', 'fail']));
 export type BitAction = ValueOf<typeof action>;
 

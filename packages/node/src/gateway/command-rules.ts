@@ -5,7 +5,7 @@ import { isKeyspace, type NodeMachine } from '../service/index.ts';
 /** A command of a custom machine is assumed to add twice its encoded size to the state, and this many bytes. */
 const ENTRY_BYTES = 160;
 
-/** What the gateway and its queues know about the commands and queries of a machine. */
+/** The properties of a machine's commands and queries that the gateway and its queues use. */
 export interface CommandRules<Command> {
   /** Names a command in messages. */
   nameOf(command: Command): string;

@@ -12,7 +12,7 @@ const USUAL_STRATEGIES = [[REPLAY], [SNAPSHOT], [REPLAY, SNAPSHOT]].flatMap((eac
 /** Subsets are tried of at most this many strategies. */
 const MAX_GUESSED_STRATEGIES = 8;
 
-/** What a store holds, and how the node derives group ids. */
+/** Describes the contents of a store, and how the node derives group ids. */
 export interface StoredGroups {
   /** The groups that have entries in the store and are not open. */
   readonly closed: readonly GroupId[];

@@ -29,7 +29,7 @@ export interface MarkRecord {
   readonly sure: readonly GroupId[] | null;
   /** The groups' genesis entries. A compacted log lacks them, and all checkpoints of a group share a single copy. */
   readonly births: readonly Uint8Array[];
-  /** What the groups' ids were derived from. An earlier release drops these, so a group may have none. */
+  /** The inputs from which the group ids were derived. An earlier release drops these, so a group may have none. */
   readonly recipes?: readonly Recipe[];
 }
 
