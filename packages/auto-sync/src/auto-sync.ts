@@ -56,7 +56,7 @@ export function autoSync(
   return {
     descriptor: {
       name: '@smalti/auto-sync',
-      version: '0.1.0',
+      version: '0.3.0-dev',
       contract: 'state-sync',
       contractVersion: 1,
     },

@@ -1,2 +1,2 @@
-/** The version of this package. It is a constant because a bundle has no package.json to read; a test keeps the two equal. */
-export const VERSION: string = '0.1.0';
+/** The version of this package. It is a constant because a bundle has no package.json to read; `pnpm copy-versions` updates it. */
+export const VERSION: string = '0.3.0-dev';

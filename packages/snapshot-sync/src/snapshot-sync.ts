@@ -27,7 +27,7 @@ export function snapshotSync(
   return {
     descriptor: {
       name: '@smalti/snapshot-sync',
-      version: '0.1.0',
+      version: '0.3.0-dev',
       contract: 'state-sync',
       contractVersion: 1,
     },

@@ -29,7 +29,7 @@ const SLICE = 5000;
 
 const DESCRIPTOR: PluginDescriptor = Object.freeze({
   name: '@smalti/storage-chunks',
-  version: '0.1.0',
+  version: '0.3.0-dev',
   contract: 'snapshot-store',
   contractVersion: 1,
 });

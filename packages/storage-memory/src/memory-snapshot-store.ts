@@ -39,7 +39,7 @@ export interface MemorySnapshotStoreOptions {
 
 const DESCRIPTOR: PluginDescriptor = Object.freeze({
   name: '@smalti/storage-memory',
-  version: '0.1.0',
+  version: '0.3.0-dev',
   contract: 'snapshot-store',
   contractVersion: 1,
 });

@@ -13,6 +13,7 @@ import { checkPorts } from './ports.ts';
 import type { Repository, Violation } from './repository.ts';
 import { checkRootManifest } from './root-manifest.ts';
 import { checkIndexes, checkNames } from './style.ts';
+import { checkVersions } from './versions.ts';
 
 export type Check = (repository: Repository) => Violation[];
 
@@ -25,6 +26,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'files import each other without cycles': (repository) => checkFileCycles(repository),
   'time, chance and timers come through ports': (repository) => checkPorts(repository),
   'manifests are alike': checkManifests,
+  'sources state the version of their package': checkVersions,
   'the root can be installed from git': checkRootManifest,
   'files are named in kebab-case': checkNames,
   'an index.ts only re-exports, by name': checkIndexes,

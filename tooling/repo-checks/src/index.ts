@@ -9,3 +9,4 @@ export {
   repositoryRoot,
 } from './repository.ts';
 export { type TouchedTest, touchedTests } from './touched-tests.ts';
+export { correctVersions } from './versions.ts';

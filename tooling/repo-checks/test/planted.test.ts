@@ -233,3 +233,11 @@ describe('manifests', () => {
     );
   });
 });
+
+it('finds a descriptor whose version differs from its package, but ignores examples', () => {
+  const path = 'packages/storage-memory/src/store.ts';
+  expect(found(house({ [path]: "export const descriptor = { version: '0.0.9' };" }))).toEqual([
+    expect.stringContaining(`${path}: the version in this file differs`),
+  ]);
+  expect(found(house({ [path]: "/** Example: `{ version: '1.0.0' }` */" }))).toEqual([]);
+});

@@ -61,7 +61,7 @@ type Evaluate = (request: ScriptRequest, target: ScriptTarget) => ScriptEffects;
 export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvResult> {
   readonly descriptor = Object.freeze({
     name: '@smalti/node-cluster',
-    version: '0.1.0',
+    version: '0.3.0-dev',
     contract: 'state-machine',
     contractVersion: 1,
   } as const);

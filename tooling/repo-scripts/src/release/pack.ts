@@ -35,7 +35,7 @@ export async function publishTo(
   const there = { ...env, npm_config_registry: registry.url, npm_config_userconfig: settings };
   const workspaces = globSync(['*/package.json', '@*/*/package.json'], { cwd: folder }).map(dirname);
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ private: true, workspaces }));
-  const args = ['publish', '--workspaces', '--registry', registry.url, '--provenance=false'];
+  const args = ['publish', '--workspaces', '--registry', registry.url, '--provenance=false', '--tag=latest'];
   await machine.run('npm', args, there, folder);
   return there;
 }
